@@ -71,7 +71,9 @@ async function start(program: Program): Promise<FunctionProcess | undefined> {
   const none = async () => textResponse(503)
   try {
     return await startProcess({
-      ...{ program, sandbox: await openSandbox(), startProcessorMs },
+      program,
+      sandbox: await openSandbox(),
+      startProcessorMs,
       heapMb: settingDefinitions['functions.memoryBytesMax'].default / mib,
       bindings: { kv: none, cache: none, assets: none, internet: none },
       onLog() {},

@@ -47,8 +47,10 @@ export function openFunctionLog({ wallet, edges, name, now }: LogRequest): () =>
       const lines = Array.isArray(answer?.lines) ? answer.lines : []
       if (lines.length > 0) lastIds.set(address, Number(lines.at(-1)!.id))
       return lines.map(({ at, level, text }) => ({
-        ...{ edge: address, at: Number(at) || 0 },
-        ...{ level: `${level}`, text: `${text}` },
+        edge: address,
+        at: Number(at) || 0,
+        level: `${level}`,
+        text: `${text}`,
       }))
     } catch (error) {
       if (isFault(error)) return error

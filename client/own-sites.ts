@@ -32,7 +32,10 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
     }),
   )
   return names.map(({ label, node, owner: holder, expiresAt, contenthash }) => ({
-    ...{ name: label, isOwner: holder === owner, expiresAt, cid: cidOf(contenthash) ?? null },
+    name: label,
+    isOwner: holder === owner,
+    expiresAt,
+    cid: cidOf(contenthash) ?? null,
     domains: domains.flatMap(({ domain, site }) => (site === node ? [domain] : [])),
   }))
 }

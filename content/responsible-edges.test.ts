@@ -54,15 +54,19 @@ function createNetwork(
     const blocks = createBlocks({
       providers: { find: async () => [startProvider('source')], responsible: () => before },
       gateway: { get: answer },
-      ...{ clock: realClock, meter: createMeter(), store: createMemoryStore({ bytesMax: 10_000_000 }) },
-      ...{ memoryBytesMax: 10_000_000, requestsMax: 3, hedgeMs: 60_000, roundsMax: 2, pauseMs: 1 },
-      ...{
-        timeoutMs: 60_000,
-        requestsPerProviderMax: 8,
-        cacheTtlMs: 5000,
-        banMs: 60_000,
-        coldBelow: replicas,
-      },
+      clock: realClock,
+      meter: createMeter(),
+      store: createMemoryStore({ bytesMax: 10_000_000 }),
+      memoryBytesMax: 10_000_000,
+      requestsMax: 3,
+      hedgeMs: 60_000,
+      roundsMax: 2,
+      pauseMs: 1,
+      timeoutMs: 60_000,
+      requestsPerProviderMax: 8,
+      cacheTtlMs: 5000,
+      banMs: 60_000,
+      coldBelow: replicas,
     })
     return { id, blocks, isDown: false }
   }

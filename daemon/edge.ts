@@ -142,7 +142,10 @@ async function start(
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
-    ...{ records: overlay.records, requestLoad: requestLoadOf, loads: network.loads, sign: overlay.sign },
+    records: overlay.records,
+    requestLoad: requestLoadOf,
+    loads: network.loads,
+    sign: overlay.sign,
     ownLoad: createLoadMeter(context),
   })
   const previews = await openPreviews(context, network, () => events.emit('network'))
@@ -167,12 +170,19 @@ async function start(
   const payments = await openPayments(context, chain, network, reputation)
   const { admittedTo, countryOf } = openAdmission(context, network, content, payments.prices)
   const sources = {
-    ...{ network, clients, names, zones: allZones, withRefusalHook: domains.withRefusalHook, admittedTo },
+    network,
+    clients,
+    names,
+    zones: allZones,
+    withRefusalHook: domains.withRefusalHook,
+    admittedTo,
   }
   const respond = discovery.withDevices(await createDnsResponder(context, sources))
   const hosting = await openHosting(context, network, content, { payments, countryOf, reputation })
   await openHttp(context, {
-    ...{ hosting, payments, discovery },
+    hosting,
+    payments,
+    discovery,
     routes: {
       ...selectionRoutes(context, network, clients, { respond, admittedTo, reputationOf: reputation.of }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
@@ -180,11 +190,23 @@ async function start(
       ...discovery.routes,
       ...hosting.routes,
     },
-    ...{ subdomains: pages, preview: previews?.add, zones: allZones, isPending: hosts.isPending, admittedTo },
-    ...{ network, content, certificates, labelOf: domains.labelOf, onRoundTrip: clients.rttMeasured },
-    ...{ onDomainsChange: domains.onChange, onPublished: publicationsOf(events), reputation },
+    subdomains: pages,
+    preview: previews?.add,
+    zones: allZones,
+    isPending: hosts.isPending,
+    admittedTo,
+    network,
+    content,
+    certificates,
+    labelOf: domains.labelOf,
+    onRoundTrip: clients.rttMeasured,
+    onDomainsChange: domains.onChange,
+    onPublished: publicationsOf(events),
+    reputation,
     onZoneReplaced: action => void events.on('zone', action),
-    ...{ status, changeBlocks: chain.changeBlocks, sign: signerFor(context, chain, overlay) },
+    status,
+    changeBlocks: chain.changeBlocks,
+    sign: signerFor(context, chain, overlay),
   })
   await openDns(context, respond, clients)
   const isMapped = await openPortMapping(context)

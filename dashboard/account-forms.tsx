@@ -1,9 +1,9 @@
 // What the owner of an account can do with it: deposit, set the daily maximum, withdraw.
 
-import { timeText } from './format-text.ts'
 import type { ComponentChildren } from 'preact'
 import type { AccountOverview } from '../client/dashboard/payment-sums.ts'
 import { inxtText } from './format-amounts.ts'
+import { timeText } from './format-text.ts'
 import { type ActionState, ActionSteps, useAction } from './wallet/action.tsx'
 
 interface AccountFormsProps {
@@ -24,7 +24,13 @@ export function AccountForms({ account: { dailyMaxWei, withdrawal }, inxtWei, on
       {dailyMaxWei !== '0' && (
         <details>
           <summary>Change the daily maximum, or withdraw</summary>
-          <AmountForm {...shared} name="set-daily-max" label="INXT that edges may take a day" button="Change" isNeeded>
+          <AmountForm
+            {...shared}
+            name="set-daily-max"
+            label="INXT that edges may take a day"
+            button="Change"
+            isNeeded
+          >
             All edges together take at most {inxtText(dailyMaxWei)} INXT a day now.
           </AmountForm>
           <AmountForm {...shared} name="withdraw" label="INXT to withdraw" button="Withdraw">
@@ -71,7 +77,9 @@ function AmountForm({ name, label, button, isNeeded = false, action, onChange, c
         {label}
         <input name="amount" inputMode="decimal" autocomplete="off" required={isNeeded} size={12} />
       </label>
-      <button type="submit" disabled={action.isRunning}>{button}</button>
+      <button type="submit" disabled={action.isRunning}>
+        {button}
+      </button>
       <p class="soft">{children}</p>
     </form>
   )

@@ -4,8 +4,11 @@ import { type AlertSources, alertsOf } from './alerts.ts'
 
 const day = 86_400_000
 const report = {
-  ...{ version: '1.10.0', closedPorts: [], isExcluded: false },
-  ...{ chain: { healthy: true }, content: { bytes: 1, bytesMax: 10 } },
+  version: '1.10.0',
+  closedPorts: [],
+  isExcluded: false,
+  chain: { healthy: true },
+  content: { bytes: 1, bytesMax: 10 },
 }
 const well = {
   edge: { report, seen: { alive: 3, by: 3 } },

@@ -51,9 +51,15 @@ export function Answer({ answer, setAnswer }: AnswerProps) {
         </label>
         <button type="submit">Ask</button>
       </form>
-      {problem && <p class="problem" role="alert">{problem}</p>}
+      {problem && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
       {!answer && !problem && (
-        <p class="none">Shows the edges that DNS names for a reader, and why. Without an address: for this machine.</p>
+        <p class="none">
+          Shows the edges that DNS names for a reader, and why. Without an address: for this machine.
+        </p>
       )}
       {answer && (
         <table>

@@ -6,11 +6,11 @@ import type { WhyResponse } from '../base/api/edge.ts'
 import type { EdgeOverview } from '../client/dashboard/edge-summaries.ts'
 import type { EarningsOverview } from '../client/dashboard/payment-sums.ts'
 import { alertsOf, type Reputation } from './alerts.ts'
-import { inxtText } from './format-amounts.ts'
 import { Figures } from './figure-row.tsx'
+import { inxtText } from './format-amounts.ts'
 import { bytesText, durationText, timeText } from './format-text.ts'
-import { useAnswer } from './use-polling.tsx'
 import { UseByDay } from './use-by-day.tsx'
+import { useAnswer } from './use-polling.tsx'
 import { ActionSteps, useAction } from './wallet/action.tsx'
 import { useVisitor } from './wallet/visitor.tsx'
 
@@ -44,7 +44,11 @@ export function Earnings({ edges }: { readonly edges: readonly EdgeOverview[] })
             </select>
           </label>
         </form>
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         {earnings && <Alerts edge={edge} edges={edges} earnings={earnings} reputation={reputation} />}
         {earnings && <Summary earnings={earnings} />}
         {earnings && address && own.includes(address) && (
@@ -187,7 +191,11 @@ function Evidence({ earnings: { seen, verified }, reputation }: EvidenceProps) {
     <>
       <Figures
         rows={[
-          ['Score', reputation === undefined ? 'unknown' : reputation.score.toFixed(2), 'of 1, by other edges'],
+          [
+            'Score',
+            reputation === undefined ? 'unknown' : reputation.score.toFixed(2),
+            'of 1, by other edges',
+          ],
           [
             'Availability',
             seen.of === 0 ? 'unknown' : `${Math.floor((100 * seen.periods) / seen.of)} %`,
@@ -217,7 +225,11 @@ function Machine({ report }: { readonly report: NonNullable<EdgeOverview['report
       rows={[
         ['Version', version, `runs for ${durationText(Date.now() - startedAt)}`],
         ['Traffic', requests.toLocaleString('en'), `requests, ${queries.toLocaleString('en')} DNS queries`],
-        ['Stored', bytesText(content.bytes), `of ${bytesText(content.bytesMax)}; memory ${bytesText(memoryBytes)}`],
+        [
+          'Stored',
+          bytesText(content.bytes),
+          `of ${bytesText(content.bytesMax)}; memory ${bytesText(memoryBytes)}`,
+        ],
       ]}
     />
   )

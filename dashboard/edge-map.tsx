@@ -3,9 +3,9 @@
 import { useRef } from 'preact/hooks'
 import type { WhyResponse } from '../base/api/edge.ts'
 import { type EdgeOverview, isUp } from '../client/dashboard/edge-summaries.ts'
+import { msText } from './format-text.ts'
 import { layOut, type Place } from './map-layout.ts'
 import type { Rates } from './request-rates.ts'
-import { msText } from './format-text.ts'
 
 interface EdgeMapProps {
   readonly edges: readonly EdgeOverview[]
@@ -40,41 +40,43 @@ export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps
   )
   return (
     <>
-    <svg viewBox={`0 0 ${width} ${height}`} role="group" aria-label="Map of the edges">
-      {links.map(({ i, k, ms }) => (
-        <g key={`${i}-${k}`}>
-          <line x1={at[i]!.x} y1={at[i]!.y} x2={at[k]!.x} y2={at[k]!.y} />
-          {from >= 0 && (
-            <text class="rtt" x={(at[i]!.x + at[k]!.x) / 2} y={(at[i]!.y + at[k]!.y) / 2 - 4}>
-              {msText(ms)}
-            </text>
-          )}
-        </g>
-      ))}
-      {edges.map((edge, i) => {
-        const { address, number } = edge
-        const busy = (rates[address]?.requests ?? 0) + (rates[address]?.queries ?? 0)
-        const state = !isUp(edge) ? 'down' : chosen.has(address) ? 'chosen' : 'up'
-        const isSelected = address === selected
-        return (
-          <g key={address} transform={`translate(${at[i]!.x} ${at[i]!.y})`}>
-          <a
-            href="#edge"
-            class={`edge ${state}`}
-            aria-label={`Edge ${number}, ${address}, ${isUp(edge) ? 'answers' : 'does not answer'}`}
-            aria-current={isSelected}
-            onClick={event => {
-              event.preventDefault()
-              select(isSelected ? undefined : address)
-            }}
-          >
-            <circle r={13 + Math.min(16, 4 * Math.log10(1 + busy))} />
-            <text dy="5">{number}</text>
-          </a>
+      {/* biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset. */}
+      <svg viewBox={`0 0 ${width} ${height}`} role="group" aria-label="Map of the edges">
+        {links.map(({ i, k, ms }) => (
+          <g key={`${i}-${k}`}>
+            <line x1={at[i]!.x} y1={at[i]!.y} x2={at[k]!.x} y2={at[k]!.y} />
+            {from >= 0 && (
+              <text class="rtt" x={(at[i]!.x + at[k]!.x) / 2} y={(at[i]!.y + at[k]!.y) / 2 - 4}>
+                {msText(ms)}
+              </text>
+            )}
           </g>
-        )
-      })}
-    </svg>
+        ))}
+        {edges.map((edge, i) => {
+          const { address, number } = edge
+          const busy = (rates[address]?.requests ?? 0) + (rates[address]?.queries ?? 0)
+          const state = !isUp(edge) ? 'down' : chosen.has(address) ? 'chosen' : 'up'
+          const isSelected = address === selected
+          return (
+            <g key={address} transform={`translate(${at[i]!.x} ${at[i]!.y})`}>
+              {/* biome-ignore lint/a11y/useValidAnchor: a link is the only SVG element that takes the focus. */}
+              <a
+                href="#edge"
+                class={`edge ${state}`}
+                aria-label={`Edge ${number}, ${address}, ${isUp(edge) ? 'answers' : 'does not answer'}`}
+                aria-current={isSelected}
+                onClick={event => {
+                  event.preventDefault()
+                  select(isSelected ? undefined : address)
+                }}
+              >
+                <circle r={13 + Math.min(16, 4 * Math.log10(1 + busy))} />
+                <text dy="5">{number}</text>
+              </a>
+            </g>
+          )
+        })}
+      </svg>
       <p class="legend">
         <span class="chosen">named in the answer</span>
         <span class="up">answers</span>

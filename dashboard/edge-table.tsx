@@ -1,8 +1,8 @@
 // The table of edges: state, load and content.
 
 import { type EdgeOverview, isUp } from '../client/dashboard/edge-summaries.ts'
-import type { Rates } from './request-rates.ts'
 import { bytesText, durationText, rateText } from './format-text.ts'
+import type { Rates } from './request-rates.ts'
 
 interface EdgeTableProps {
   readonly edges: readonly EdgeOverview[]
@@ -60,7 +60,9 @@ function stateText({ report, seen, isUnread = false }: EdgeOverview): string {
   if (report === undefined && isUnread)
     return seen.alive > 0 ? 'alive, as another edge sees it' : 'not alive, as another edge sees it'
   if (report === undefined)
-    return seen.by === 0 ? 'does not answer' : `does not answer; ${seen.alive} of ${seen.by} edges think it is alive`
+    return seen.by === 0
+      ? 'does not answer'
+      : `does not answer; ${seen.alive} of ${seen.by} edges think it is alive`
   if (report.closedPorts.length > 0) return `other edges cannot reach ${report.closedPorts.join(', ')}`
   return report.chain.healthy ? 'serves' : 'serves known names; the chain is out of reach'
 }

@@ -67,7 +67,10 @@ function Dashboard() {
   return (
     <VisitorContext value={visitor}>
       <header>
-        <h1><img src="/icon.svg" alt="" width="28" height="28" />INXT</h1>
+        <h1>
+          <img src="/icon.svg" alt="" width="28" height="28" />
+          INXT
+        </h1>
         <nav>
           {Object.entries(pages).map(([hash, title]) => (
             <a key={hash} href={hash} aria-current={hash === page ? 'page' : undefined}>
@@ -79,11 +82,15 @@ function Dashboard() {
         <VisitorAccount />
       </header>
       <main>
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         {isSite && (
           <p class="soft">
-            This page is a site of the network itself. It reads public data of edges and the chain. To publish,
-            pay and collect, run <code>inxt dashboard</code> on your computer.
+            This page is a site of the network itself. It reads public data of edges and the chain. To
+            publish, pay and collect, run <code>inxt dashboard</code> on your computer.
           </p>
         )}
         {page === '#network' && <Network sample={sample} />}

@@ -6,9 +6,9 @@ import type { NetworkOverview } from '../client/dashboard/edge-summaries.ts'
 import { Answer } from './dns-answer.tsx'
 import { EdgeMap } from './edge-map.tsx'
 import { EdgeTable } from './edge-table.tsx'
+import { isSite } from './network-source.ts'
 import { type Rates, ratesBetween } from './request-rates.ts'
 import { Site } from './site-versions.tsx'
-import { isSite } from './network-source.ts'
 
 export interface Sample {
   /** Time of a steady clock, in ms. */

@@ -29,7 +29,9 @@ function chainReader({ rpc, addresses }: NetworkProfile) {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
     const headers = { 'Content-Type': 'application/json' }
     const answer = await fetchJson<{ result?: unknown; error?: { message?: string } }>(url, {
-      ...{ method: 'POST', headers, body },
+      method: 'POST',
+      headers,
+      body,
     })
     if (answer.error !== undefined) throw new Error(answer.error.message ?? 'the endpoint reports an error')
     return answer.result

@@ -1,10 +1,10 @@
 // The versions of one site, and how many edges store the live one.
 
-import { timeText } from './format-text.ts'
 import { useState } from 'preact/hooks'
 import type { EdgeOverview } from '../client/dashboard/edge-summaries.ts'
 import type { SiteOverview } from '../client/dashboard/network-overview.ts'
 import { ask } from './api.ts'
+import { timeText } from './format-text.ts'
 
 export function Site({ edges }: { readonly edges: readonly EdgeOverview[] }) {
   const [site, setSite] = useState<SiteOverview>()
@@ -28,7 +28,11 @@ export function Site({ edges }: { readonly edges: readonly EdgeOverview[] }) {
         </label>
         <button type="submit">Show</button>
       </form>
-      {problem && <p class="problem" role="alert">{problem}</p>}
+      {problem && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
       {site && site.versions.length === 0 && <p class="none">{site.name} has never had a site.</p>}
       {site && site.versions.length > 0 && (
         <>

@@ -3,11 +3,11 @@
 import { useMemo, useState } from 'preact/hooks'
 import { type AccountOverview, spendingCsv } from '../client/dashboard/payment-sums.ts'
 import { AccountForms } from './account-forms.tsx'
-import { inxtText, sumOf } from './format-amounts.ts'
 import { Figures } from './figure-row.tsx'
+import { inxtText, sumOf } from './format-amounts.ts'
 import { dayText, durationText } from './format-text.ts'
-import { useAnswer } from './use-polling.tsx'
 import { UseByDay } from './use-by-day.tsx'
+import { useAnswer } from './use-polling.tsx'
 import { useVisitor } from './wallet/visitor.tsx'
 
 export function Spending() {
@@ -31,7 +31,11 @@ export function Spending() {
           </label>
           <button type="submit">Show</button>
         </form>
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         {answer ? <Account account={answer} /> : !problem && <p class="none">Reading the account…</p>}
         {answer && answer.address === visitor?.address && (
           <AccountForms account={answer} inxtWei={visitor.inxtWei} onChange={() => setRound(round + 1)} />
@@ -56,7 +60,11 @@ function Account({ account }: { readonly account: AccountOverview }) {
       <p class="hash">{address}</p>
       <Figures
         rows={[
-          ['Balance', `${inxtText(balanceWei)} INXT`, withdrawal && `${inxtText(withdrawal.wei)} to be withdrawn`],
+          [
+            'Balance',
+            `${inxtText(balanceWei)} INXT`,
+            withdrawal && `${inxtText(withdrawal.wei)} to be withdrawn`,
+          ],
           [
             'Funded until',
             fundedUntil === null ? 'not funded' : dayText(fundedUntil),
@@ -68,8 +76,8 @@ function Account({ account }: { readonly account: AccountOverview }) {
       />
       {(fundedUntil === null || isLow) && (
         <p class="problem" role="alert">
-          {fundedUntil === null ? 'This account pays no edges yet.' : 'The account is low.'} Deposit INXT here with the
-          wallet that owns it, or with <code>inxt account deposit</code>.
+          {fundedUntil === null ? 'This account pays no edges yet.' : 'The account is low.'} Deposit INXT here
+          with the wallet that owns it, or with <code>inxt account deposit</code>.
         </p>
       )}
     </>
@@ -78,7 +86,8 @@ function Account({ account }: { readonly account: AccountOverview }) {
 
 function SpendingTable({ account: { address, spending } }: { readonly account: AccountOverview }) {
   const whose = useMemo(() => ({ address }), [address])
-  if (spending.length === 0) return <p class="none">The sites of this account have cost nothing in the last 30 days.</p>
+  if (spending.length === 0)
+    return <p class="none">The sites of this account have cost nothing in the last 30 days.</p>
   return (
     <>
       <UseByDay rows={spending} label="INXT spent on each of the last 30 days" whose={whose} />

@@ -3,9 +3,9 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import type { Receipt, UseOfDay } from '../client/dashboard/payment-sums.ts'
-import { inxtText, sumsByCause } from './format-amounts.ts'
 import { ask } from './api.ts'
 import { DayChart } from './day-chart.tsx'
+import { inxtText, sumsByCause } from './format-amounts.ts'
 
 interface UseByDayProps {
   readonly rows: readonly UseOfDay[]
@@ -64,7 +64,9 @@ export function UseByDay({ rows, label, whose }: UseByDayProps) {
         </tbody>
       </table>
       {rows.length > shown.length && (
-        <button type="button" onClick={() => showAll(true)}>Show all {rows.length} rows</button>
+        <button type="button" onClick={() => showAll(true)}>
+          Show all {rows.length} rows
+        </button>
       )}
     </>
   )
@@ -100,7 +102,12 @@ function Receipts({ row, whose }: { readonly row: UseOfDay } & Pick<UseByDayProp
       setProblem(error.message),
     )
   }, [day, site, service, whose])
-  if (problem) return <p class="problem" role="alert">{problem}</p>
+  if (problem)
+    return (
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    )
   if (receipts === undefined) return <p class="none">Reading the reports of the edges…</p>
   return (
     <>
@@ -113,7 +120,8 @@ function Receipts({ row, whose }: { readonly row: UseOfDay } & Pick<UseByDayProp
               : 'a small amount, as the edge reported it'}
             {url && (
               <>
-                {' '}(<a href={url}>signed reports</a>)
+                {' '}
+                (<a href={url}>signed reports</a>)
               </>
             )}
           </li>

@@ -16,7 +16,7 @@ export function useAnswer<Answer>(
   round = 0,
 ): { readonly answer: Answer | undefined; readonly problem: string } {
   const [shown, setShown] = useState<ShownAnswer<Answer>>({ question: '', answer: undefined, problem: '' })
-  // biome-ignore lint/correctness/useExhaustiveDependencies: another round repeats the same request.
+  // Another round repeats the same request.
   useEffect(() => {
     if (query === undefined) return undefined
     let timer = 0

@@ -6,17 +6,15 @@ import type { Field } from './semantics/message.ts'
 import { createTestIngress, request } from './transcripts/testing-sites.ts'
 
 const name = fc.constantFrom(
-  ...[
-    'Host',
-    'Range',
-    'If-None-Match',
-    'If-Match',
-    'If-Range',
-    'Accept',
-    'Origin',
-    'Content-Length',
-    'Accept-Encoding',
-  ],
+  'Host',
+  'Range',
+  'If-None-Match',
+  'If-Match',
+  'If-Range',
+  'Accept',
+  'Origin',
+  'Content-Length',
+  'Accept-Encoding',
 )
 const value = fc.oneof(
   fc.constantFrom(

@@ -53,8 +53,19 @@ https://${address}:5804 {
       tlsPort: 5808,
       command: process.execPath,
       words: [
-        ...[program, 'serve', 'files', site, ...ours, '--tls-cert', chainFile, '--tls-key', keyFile],
-        ...['--set', 'http.connectionsPerClientMax=20000', '--set', 'http.connectionsMax=20000'],
+        program,
+        'serve',
+        'files',
+        site,
+        ...ours,
+        '--tls-cert',
+        chainFile,
+        '--tls-key',
+        keyFile,
+        '--set',
+        'http.connectionsPerClientMax=20000',
+        '--set',
+        'http.connectionsMax=20000',
       ],
     },
     { name: 'nginx', port: 5801, tlsPort: 5802, command: 'nginx', words: nginx },
@@ -79,7 +90,9 @@ export function cachingServers(folder: string, address: string): HttpServer[] {
   )
   return [
     {
-      ...{ name: 'inxt', port: 5807, command: process.execPath },
+      name: 'inxt',
+      port: 5807,
+      command: process.execPath,
       words: [program, 'serve', 'proxy', origin, '--http', `${address}:5807`],
     },
     { name: 'nginx', port: 5801, command: 'nginx', words: nginx },

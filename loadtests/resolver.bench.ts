@@ -106,7 +106,9 @@ forward-zone:
       words: ['-d', '-c', written('unbound.conf', unbound)],
     },
     {
-      ...{ name: 'dnsmasq', port: 5413, command: 'dnsmasq' },
+      name: 'dnsmasq',
+      port: 5413,
+      command: 'dnsmasq',
       words: [...dnsmasq, ...place, '--cache-size=150000', '--dns-forward-max=1000', '--user=root'],
     },
   ]

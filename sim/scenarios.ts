@@ -11,6 +11,12 @@ import { refutation } from './scenarios/refutation.ts'
 import { suspicion } from './scenarios/suspicion.ts'
 
 export const scenarios: readonly Scenario[] = [
-  ...[load, detection, infection, suspicion],
-  ...[partition, refutation, flap, devnet],
+  load,
+  detection,
+  infection,
+  suspicion,
+  partition,
+  refutation,
+  flap,
+  devnet,
 ]

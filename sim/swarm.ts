@@ -235,21 +235,22 @@ export class Swarm {
     const id = peerIdOf(createHash('sha256').update(`peer ${index}`).digest())
     const host = `10.0.${index >> 8}.${index & 255}`
     return {
-      ...{
-        index,
-        id,
-        host,
-        random,
-        running: false,
-        frozenUntil: 0,
-        inbox: [],
-        held: [],
-        isBlocked: false,
-        contacted: new Set(),
-        pinged: new Set(),
-      },
+      index,
+      id,
+      host,
+      random,
+      running: false,
+      frozenUntil: 0,
+      inbox: [],
+      held: [],
+      isBlocked: false,
+      contacted: new Set(),
+      pinged: new Set(),
       ...this.#createMachines(id, host, random),
-      ...{ wakeSetAt: Number.POSITIVE_INFINITY, incarnationMax: 0, sentFrames: 0, sentBytes: 0 },
+      wakeSetAt: Number.POSITIVE_INFINITY,
+      incarnationMax: 0,
+      sentFrames: 0,
+      sentBytes: 0,
     }
   }
 

@@ -17,8 +17,22 @@ const e2ePattern = /^test\/(e2e|conformance)\//
 const sharing = ['main-path', 'https', 'origin', 'browser', 'publishing'].map(e2eFile)
 /** Longest first, so that no long file runs alone at the end. */
 const longest = [
-  ...['ansible', 'main-path', 'overlay', 'operating', 'names', 'package', 'container', 'hosting', 'chaos'],
-  ...['zones', 'home-edge', 'certificates', 'functions', 'restart', 'domains', 'drain'],
+  'ansible',
+  'main-path',
+  'overlay',
+  'operating',
+  'names',
+  'package',
+  'container',
+  'hosting',
+  'chaos',
+  'zones',
+  'home-edge',
+  'certificates',
+  'functions',
+  'restart',
+  'domains',
+  'drain',
 ].map(e2eFile)
 
 /**

@@ -64,7 +64,7 @@ describe('payments', () => {
   let opened: OpenChain
   let owner: Wallet
 
-  const start = async (edge: number): Promise<TestEdge> => {
+  const start = async (edge: number): Promise<TestEdge & { uses: Usage }> => {
     const folder = join(chain.folder, `edge-${edge}`)
     await mkdir(folder)
     await writeFile(
@@ -83,14 +83,18 @@ describe('payments', () => {
       peerKey,
       wallet,
       use: bytes => Object.assign(uses, { amount: uses.amount + bytes }),
-      ...{ uses },
+      uses,
     }
   }
   /** What `openPayments` needs of the parts of an edge. */
   const open = async (edge: TestEdge & { uses?: Usage }, i: number): Promise<void> => {
     const { settings } = await readSettings({ preset: 'devnet', set: ['payments.prices=gb=10'] })
     const registered = edges.map((one, k) => ({
-      ...{ peerKey: one.peerKey, owner: one.wallet.address, address: addressOf(k), ipv6: '', httpPort },
+      peerKey: one.peerKey,
+      owner: one.wallet.address,
+      address: addressOf(k),
+      ipv6: '',
+      httpPort,
       peer: one.identity.id,
     }))
     const usage = { add() {}, onCollect() {}, days: () => ['2026-12-23'], read: () => [edge.uses!] }
@@ -204,7 +208,8 @@ describe('payments', () => {
 
   test('the dashboard shows account and earnings, and the spending as a table', async () => {
     const options = {
-      ...{ rpc: chain.anvil.url, addresses: join(chain.folder, 'addresses.json') },
+      rpc: chain.anvil.url,
+      addresses: join(chain.folder, 'addresses.json'),
       wallet: join(chain.folder, 'owner.json'),
     }
     await using dashboard = createDashboard(async () => assert.fail(), options, new Map())
@@ -219,7 +224,9 @@ describe('payments', () => {
   test('a page without a server reads the same from edges and chain', async () => {
     const edge = { address: addressOf(0), httpPort }
     const network = new PublicNetwork({
-      ...{ suffix: 'inxt', addresses: chain.addresses, rpc: chain.rpc },
+      suffix: 'inxt',
+      addresses: chain.addresses,
+      rpc: chain.rpc,
       async askAny<Answer>(path: string): Promise<Answer> {
         if (path !== edgesPath) return requestEdge<Answer>(edge, path)
         const entries = edges.map(({ peerKey, wallet }, i) => {
@@ -246,7 +253,8 @@ describe('payments', () => {
   test('the wallet file of the machine signs in, and pays', async () => {
     const network = { version: 1, suffix: 'inxt', rpc: chain.anvil.url, edges: [] } as unknown as Network
     const options = {
-      ...{ rpc: chain.anvil.url, addresses: join(chain.folder, 'addresses.json') },
+      rpc: chain.anvil.url,
+      addresses: join(chain.folder, 'addresses.json'),
       wallet: join(chain.folder, 'owner.json'),
     }
     await using dashboard = createDashboard(async () => network, options, new Map())
@@ -361,8 +369,15 @@ describe('payments', () => {
     const [{ identity, peerKey, wallet }] = edges as [TestEdge]
     const start = now() + 3600
     const facts = {
-      ...{ chainId: chain.addresses.chainId, peerKey, owner: wallet.address, address: addressOf(0), start },
-      ...{ prices: {}, near: [], verified: [], uses: [] },
+      chainId: chain.addresses.chainId,
+      peerKey,
+      owner: wallet.address,
+      address: addressOf(0),
+      start,
+      prices: {},
+      near: [],
+      verified: [],
+      uses: [],
     }
     const report = { ...facts, signature: `0x${toHex(identity.sign(reportBytes(facts)))}` }
     const other = { address: addressOf(1), httpPort }

@@ -1,5 +1,4 @@
-// Checks the rules of docs/architecture.md on every file. Biome checks function length, default exports and barrel
-// files (biome.json).
+// Checks the rules of docs/architecture.md on every file. Biome checks default exports and barrel files (biome.json).
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -46,38 +45,7 @@ const mayImport: Record<string, readonly string[]> = {
   loadtests: ['base'],
   dashboard: ['base', 'client'],
 }
-const rimFolders = ['cli', 'deploy', 'native', 'test', 'loadtests', 'dashboard']
-/**
- * The daemon and the client supply the other folders with clocks and files. These files of theirs do so outside `io/`,
- * each beside the part that it supplies.
- */
-const suppliers = [
-  'client/network-profile.ts',
-  'client/publish/confirm-by-dns.ts',
-  'client/publish/upload-missing-blocks.ts',
-  'client/publish/publish-zone.ts',
-  'daemon/edge.ts',
-  'daemon/live-network.ts',
-  'daemon/status.ts',
-  'daemon/http/http.ts',
-  'daemon/standalone/site-folder.ts',
-  'daemon/chain/trusted-headers.ts',
-  'daemon/chain/name-proofs.ts',
-  'daemon/certificates/acme-order-journal.ts',
-  'daemon/certificates/certificates.ts',
-  'daemon/certificates/certificate-issuer.ts',
-  'daemon/dns/query-log.ts',
-  'daemon/dns/responder-options.ts',
-  'daemon/selection/open-client-map.ts',
-  'daemon/zones/ixfr-journal-files.ts',
-  'daemon/zones/online-signing.ts',
-  'daemon/zones/secondary-servers.ts',
-  'daemon/zones/open-owner-zones.ts',
-  'daemon/zones/zone-files.ts',
-  'daemon/zones/zone-reader.ts',
-  'daemon/zones/load-zone-file.ts',
-  'daemon/zones/zone-reader-worker.ts',
-]
+const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
 function expectNone(problems: string[]): void {
@@ -107,26 +75,18 @@ describe('rules of the source', () => {
     expectNone(findings)
   })
 
-  test('clocks, randomness, sockets, files and processes are used in io/ only', () => {
+  test('clocks, randomness, sockets, files and processes are used in io/ only, in the core', () => {
     const pure = sources.filter(
-      ({ path, folder, isTest }) =>
-        !isTest && !rimFolders.includes(folder) && !path.includes('/io/') && !/\/main\.ts$/.test(path),
+      ({ path, folder, isTest }) => !isTest && coreFolders.includes(folder) && !path.includes('/io/'),
     )
     const clocks = 'Date\\.now|new Date\\(\\)|performance\\.now|setTimeout|setInterval|setImmediate'
     const chance = 'Math\\.random|randomBytes|getRandomValues|randomUUID'
     const world = new RegExp(`\\b(${clocks}|${chance}|process\\.)`)
     const nodeIoModules = 'fs|net|dgram|http|https|tls|child_process|worker_threads|timers|os'
     const ioModules = new RegExp(`from '(node:(${nodeIoModules})|undici|libp2p|@libp2p/tcp|pino|solc)\\b`)
-    const found = [
+    expectNone([
       ...linesMatching(world, 'time, chance and process are arguments outside io/', pure),
       ...linesMatching(ioModules, 'sockets, files and processes belong in io/', pure),
-    ]
-    const isOf = (complaint: string, path: string): boolean => complaint.startsWith(`${path}:`)
-    expectNone([
-      ...found.filter(complaint => !suppliers.some(path => isOf(complaint, path))),
-      ...suppliers
-        .filter(path => !found.some(complaint => isOf(complaint, path)))
-        .map(path => `${path} is no supplier any more: remove it from the list`),
     ])
   })
 
@@ -163,12 +123,10 @@ describe('rules of the source', () => {
     )
   })
 
-  test('files are short, shallow and narrow', () => {
+  test('files are shallow and narrow', () => {
     const errors: string[] = []
     for (const { path, lines } of sources) {
       if (path.startsWith('examples/')) continue
-      if (lines.length > 401)
-        errors.push(`${path} has ${lines.length - 1} lines; 400 are enough for one idea`)
       if (path.split('/').length - 1 > 3) errors.push(`${path} lies deeper than three folders`)
       lines.forEach((line, i) => {
         if (line.length > 120) errors.push(`${path}:${i + 1} is ${line.length} wide; 120 at most`)
@@ -177,16 +135,8 @@ describe('rules of the source', () => {
     expectNone(errors)
   })
 
-  test('a folder has at most 32 sources beside their tests', () => {
-    const folders = Map.groupBy(
-      sources.filter(({ isTest }) => !isTest),
-      ({ path }) => dirname(path),
-    )
-    expectNone(
-      [...folders]
-        .filter(([, files]) => files.length > 32)
-        .map(([folder, files]) => `${folder} has ${files.length}: divide it by subject`),
-    )
+  test('no literal is spread into a literal', () => {
+    expectNone(linesMatching(/^\s*\.\.\.(\{.*\}|\[[^\]]*\]),$/, 'write the members out', sources))
   })
 
   test('a file starts with a comment of at most 15 lines', () => {

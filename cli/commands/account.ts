@@ -83,12 +83,10 @@ function show(
   const until = fundedUntil(account, now)
   if (options.json) {
     printJson({
-      ...{
-        address: payer,
-        balanceWei: `${balance}`,
-        availableWei: `${available}`,
-        dailyMaxWei: `${dailyMax}`,
-      },
+      address: payer,
+      balanceWei: `${balance}`,
+      availableWei: `${available}`,
+      dailyMaxWei: `${dailyMax}`,
       fundedUntil: until === undefined ? null : new Date(until * 1000).toISOString(),
       withdrawal:
         withdrawableAt === 0

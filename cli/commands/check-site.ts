@@ -29,11 +29,9 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
   const isShort = days < renewDays
   const results: CheckResult[] = [
     {
-      ...{
-        name: 'name',
-        state: isShort ? 'warning' : 'ok',
-        what: `${name} is registered for ${days} more days`,
-      },
+      name: 'name',
+      state: isShort ? 'warning' : 'ok',
+      what: `${name} is registered for ${days} more days`,
       hint: isShort ? `inxt name renew ${name}` : '',
     },
   ]

@@ -62,7 +62,10 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
   )
   const identity = await readIdentity(join(data, 'identity.pem'))
   return await checkEdge({
-    ...{ settings, folder: data, chain, operator },
+    settings,
+    folder: data,
+    chain,
+    operator,
     peerKey: identity && `0x${toHex(identity.publicKey)}`,
     others: edges.filter(({ address }) => address !== settings['edge.address']),
   })

@@ -35,7 +35,10 @@ function claimJson(claim: Claim): object {
   const { voucher, payable, approvers } = claim
   const { start, end, bills } = voucher
   return {
-    ...{ epoch: { start, end }, earnedWei: `${totalOf(claim)}`, payableWei: `${payable}`, approvers },
+    epoch: { start, end },
+    earnedWei: `${totalOf(claim)}`,
+    payableWei: `${payable}`,
+    approvers,
     bills: bills.map(({ payer, amount }) => ({ payer, wei: `${amount}` })),
     uses: claim.earnings.flatMap(({ uses, payer, start: period, isConfirmed }) =>
       uses.map(({ cost, site, service, unit, amount }) => {
@@ -68,7 +71,9 @@ function printUnpaid(terminal: Terminal, { claims, lost }: Unpaid): void {
     terminal.table(
       ['site', 'service', 'unit', 'amount', 'INXT'],
       [...sums.values()].map(group => [
-        ...[group[0]!.site, group[0]!.service, group[0]!.unit],
+        group[0]!.site,
+        group[0]!.service,
+        group[0]!.unit,
         group.reduce((sum, { amount }) => sum + amount, 0).toLocaleString('en'),
         amountText(
           group.reduce((sum, { cost }) => sum + cost, 0n),
@@ -135,7 +140,9 @@ export async function earningsVerify(options: AccountOptions & { json: boolean }
   if (options.json)
     return printJson(
       payments.map(({ claimed, recomputed, ...rest }) => ({
-        ...{ ...rest, claimed: `${claimed}`, recomputed: `${recomputed}` },
+        ...rest,
+        claimed: `${claimed}`,
+        recomputed: `${recomputed}`,
       })),
     )
   const terminal = createTerminal()
@@ -144,8 +151,11 @@ export async function earningsVerify(options: AccountOptions & { json: boolean }
   terminal.table(
     ['edge', 'from', 'to (UTC)', 'claimed, INXT', 'recomputed', ''],
     payments.map(({ address, epoch, claimed, recomputed }) => [
-      ...[address ?? 'not registered', timeText(epoch.start), timeText(epoch.end)],
-      ...[amountText(claimed, 'down'), amountText(recomputed, 'down')],
+      address ?? 'not registered',
+      timeText(epoch.start),
+      timeText(epoch.end),
+      amountText(claimed, 'down'),
+      amountText(recomputed, 'down'),
       claimed === recomputed ? terminal.paint('green', 'equal') : terminal.paint('red', 'different'),
     ]),
   )

@@ -37,7 +37,8 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
   const name =
     typed === undefined ? nameFrom(packageJson?.name ?? basename(process.cwd())) : await siteLabel(typed)
   const project: ProjectFile = {
-    ...{ name, folder },
+    name,
+    folder,
     ...(build !== undefined && { build }),
     ...(folder === '.' && { ignore: [projectFileName] }),
     ...(options.network !== undefined && { network: options.network }),

@@ -21,9 +21,12 @@ interface MachinesOptions extends NetworkOptions {
 export async function machines(options: MachinesOptions): Promise<void> {
   const network = await findEdges(options)
   const needs = {
-    ...{ processors: options.cpu, memoryBytes: options.memory, priceMaxInxt: options.priceMax },
+    processors: options.cpu,
+    memoryBytes: options.memory,
+    priceMaxInxt: options.priceMax,
     countries: options.country,
-    ...{ bytesPerS: options.bandwidth && 125_000 * options.bandwidth, architecture: options.arch },
+    bytesPerS: options.bandwidth && 125_000 * options.bandwidth,
+    architecture: options.arch,
   }
   const isAsked = needs.processors > 0 || needs.memoryBytes > 0
   const found = (await readMachines(network, needs, options.near)).map(machine => {
@@ -43,9 +46,14 @@ export async function machines(options: MachinesOptions): Promise<void> {
   terminal.table(
     ['machine', 'country', 'processors', 'memory', 'Mbit/s', 'alive', 'INXT a month', 'round trip', ''],
     found.map(({ edge, country, cpu, memoryBytes, priceInxt, rttMs, why, measured }) => [
-      ...[edge, country ?? 'unknown', `${cpu}`, sizeText(memoryBytes)],
+      edge,
+      country ?? 'unknown',
+      `${cpu}`,
+      sizeText(memoryBytes),
       ...(measured === undefined ? ['unknown', 'unknown'] : measuredTexts(measured)),
-      ...[`${priceInxt}`, rttMs === null ? 'unknown' : durationText(rttMs), why ?? 'fits'],
+      `${priceInxt}`,
+      rttMs === null ? 'unknown' : durationText(rttMs),
+      why ?? 'fits',
     ]),
   )
   terminal.line()

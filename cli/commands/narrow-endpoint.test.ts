@@ -44,8 +44,10 @@ describe('an endpoint with narrow ranges', () => {
     const registryFile = join(chain.folder, 'registry.bin')
     const changeBlocks = openChangeBlocks(join(chain.folder, 'changes.bin'))
     follower = await followChain({
-      ...{ rpc: chain.rpc, addresses: chain.addresses },
-      ...{ checkpointFile: registryFile, checkpointMs: 0 },
+      rpc: chain.rpc,
+      addresses: chain.addresses,
+      checkpointFile: registryFile,
+      checkpointMs: 0,
       onBlock({ block, labels }) {
         if (block !== undefined) changeBlocks.add(block, labels)
       },
@@ -66,7 +68,9 @@ describe('an endpoint with narrow ranges', () => {
       },
     }
     const routes = createRegistryRoutes({
-      ...{ registry: follower.registry, changeBlocks, now: realClock.now },
+      registry: follower.registry,
+      changeBlocks,
+      now: realClock.now,
       file: registryFile,
     })
     const server = createServer(async ({ url = '' }, response) => {
@@ -123,7 +127,9 @@ describe('an endpoint with narrow ranges', () => {
     }
     const url = `http://127.0.0.1:${edges[0]!.httpPort}`
     const started = await followChain({
-      ...{ rpc: counting, addresses: chain.addresses, edges: [`${url}/false`, url] },
+      rpc: counting,
+      addresses: chain.addresses,
+      edges: [`${url}/false`, url],
       onWarning: (_, what) => warnings.push(what),
     })
     try {

@@ -30,7 +30,11 @@ export async function powersShow(options: AccountOptions & { json: boolean }): P
   terminal.table(
     ['contract', 'power', 'holder', 'from', 'to', ''],
     grants.map(({ contract, power, holder, startsAt, endsAt, isLocked }) => [
-      ...[contract, power, holder, dayText(startsAt), endsAt === 0 ? '' : dayText(endsAt)],
+      contract,
+      power,
+      holder,
+      dayText(startsAt),
+      endsAt === 0 ? '' : dayText(endsAt),
       isLocked ? 'final' : '',
     ]),
   )

@@ -58,8 +58,12 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   const address = '127.0.0.1'
   const open = async (routes: Routes) => {
     const ingress = createIngress({
-      ...{ suffixes: ['inxt'], ownHosts: [address], routes, meter: createMeter() },
-      ...{ sites: { find: () => 'unknown' as const }, content: {} as Content },
+      suffixes: ['inxt'],
+      ownHosts: [address],
+      routes,
+      meter: createMeter(),
+      sites: { find: () => 'unknown' as const },
+      content: {} as Content,
     })
     const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter: createMeter() })
     t.after(() => server.close(0))
@@ -70,7 +74,10 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   const edges = await Promise.all([honest, honest, ...liars.map(lying)].map(open))
   // Nothing listens on the port of a closed server.
   const gone = await serveHttp({
-    ...{ address, port: 0, log: silentLog, meter: createMeter() },
+    address,
+    port: 0,
+    log: silentLog,
+    meter: createMeter(),
     ingress: () => assert.fail('it is closed'),
   })
   await gone.close(0)

@@ -102,7 +102,9 @@ async function change(request: {
   const { folder } = options
   const changed = await switchVersion({
     ...sessionOptions(options, network, terminal),
-    ...{ name, root, folder },
+    name,
+    root,
+    folder,
   })
   const receiptFile = await keepReceipts(changed, network.suffix)
   if (options.json) return printJson({ ...changed, receiptFile })

@@ -8,8 +8,13 @@ import { edgeAccount } from '../read-edge-settings.ts'
 /** `data` is the data folder of the edge. Faults as `readPageFiles` and `createDashboard`. */
 export function dashboardOfEdge(data: string, settings: Settings): Handler {
   const self = {
-    ...{ number: 1, address: settings['edge.address'], dnsPort: settings['dns.port'], pid: 0 },
-    ...{ httpPort: settings['http.port'], httpsPort: settings['http.tlsPort'], overlayPort: 0 },
+    number: 1,
+    address: settings['edge.address'],
+    dnsPort: settings['dns.port'],
+    pid: 0,
+    httpPort: settings['http.port'],
+    httpsPort: settings['http.tlsPort'],
+    overlayPort: 0,
   }
   const options = { ...edgeAccount(data, settings), knownEdges: [self] }
   const open = async (): Promise<Handler> => {

@@ -77,7 +77,9 @@ export class NetworkAnswers {
     const own = claims.find(({ claim }) => claim.owner === account)
     const isServed = result.kind === 'served' && result.claim.owner === account
     return {
-      ...{ domain, isServed, state: resultText(result) },
+      domain,
+      isServed,
+      state: resultText(result),
       nameServers: own === undefined || isServed ? [] : nameServersOf(own.claim, edges),
     }
   }

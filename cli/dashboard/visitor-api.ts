@@ -93,7 +93,10 @@ export class VisitorRoutes implements AsyncDisposable {
     if (!Object.hasOwn(actions, name)) throw nothingAt(pathname)
     const [given, network] = await Promise.all([sent(), this.#findNetwork()])
     const context = {
-      ...{ network, options: this.#options, address, openWallet },
+      network,
+      options: this.#options,
+      address,
+      openWallet,
       folder: () => this.#folders.pathOf(address),
     }
     return this.#requests.respond(address, page =>
@@ -116,7 +119,9 @@ export class VisitorRoutes implements AsyncDisposable {
     await using chain = await openChainFor(this.#options)
     const [edges, { eth, inxt }] = await Promise.all([ownEdges(chain, address), chain.balancesOf(address)])
     return {
-      ...{ address, ethWei: `${eth}`, inxtWei: `${inxt}` },
+      address,
+      ethWei: `${eth}`,
+      inxtWei: `${inxt}`,
       edges: edges.flatMap(({ addresses: [first] }) => first ?? []),
     }
   }
@@ -131,10 +136,17 @@ export class VisitorRoutes implements AsyncDisposable {
     const { files, bytes, ownership, changes, gasWei, rentWei, skipped, foldersWithoutIndex, ruleNotes } =
       plan
     return {
-      ...{ name, files, bytes, ownership, gasWei: `${gasWei}`, rentWei: `${rentWei}` },
-      ...{ changes: changes.slice(0, changesShown), changed: changes.length },
+      name,
+      files,
+      bytes,
+      ownership,
+      gasWei: `${gasWei}`,
+      rentWei: `${rentWei}`,
+      changes: changes.slice(0, changesShown),
+      changed: changes.length,
       skipped: skipped.flatMap(({ path }) => (path === ignoreFile ? [] : path)).slice(0, changesShown),
-      ...{ foldersWithoutIndex, ruleNotes },
+      foldersWithoutIndex,
+      ruleNotes,
     }
   }
 

@@ -94,7 +94,8 @@ export const actions: Readonly<Record<string, Action>> = {
   async deposit(context, { amount: typed }) {
     const amount = requireAmount(typed)
     return changeAccount(context, async ({ chain, account }) => ({
-      ...{ title: `deposit ${typed} INXT`, inxt: amount },
+      title: `deposit ${typed} INXT`,
+      inxt: amount,
       calls: await depositCalls(chain, context.address, account, amount),
     }))
   },
@@ -102,7 +103,8 @@ export const actions: Readonly<Record<string, Action>> = {
   async 'set-daily-max'(context, { amount: typed }) {
     const dailyMax = requireAmount(typed)
     return changeAccount(context, async ({ chain, account }) => ({
-      ...{ title: `edges take at most ${typed} INXT a day`, inxt: 0n },
+      title: `edges take at most ${typed} INXT a day`,
+      inxt: 0n,
       calls: await ruleCalls(chain, account, { dailyMax }),
     }))
   },

@@ -53,7 +53,10 @@ function forward(
   const { method, url, headers } = incoming
   const outgoing = request(
     {
-      ...{ host: edge.address, port: edge.httpPort, method, path: url },
+      host: edge.address,
+      port: edge.httpPort,
+      method,
+      path: url,
       headers: { ...headers, host: `${host}:${edge.httpPort}` },
     },
     answer => {

@@ -23,17 +23,29 @@ export async function startDevnetResolver(
   const log = createLog({ name: 'resolver', level: 'error' })
   try {
     const running = await startLocalResolver({
-      ...{ dot: [], doh: [], certificate: undefined },
-      ...{ listen: [{ address, port: dnsPort }], allow: [], page: { address, port: pagePort } },
+      dot: [],
+      doh: [],
+      certificate: undefined,
+      listen: [{ address, port: dnsPort }],
+      allow: [],
+      page: { address, port: pagePort },
       recursion: {
         roots: settingDefinitions['domains.roots'].default.split(','),
-        ...{ serverPort: 53, forwards: [], anchors: rootAnchors, negativeAnchors: [] },
-        ...{ cacheBytesMax, staleMaxS: 86_400 },
+        serverPort: 53,
+        forwards: [],
+        anchors: rootAnchors,
+        negativeAnchors: [],
+        cacheBytesMax,
+        staleMaxS: 86_400,
       },
       network: await resolverNetwork(network, stack, log),
-      ...{ lists: { hosts: [], block: [], allow: [], records: [] }, privateDomains: [], queryLog: 'off' },
+      lists: { hosts: [], block: [], allow: [], records: [] },
+      privateDomains: [],
+      queryLog: 'off',
       folder: join(data, 'resolver'),
-      ...{ gateway: undefined, cacheFile: undefined, log },
+      gateway: undefined,
+      cacheFile: undefined,
+      log,
     })
     return stack.use(running)
   } catch (error) {

@@ -80,7 +80,11 @@ function figuresOf(status: EdgeStatus): EdgeFigures {
     return ms === null || host === status.address ? [] : [[host, ms] as const]
   })
   return {
-    ...{ version, startedAt, memoryBytes, closedPorts, isExcluded },
+    version,
+    startedAt,
+    memoryBytes,
+    closedPorts,
+    isExcluded,
     content: { blocks: content.blocks, bytes: content.bytes, bytesMax: content.bytesMax },
     chain: { height: chain.height, healthy: chain.healthy, behindMs: chain.behindMs },
     requests: counts['http.requests'] ?? 0,

@@ -12,7 +12,8 @@ const askedMax = 2
 export function openPaymentOverviews(chain: OpenChain): PaymentOverviews {
   const { rpc, addresses } = chain
   return new PaymentOverviews({
-    ...{ rpc, addresses },
+    rpc,
+    addresses,
     registeredEdges: () => listEdges(chain),
     async reports(from, until) {
       const edges = (await listEdges(chain)).flatMap(({ addresses: [address], httpPort }) =>

@@ -71,7 +71,11 @@ export class PaymentOverviews {
       this.#recent(now, peerKey),
     ])
     return summarizeEarnings({
-      ...{ now, peerKey, address, reports, earnings },
+      now,
+      peerKey,
+      address,
+      reports,
+      earnings,
       payments: await this.#sources.paymentsTo(entry),
       hasApprovers: async payer => (await this.#fundsOf(payer)).approversFrom !== 0,
     })

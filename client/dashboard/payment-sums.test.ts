@@ -44,7 +44,11 @@ test('an account shows its own spending, and until when it lasts', () => {
 test('an edge shows what is due, what nobody pays, and a forecast', async () => {
   const earnings = [earning(0, 3n), earning(day, 5n), earning(day, 9n, stranger)]
   const sources = {
-    ...{ now: 2 * day, peerKey: '0x1', address: '192.0.2.1', reports: new Map(), earnings },
+    now: 2 * day,
+    peerKey: '0x1',
+    address: '192.0.2.1',
+    reports: new Map(),
+    earnings,
     payments: [{ start: 0, end: day, amount: 2n }],
     hasApprovers: async (one: string) => one === payer,
   }
@@ -60,7 +64,12 @@ test('a row opens to the reports behind it, whose amounts have the same sum', ()
   const row = { day: '1970-01-01', site: 'mysite', service: 'traffic' }
   assert.deepEqual(receiptsOf(earnings, edges, { ...row, payer }), [
     {
-      ...{ edge: '2001:db8::1', payer, unit: 'bytes', amount: 2000, wei: '7', isConfirmed: false },
+      edge: '2001:db8::1',
+      payer,
+      unit: 'bytes',
+      amount: 2000,
+      wei: '7',
+      isConfirmed: false,
       url: 'http://[2001:db8::1]:80/inxt/usage-reports?from=0&until=61',
     },
   ])

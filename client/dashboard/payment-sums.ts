@@ -105,7 +105,8 @@ export function summarizeAccount(
   const until = fundedUntil(account, now)
   return {
     address: payer,
-    ...{ balanceWei: `${account.balance}`, dailyMaxWei: `${account.dailyMax}` },
+    balanceWei: `${account.balance}`,
+    dailyMaxWei: `${account.dailyMax}`,
     fundedUntil: until === undefined ? null : until * 1000,
     warnsFrom: until === undefined ? null : (until - 7 * dayS) * 1000,
     withdrawal:
@@ -154,7 +155,9 @@ export function receiptsOf(
     const host = address.includes(':') ? `[${address}]` : address
     const span = `from=${Math.min(...starts)}&until=${Math.max(...starts) + 1}`
     return {
-      ...{ edge: address, payer: by, unit: use.unit },
+      edge: address,
+      payer: by,
+      unit: use.unit,
       amount: group.reduce((all, part) => all + part.use.amount, 0),
       wei: `${sum(group.map(part => part.use.cost))}`,
       isConfirmed: group.every(({ isConfirmed }) => isConfirmed),
@@ -197,8 +200,10 @@ export async function summarizeEarnings(sources: EarningSources): Promise<Earnin
   const sinceS = Math.max(dayS, now - Math.min(now, ...earnings.map(({ start }) => start)))
   const total = sum(earnings.map(({ amount }) => amount))
   return {
-    ...{ peerKey, address },
-    ...{ dueWei: `${totalOf(true)}`, lostWei: `${totalOf(false)}` },
+    peerKey,
+    address,
+    dueWei: `${totalOf(true)}`,
+    lostWei: `${totalOf(false)}`,
     dueSince: Number.isFinite(dueSince) ? 1000 * dueSince : null,
     paidWei: `${sum(payments.map(({ amount }) => amount))}`,
     monthWei: `${(total * BigInt(daysShown * dayS)) / BigInt(sinceS)}`,

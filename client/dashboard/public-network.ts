@@ -37,7 +37,8 @@ export class PublicNetwork {
     this.#sources = sources
     const { rpc, addresses } = sources
     this.payments = new PaymentOverviews({
-      ...{ rpc, addresses },
+      rpc,
+      addresses,
       registeredEdges: () => this.#registered(),
       reports: (from, until) => this.#reports(from, until),
       paymentsTo: entry =>

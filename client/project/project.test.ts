@@ -32,8 +32,12 @@ test('the usual generators are recognised by their files', () => {
 
 test('a project file is read, and each error is reported', () => {
   const whole = {
-    ...{ folder: 'dist', name: 'mysite', build: 'npm run build', ignore: ['*.map'] },
-    ...{ network: 'example', suffix: 'inxt.example.org' },
+    folder: 'dist',
+    name: 'mysite',
+    build: 'npm run build',
+    ignore: ['*.map'],
+    network: 'example',
+    suffix: 'inxt.example.org',
   }
   assert.deepEqual(parseProject(JSON.stringify(whole), 'inxt.json'), whole)
   const rows: [text: string, says: RegExp][] = [

@@ -57,7 +57,9 @@ export async function planPublication(
   return {
     ...summaryOf(name, imported),
     ownership: isFree ? 'free' : await ownershipOf(chain, [record.owner, record.delegate], publisher),
-    ...{ changes, expenses, gasWei: gas * (await readGasPrice(chain.rpc)).now },
+    changes,
+    expenses,
+    gasWei: gas * (await readGasPrice(chain.rpc)).now,
     rentWei: expenses.reduce((sum, { inxt }) => sum + inxt, 0n),
   }
 }

@@ -88,8 +88,14 @@ export function summaryOf(name: string, imported: Imported): FolderSummary {
   const { root, files, bytes, skipped, foldersWithoutIndex, ruleNotes } = imported
   const hiddenLeftOut = skipped.filter(({ path }) => /(^|\/)\.[^/]+\/?$/.test(path)).length
   return {
-    ...{ name, root: formatCid(root), files, bytes, hiddenLeftOut },
-    ...{ skipped, foldersWithoutIndex, ruleNotes },
+    name,
+    root: formatCid(root),
+    files,
+    bytes,
+    hiddenLeftOut,
+    skipped,
+    foldersWithoutIndex,
+    ruleNotes,
   }
 }
 

@@ -67,7 +67,9 @@ async function ensureStored(session: Session, request: SwitchRequest, cid: CID):
     try {
       await steps.step(`${edge.address} stores all of ${root}`, () =>
         requestEdge(edge, completePath, {
-          ...{ body: '{}', authorization: grant, timeoutMs: fetchTimeoutMs },
+          body: '{}',
+          authorization: grant,
+          timeoutMs: fetchTimeoutMs,
           signal: monitor.signalOf(edge),
         }),
       )

@@ -55,8 +55,14 @@ export async function openSession(options: SessionOptions, edges: readonly Netwo
   const { deadlineMs = defaultDeadlineMs } = options
   const opened = stack.move()
   return {
-    ...{ suffix: network.suffix, account, monitor, edges, allEdges: network.edges },
-    ...{ steps, deadlineMs, confirm },
+    suffix: network.suffix,
+    account,
+    monitor,
+    edges,
+    allEdges: network.edges,
+    steps,
+    deadlineMs,
+    confirm,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   }
 }

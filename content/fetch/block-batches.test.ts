@@ -60,7 +60,9 @@ const files = (count: number, seed = 0): Record<string, Uint8Array> =>
 
 const folders = (changed = 0): Promise<Fixture> =>
   buildFixture({
-    ...{ a: files(200), b: files(200, 200), c: { d: files(200, 400) } },
+    a: files(200),
+    b: files(200, 200),
+    c: { d: files(200, 400) },
     ...(changed > 0 && { e: { f: noise(5000 + changed, 900) } }),
   })
 

@@ -77,7 +77,12 @@ export function createReverseConnections(): ReverseConnections {
       return incoming => {
         const id = `${idPrefix}${++count}`
         const supplier: Supplier = {
-          ...{ client, roots: new Set<string>(), pending: [], outgoing: [], isClosed: false, wake() {} },
+          client,
+          roots: new Set<string>(),
+          pending: [],
+          outgoing: [],
+          isClosed: false,
+          wake() {},
         }
         suppliers.set(id, supplier)
         const close = (): void => {

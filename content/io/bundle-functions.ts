@@ -104,7 +104,9 @@ async function bundleFolder(esbuild: Esbuild, top: string, modules: readonly str
   const entries = modules.filter(isEntry).map(path => [path.replace(code, ''), join(top, path)])
   return build(esbuild, top, {
     entryPoints: Object.fromEntries(entries),
-    ...{ splitting: true, chunkNames: folder + shared, assetNames: folder + shared },
+    splitting: true,
+    chunkNames: folder + shared,
+    assetNames: folder + shared,
   })
 }
 
@@ -123,21 +125,31 @@ async function build(esbuild: Esbuild, top: string, options: BuildOptions): Prom
   const result = await esbuild
     .build({
       ...options,
-      ...{
-        absWorkingDir: top,
-        outdir,
-        write: false,
-        metafile: true,
-        bundle: true,
-        format: 'esm',
-        target: 'es2024',
-      },
-      ...{ platform: 'browser', conditions: ['workerd', 'worker', 'browser'], logLevel: 'silent' },
-      ...{ external: ['cloudflare:*', 'workerd:*'], plugins: [nodeModules], keepNames: true },
+      absWorkingDir: top,
+      outdir,
+      write: false,
+      metafile: true,
+      bundle: true,
+      format: 'esm',
+      target: 'es2024',
+      platform: 'browser',
+      conditions: ['workerd', 'worker', 'browser'],
+      logLevel: 'silent',
+      external: ['cloudflare:*', 'workerd:*'],
+      plugins: [nodeModules],
+      keepNames: true,
       define: { 'process.env.NODE_ENV': '"production"' },
       loader: {
-        ...{ '.js': 'jsx', '.mjs': 'jsx', '.wasm': 'copy', '.bin': 'copy' },
-        ...{ '.txt': 'text', '.html': 'text', '.sql': 'text', '.md': 'text', '.css': 'text', '.svg': 'text' },
+        '.js': 'jsx',
+        '.mjs': 'jsx',
+        '.wasm': 'copy',
+        '.bin': 'copy',
+        '.txt': 'text',
+        '.html': 'text',
+        '.sql': 'text',
+        '.md': 'text',
+        '.css': 'text',
+        '.svg': 'text',
       },
     } satisfies BuildOptions)
     .catch((error: Partial<BuildResult>) => {

@@ -91,7 +91,10 @@ describe('importFolder', () => {
     await symlink('a.txt', join(linked, 'b.txt'))
     await symlink('docs', join(linked, 'manual'))
     const copied = await folder({
-      ...{ 'a.txt': 'a', 'b.txt': 'a', 'docs/index.html': 'start', 'manual/index.html': 'start' },
+      'a.txt': 'a',
+      'b.txt': 'a',
+      'docs/index.html': 'start',
+      'manual/index.html': 'start',
     })
     assert.equal(await rootOf(linked), await rootOf(copied))
   })

@@ -33,8 +33,20 @@ async function scan(top: string, options?: SelectionOptions) {
 }
 
 const secrets = [
-  ...['.env', '.env.local', '.ENV', 'api/.env.production', '.npmrc', '.netrc', '.htpasswd', '.bash_history'],
-  ...['id_rsa', 'keys/id_ed25519', 'server.p12', 'wallet.jks', '.dev.vars', '.git-credentials'],
+  '.env',
+  '.env.local',
+  '.ENV',
+  'api/.env.production',
+  '.npmrc',
+  '.netrc',
+  '.htpasswd',
+  '.bash_history',
+  'id_rsa',
+  'keys/id_ed25519',
+  'server.p12',
+  'wallet.jks',
+  '.dev.vars',
+  '.git-credentials',
 ]
 const secretFolders = ['.git/', '.ssh/', '.aws/', 'sub/.git/', '.inxt/']
 
@@ -80,7 +92,12 @@ describe('the files of a site', () => {
     for (const hidden of [false, true]) {
       const { files, reasons } = await scan(top, { hidden })
       assert.deepEqual(files, [
-        ...['LICENSE', 'data.json', 'id_rsa.pub', 'index.html', 'slides.key', 'tls/root.pem'],
+        'LICENSE',
+        'data.json',
+        'id_rsa.pub',
+        'index.html',
+        'slides.key',
+        'tls/root.pem',
       ])
       assert.deepEqual(reasons, Object.fromEntries(expected.map(path => [path, 'secret'])))
     }
@@ -116,12 +133,10 @@ describe('the files of a site', () => {
     assert.deepEqual(await scan(top, { hidden: true }), {
       files: ['keep.draft.html', 'node_modules/z.js', 'sub/build/y'],
       reasons: {
-        ...{
-          '.inxtignore': 'ignored',
-          'Thumbs.db': 'ignored',
-          'a.draft.html': 'ignored',
-          'build/': 'ignored',
-        },
+        '.inxtignore': 'ignored',
+        'Thumbs.db': 'ignored',
+        'a.draft.html': 'ignored',
+        'build/': 'ignored',
       },
     })
   })
@@ -150,9 +165,16 @@ describe('the files of a site', () => {
     const { files, reasons } = await scan(top)
     assert.deepEqual(files, ['docs/index.html', 'index.html', 'manual/index.html', 'page.html'])
     assert.deepEqual(reasons, {
-      ...{ '.env': 'secret', '.git/': 'secret', 'env.txt': 'secret', 'config.txt': 'secret' },
-      ...{ 'docs/up': 'loop', 'manual/up': 'loop', passwd: 'outside', parent: 'outside' },
-      ...{ gone: 'broken', self: 'broken' },
+      '.env': 'secret',
+      '.git/': 'secret',
+      'env.txt': 'secret',
+      'config.txt': 'secret',
+      'docs/up': 'loop',
+      'manual/up': 'loop',
+      passwd: 'outside',
+      parent: 'outside',
+      gone: 'broken',
+      self: 'broken',
     })
   })
 

@@ -36,9 +36,21 @@ export function blocksFrom(
 ) {
   const meter = createMeter()
   const blocks = createBlocks({
-    ...{ store, gateway, meter, clock: realClock, providers: { find: async () => providers } },
-    ...{ memoryBytesMax: 8_000_000, requestsMax: 3, hedgeMs: 1000, roundsMax: 2, pauseMs: 1 },
-    ...{ timeoutMs: 5000, requestsPerProviderMax: 8, cacheTtlMs: 5000, coldBelow, banMs: 60_000 },
+    store,
+    gateway,
+    meter,
+    clock: realClock,
+    providers: { find: async () => providers },
+    memoryBytesMax: 8_000_000,
+    requestsMax: 3,
+    hedgeMs: 1000,
+    roundsMax: 2,
+    pauseMs: 1,
+    timeoutMs: 5000,
+    requestsPerProviderMax: 8,
+    cacheTtlMs: 5000,
+    coldBelow,
+    banMs: 60_000,
   })
   return { blocks, meter, store }
 }

@@ -216,7 +216,10 @@ async function fetchAll(
   }
   const nodes = new Map<string, NodeLinks>()
   await walk({
-    ...{ root, windowBlocks, blocksMax, signal: both },
+    root,
+    windowBlocks,
+    blocksMax,
+    signal: both,
     visit: (cid, totalBytes) => visit(cid, totalBytes).catch(fail),
     known: { linksOf: storedLinks.linksOf, visitStored },
     onNode: (node, links) => nodes.set(node, links),

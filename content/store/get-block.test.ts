@@ -304,7 +304,9 @@ describe('blocks', () => {
       const query = gateways.patient.get(
         { id: 'x', host, port: 80 },
         {
-          ...{ cid: block.cid, root: block.cid, bytesMax: 1000 },
+          cid: block.cid,
+          root: block.cid,
+          bytesMax: 1000,
           signal: new AbortController().signal,
         },
       )

@@ -48,7 +48,10 @@ test('scrubbing finds a damaged block that no reader requested, and stores its p
     const meter = createMeter()
     const lost = Promise.withResolvers<readonly string[]>()
     const store = await openDiskStore({
-      ...{ folder: home, bytesMax: 1e6, fsync: false, meter },
+      folder: home,
+      bytesMax: 1e6,
+      fsync: false,
+      meter,
       onLost: roots => lost.resolve(roots),
     })
     const blocks = [1, 2, 3].map(seed => blockOf(rawCodec, new Uint8Array(4096).fill(seed)))

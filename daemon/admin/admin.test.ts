@@ -24,7 +24,10 @@ test('the admin interface shows health, status, metrics and the log level', asyn
   const lifecycle: Lifecycle = { phase: 'starting', status: undefined }
   const log = { level: 'info', info: () => {} }
   const server = await serveHttp({
-    ...{ address: '127.0.0.1', port: 0, log: silentLog, meter: createMeter() },
+    address: '127.0.0.1',
+    port: 0,
+    log: silentLog,
+    meter: createMeter(),
     ingress: createAdminHandler(lifecycle, log),
   })
   t.after(() => server.close(0))

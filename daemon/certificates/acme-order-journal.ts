@@ -69,7 +69,9 @@ export class AcmeOrders {
       else await journal.remove(host)
     }
     return [...this.#entries].map(([host, entry]) => ({
-      ...{ host, at: entry.at, tries: entry.tries },
+      host,
+      at: entry.at,
+      tries: entry.tries,
       isPlaced: this.#placedOf(entry) !== undefined,
     }))
   }
@@ -131,14 +133,20 @@ export class AcmeOrders {
         : { ...placed, csr: Buffer.from(placed.csr, 'base64url') }
     try {
       const chain = await orderCertificate(sessions.get(authority)!, {
-        ...{ names: [host], csr, prepare, thumbprint, types },
+        names: [host],
+        csr,
+        prepare,
+        thumbprint,
+        types,
         ...(replaces !== undefined && { replaces }),
         ...(placed && { placedUrl: placed.orderUrl }),
         onPlaced: orderUrl => {
           const kept = { authority, orderUrl, csr: Buffer.from(csr).toString('base64url'), key }
           return this.#write(host, { ...this.#entries.get(host)!, placed: kept })
         },
-        ...{ now: realClock.now, pause: delay, totalMs },
+        now: realClock.now,
+        pause: delay,
+        totalMs,
       })
       return { chain, key }
     } catch (error) {

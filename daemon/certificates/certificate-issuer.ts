@@ -79,19 +79,20 @@ export class CertificateIssuer {
       settings['certificates.authority'].split(',').map(directoryUrl => [
         directoryUrl,
         createSession({
-          ...{ directoryUrl, accountKey, send: transport.request, contact: contact === '' ? [] : [contact] },
+          directoryUrl,
+          accountKey,
+          send: transport.request,
+          contact: contact === '' ? [] : [contact],
           ...(kid && hmacKey && { external: { kid, hmacKey } }),
           now: Date.now,
         }),
       ]),
     )
     this.#orders = new AcmeOrders({
-      ...{
-        sessions: this.#sessions,
-        journal: this.#options.journal,
-        thumbprint: thumbprint(accountKey),
-        totalMs,
-      },
+      sessions: this.#sessions,
+      journal: this.#options.journal,
+      thumbprint: thumbprint(accountKey),
+      totalMs,
       prepare: challenge => this.#publishChallenge(challenge),
       types: ['tls-alpn-01', 'http-01'],
     })

@@ -20,7 +20,11 @@ function edge(admitted: () => readonly PeerId[]) {
   const peer = peerIdOf(publicKey)
   const meter = createMeter()
   const certificateSharing = new CertificateSharing({
-    ...{ self: peer, verify, meter, perHourMax: 3, date: () => now },
+    self: peer,
+    verify,
+    meter,
+    perHourMax: 3,
+    date: () => now,
     sign: bytes => Uint8Array.from(sign(null, bytes, privateKey)),
     seal: (to, text, about) => sealBox(text, publicKeyOf(to), about),
     open: (letter, about) => openSealedBox(letter, privateKey, about),

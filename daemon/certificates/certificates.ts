@@ -147,8 +147,13 @@ async function openAuthority(
     return self !== undefined && hasSite(host) && isNamedInDns(host, self)
   }
   const sharing = new CertificateSharing({
-    ...{ self: overlay.peer, sign: overlay.sign, verify: createVerify() },
-    ...{ seal: overlay.seal, open: overlay.openSealed, date: Date.now, meter },
+    self: overlay.peer,
+    sign: overlay.sign,
+    verify: createVerify(),
+    seal: overlay.seal,
+    open: overlay.openSealed,
+    date: Date.now,
+    meter,
     mayHave: createKeyAuthorization(edgesOf, isPending),
     get perHourMax() {
       return settings['certificates.sharesPerPeerPerHour']
@@ -156,8 +161,12 @@ async function openAuthority(
   })
   const issuer = new CertificateIssuer({ context, network, files, journal, sharing, edgesOf })
   const manager: CertificateManager = new CertificateManager({
-    ...{ isServed, meter, random: realRandom },
-    ...{ now: realClock.now, calendarNow: Date.now, after: realClock.after },
+    isServed,
+    meter,
+    random: realRandom,
+    now: realClock.now,
+    calendarNow: Date.now,
+    after: realClock.after,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
     proposalFor: certificate => issuer.proposalFor(certificate),
     challenge: host => issuer.tlsChallenge(host),

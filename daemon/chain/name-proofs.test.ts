@@ -18,15 +18,21 @@ const word = (byte: string): string => `0x${byte.repeat(32)}`
 /** A proof that cites a block with this number. */
 function citing(number: number): Uint8Array {
   const header = encodeHeader({
-    ...{
-      parentHash: word('01'),
-      sha3Uncles: word('02'),
-      miner: `0x${'00'.repeat(20)}`,
-      stateRoot: word('03'),
-    },
-    ...{ transactionsRoot: word('04'), receiptsRoot: word('05'), logsBloom: `0x${'00'.repeat(256)}` },
-    ...{ difficulty: '0x0', number: `0x${number.toString(16)}`, gasLimit: '0x1', gasUsed: '0x0' },
-    ...{ extraData: '0x', timestamp: '0x1', mixHash: word('06'), nonce: '0x0000000000000000' },
+    parentHash: word('01'),
+    sha3Uncles: word('02'),
+    miner: `0x${'00'.repeat(20)}`,
+    stateRoot: word('03'),
+    transactionsRoot: word('04'),
+    receiptsRoot: word('05'),
+    logsBloom: `0x${'00'.repeat(256)}`,
+    difficulty: '0x0',
+    number: `0x${number.toString(16)}`,
+    gasLimit: '0x1',
+    gasUsed: '0x0',
+    extraData: '0x',
+    timestamp: '0x1',
+    mixHash: word('06'),
+    nonce: '0x0000000000000000',
   })
   return encodeProof({ header, account: [], storage: [] })
 }

@@ -49,12 +49,10 @@ export async function openHeaders(
   const nodes = urls.map(url => createBeaconEndpoint({ url }))
   for (const node of nodes) stack.defer(() => node.close())
   const finality = createFinality({
-    ...{
-      network: network ?? beaconNetwork(name!, settings['chain.forks']),
-      checkpoint: kept,
-      endpoints: nodes,
-      onWarning,
-    },
+    network: network ?? beaconNetwork(name!, settings['chain.forks']),
+    checkpoint: kept,
+    endpoints: nodes,
+    onWarning,
   })
   const keep = async (): Promise<void> => {
     const root = finality.checkpoint()

@@ -18,7 +18,8 @@ export function reverseConnectionRoute(suppliers: Pick<ReverseConnections, 'conn
     [`GET ${supplyPath}`]: {
       bytesMax: 0,
       answer: async ({ client }) => ({
-        ...{ status: 101, protocol: supplyProtocol },
+        status: 101,
+        protocol: supplyProtocol,
         tunnel: suppliers.connect(client),
       }),
     },
@@ -45,7 +46,9 @@ export function openReverseConnections(
     connections.set(host, connection)
     await serveOverOwnConnection(
       {
-        ...{ host, port, path: supplyPath },
+        host,
+        port,
+        path: supplyPath,
         roots: () => pinnedSites.roots().complete.map(formatCid),
         read: async cid => {
           const block = await blocks.local(parseCid(cid))

@@ -79,7 +79,10 @@ test('repeats the request until the edge has read the registration of the name',
   const edges: Edge[] = [{ peer: self }, { peer: 'a' as PeerId }]
   await inviteEdges(
     {
-      ...{ self, replicas: 2, live: () => edges, responsible: () => edges },
+      self,
+      replicas: 2,
+      live: () => edges,
+      responsible: () => edges,
       providers: async () => (attempts === 3 ? edges : []),
       rootOfName: () => undefined,
       async ask() {

@@ -21,8 +21,13 @@ function setUp() {
   })
   const reports = new FailureReports()
   const acceptance = createAcceptance({
-    ...{ table, reports, changes, send: record => void sent.push(record), date: () => 1000 },
-    ...{ publishersOf: site => owners.get(site), isEdge: peer => peer === edge.id },
+    table,
+    reports,
+    changes,
+    send: record => void sent.push(record),
+    date: () => 1000,
+    publishersOf: site => owners.get(site),
+    isEdge: peer => peer === edge.id,
   })
   return { ...acceptance, sent, owners, table, reports, changes }
 }

@@ -110,9 +110,18 @@ export function serviceEntry(
   const { name, type, domain, hosts, port, weight, subtypes, text, check, expiresAt, publisher } = instance
   const label = hostLabelOf(name)
   return {
-    ...{ name, type, domain, host: label === undefined ? null : `${label}.${domain}.${suffix}` },
-    ...{ addresses: hosts, port, weight, subtypes },
+    name,
+    type,
+    domain,
+    host: label === undefined ? null : `${label}.${domain}.${suffix}`,
+    addresses: hosts,
+    port,
+    weight,
+    subtypes,
     tags: text.filter(({ length }) => length > 0).map(string => Buffer.from(string).toString('utf8')),
-    ...{ check, state, expiresAt, publisher },
+    check,
+    state,
+    expiresAt,
+    publisher,
   }
 }

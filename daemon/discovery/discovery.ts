@@ -96,17 +96,20 @@ export async function openDiscovery(
     return name && [name.owner, name.delegate]
   }
   const catalogue = createCatalogue({
-    ...{
-      table,
-      reports,
-      publishersOf,
-      livePeers: memoize(network.members, members => members.map(({ peer }) => peer)),
-      rttMs: rttMsOf(network, clients),
-    },
+    table,
+    reports,
+    publishersOf,
+    livePeers: memoize(network.members, members => members.map(({ peer }) => peer)),
+    rttMs: rttMsOf(network, clients),
   })
   const exchange = createExchange(context, network)
   const acceptance = createAcceptance({
-    ...{ table, reports, changes, publishersOf, send: exchange.send, date: now },
+    table,
+    reports,
+    changes,
+    publishersOf,
+    send: exchange.send,
+    date: now,
     isEdge: peer => network.members().some(edge => edge.peer === peer),
   })
   network.onChange(() => {
@@ -128,12 +131,18 @@ export async function openDiscovery(
     carried: catalogue.carried,
     withDevices: respond =>
       withSrp(withAccessLists(respond, createClosedDomains(table, changes, settings['edge.suffix'])), {
-        ...{ suffix: settings['edge.suffix'], edge: overlay.peer, registrars: devices.registrars },
-        ...{ names: srpNames, isLocal: createLocalNetworks(), now, log },
+        suffix: settings['edge.suffix'],
+        edge: overlay.peer,
+        registrars: devices.registrars,
+        names: srpNames,
+        isLocal: createLocalNetworks(),
+        now,
+        log,
       }),
     withZones: (names, domains, zones) =>
       withZonesBelow({
-        ...{ zones, version: () => changes.total },
+        zones,
+        version: () => changes.total,
         labelOf(apex) {
           const host = nameText(apex).slice(0, -1)
           return domains.labelOf(host) ?? labelBelow(settings['edge.suffix'], host)
@@ -141,16 +150,25 @@ export async function openDiscovery(
         domainsOf: label => catalogue.available(label).map(({ domain }) => domain),
         create: (site, label, domain) =>
           createServiceZone({
-            ...{ site, label, domain, names, suffix: foldCase(parseName(settings['edge.suffix'])) },
-            ...{ servers: serversOf(network), ttls: defaultTtls },
+            site,
+            label,
+            domain,
+            names,
+            suffix: foldCase(parseName(settings['edge.suffix'])),
+            servers: serversOf(network),
+            ttls: defaultTtls,
           }),
       }),
     service: createServiceAnswers(catalogue, site => changes.index(site), realClock.now),
     routes: discoveryRoutes({
-      ...{ suffix: settings['edge.suffix'], catalogue, changes, edge: overlay.peer },
+      suffix: settings['edge.suffix'],
+      catalogue,
+      changes,
+      edge: overlay.peer,
       accept: acceptance.accept,
       store: record => overlay.records.put(record),
-      ...{ now: realClock.now, after: realClock.after },
+      now: realClock.now,
+      after: realClock.after,
     }),
   }
 }

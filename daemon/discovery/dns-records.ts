@@ -73,8 +73,17 @@ function answered(instance: RegisteredInstance, priority: number): Answered {
   const { id, domain, type, name, subtypes, weight, port, text, hosts } = instance
   const labels = domain.split('.').slice(0, -1)
   return {
-    ...{ id, labels, type, name, subtypes, priority, weight, port, text },
-    ...{ addresses: addressesOf(hosts), instance },
+    id,
+    labels,
+    type,
+    name,
+    subtypes,
+    priority,
+    weight,
+    port,
+    text,
+    addresses: addressesOf(hosts),
+    instance,
   }
 }
 

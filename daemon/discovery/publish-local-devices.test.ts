@@ -7,16 +7,11 @@ import { createLinkPublisher } from './publish-local-devices.ts'
 import { signedRegistration } from './testing-registrations.ts'
 
 const printer: LinkService = {
-  ...{ name: 'Büro 2', type: '_ipp._tcp', subtypes: ['_color'], port: 631 },
-  ...{
-    text: [
-      Buffer.from('rp=print'),
-      Buffer.alloc(255),
-      Buffer.alloc(255),
-      Buffer.alloc(255),
-      Buffer.alloc(255),
-    ],
-  },
+  name: 'Büro 2',
+  type: '_ipp._tcp',
+  subtypes: ['_color'],
+  port: 631,
+  text: [Buffer.from('rp=print'), Buffer.alloc(255), Buffer.alloc(255), Buffer.alloc(255), Buffer.alloc(255)],
   addresses: ['192.0.2.2'],
 }
 
@@ -27,7 +22,10 @@ async function setUp() {
   const record = await signedRegistration()
   const state = { now: 0, isOnline: true }
   const publisher = createLinkPublisher({
-    ...{ edge: () => 'edge', isTied: true, allow: [], now: () => state.now },
+    edge: () => 'edge',
+    isTied: true,
+    allow: [],
+    now: () => state.now,
     async register(_type, { name, edge, isTied }) {
       if (!state.isOnline) throw new Fault('net/unreachable', 'no edge answers')
       assert.deepEqual([edge, isTied], ['edge', true])

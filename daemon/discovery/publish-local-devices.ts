@@ -95,10 +95,17 @@ function offerOf(
   { allow, isTied }: LinkPublisherOptions,
 ): Offer {
   return {
-    ...{ name, hosts: addresses.toSorted().slice(0, 4), port, weight: 1 },
+    name,
+    hosts: addresses.toSorted().slice(0, 4),
+    port,
+    weight: 1,
     subtypes: subtypes.toSorted().slice(0, 16),
     text: textOf(text),
-    ...{ check: 'none', allow, state: 'passing', edge: '', isTied },
+    check: 'none',
+    allow,
+    state: 'passing',
+    edge: '',
+    isTied,
   }
 }
 

@@ -29,21 +29,30 @@ function setUp() {
   const reports = new FailureReports()
   const publishersOf = (site: string) => (site === 'mysite' ? [owner.address] : undefined)
   const catalogue = createCatalogue({
-    ...{
-      table,
-      reports,
-      publishersOf,
-      livePeers: () => edges,
-      rttMs: edge => rttMs[edge.slice(0, 4).trim()],
-    },
+    table,
+    reports,
+    publishersOf,
+    livePeers: () => edges,
+    rttMs: edge => rttMs[edge.slice(0, 4).trim()],
   })
   const { accept } = createAcceptance({
-    ...{ table, reports, changes, publishersOf, isEdge: () => true, send: () => {}, date: () => 1000 },
+    table,
+    reports,
+    changes,
+    publishersOf,
+    isEdge: () => true,
+    send: () => {},
+    date: () => 1000,
   })
   const stored: SignedRecord[] = []
   const timers: (() => void)[] = []
   const routes = discoveryRoutes({
-    ...{ suffix: 'inxt', edge: 'here', catalogue, changes, accept, now: () => 0 },
+    suffix: 'inxt',
+    edge: 'here',
+    catalogue,
+    changes,
+    accept,
+    now: () => 0,
     store: async record => stored.push(record),
     after: (_delayMs, action) => {
       timers.push(action)

@@ -111,7 +111,9 @@ async function listServices(
     serviceEntry(instance, states.get(instance)!, suffix),
   )
   return {
-    ...{ index: changes.index(site), edge: options.edge, client },
+    index: changes.index(site),
+    edge: options.edge,
+    client,
     services: services.filter(({ tags }) => tag === null || tags.includes(tag)),
     ...(query.get('records') === 'all' && {
       records: nearest.map(instance => Buffer.from(encodeRecord(instance.record)).toString('base64url')),

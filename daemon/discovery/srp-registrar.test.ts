@@ -19,7 +19,8 @@ async function setUp(names = new SrpNames()) {
   const log: string[] = []
   const record = await signedRegistration()
   const registrar: DomainRegistrar = {
-    ...{ domain: 'lab.mysite', allow: [] },
+    domain: 'lab.mysite',
+    allow: [],
     async register(type, { name, hosts, port, isTied }, leaseMs) {
       log.push(`+${name} ${type} ${hosts} ${port} ${leaseMs / 1000} ${isTied}`)
       return { ...record, key: `${record.key}${port}` }
@@ -29,8 +30,13 @@ async function setUp(names = new SrpNames()) {
   const other = Uint8Array.of(1)
   const state = { now: 0, registrars: [registrar] }
   const respond = withSrp(() => other, {
-    ...{ names, suffix: 'inxt', edge: 'edge', registrars: () => state.registrars, now: () => state.now },
-    ...{ isLocal: address => address.startsWith('192.0.2.'), log: silentLog },
+    names,
+    suffix: 'inxt',
+    edge: 'edge',
+    registrars: () => state.registrars,
+    now: () => state.now,
+    isLocal: address => address.startsWith('192.0.2.'),
+    log: silentLog,
   })
   /** The response code, or `other` if the responder behind it answered. */
   const send = async (packet: Uint8Array, address = '192.0.2.5'): Promise<string> => {

@@ -100,8 +100,17 @@ async function apply(
     for (const service of isLeaving ? [] : services) {
       const { name, type, port, subtypes, text } = service
       const offer = {
-        ...{ name, hosts, port, weight: 1, subtypes: subtypes.slice(0, 16), text: encodeText(text) },
-        ...({ check: 'none', allow, state: 'passing', edge, isTied: true } as const),
+        name,
+        hosts,
+        port,
+        weight: 1,
+        subtypes: subtypes.slice(0, 16),
+        text: encodeText(text),
+        check: 'none',
+        allow,
+        state: 'passing' as const,
+        edge,
+        isTied: true,
       }
       const before = names.recordOf(instanceKey(domain, service))
       const record = await register(type, offer, 1000 * grantedS)
@@ -127,6 +136,9 @@ function replyTo(
   return encodeMessage({
     id: (packet[0]! << 8) | packet[1]!,
     flags: flagBits.QR | opcodeBits(opcodes.UPDATE) | rcode,
-    ...{ questions: [], answers: [], authorities: [], additionals: granted === undefined ? [] : [lease] },
+    questions: [],
+    answers: [],
+    authorities: [],
+    additionals: granted === undefined ? [] : [lease],
   })
 }

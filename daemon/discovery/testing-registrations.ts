@@ -46,17 +46,18 @@ export async function signedRegistration(
   const site = domain.split('.').at(-1)!
   const signature = await by.wallet.signMessage(admissionText(site, machine.id, untilAt))
   const registration: Registration = {
-    ...{
-      name: 'demo',
-      hosts: ['192.0.2.1'],
-      port: 8000,
-      weight: 1,
-      subtypes: [],
-      text: '',
-      check: 'none',
-      allow: [],
-    },
-    ...{ state: 'passing', edge: '', isTied: false, admission: { untilAt, signature } },
+    name: 'demo',
+    hosts: ['192.0.2.1'],
+    port: 8000,
+    weight: 1,
+    subtypes: [],
+    text: '',
+    check: 'none',
+    allow: [],
+    state: 'passing',
+    edge: '',
+    isTied: false,
+    admission: { untilAt, signature },
     ...changes,
   }
   const key = registrationKey(domain, type, registration)

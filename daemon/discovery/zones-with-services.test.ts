@@ -18,7 +18,9 @@ test('only signed zones get zones below them, and the array stays while they are
   let domains = ['mysite', 'lab.mysite', 'deep.lab.mysite']
   let version = 1
   const all = withZonesBelow({
-    ...{ zones: () => zones, version: () => version, domainsOf: () => domains },
+    zones: () => zones,
+    version: () => version,
+    domainsOf: () => domains,
     labelOf: apex => nameText(apex).split('.')[0],
     create: (site: Name, _label, domain) => createUnavailableZone(parseName(`${domain}.${nameText(site)}`)),
   })

@@ -22,7 +22,12 @@ export async function serveDoh(options: ServeTlsOptions): Promise<TlsListener> {
     return response instanceof Promise ? response.then(withSize) : withSize(response)
   }
   const server = await serveHttp({
-    ...{ address, port, ingress, log, meter: dnsMeter(meter), limits: limitsOf(options) },
+    address,
+    port,
+    ingress,
+    log,
+    meter: dnsMeter(meter),
+    limits: limitsOf(options),
     secure: { certificates: { find: () => certificate }, ...(onHandshake && { onHandshake }) },
   })
   return {

@@ -33,7 +33,8 @@ test('allows every edge if the owner left it open, otherwise listed and presigne
   const unsignedZone = zoneOf('signed.example', '@ 60 A 192.0.2.1\n@ 60 AAAA 2001:db8::2')
   const apex = parseName('signed.example')
   const presigned = withPresignedAddresses(unsignedZone, {
-    ...{ site: 'shop', owners: [apex] },
+    site: 'shop',
+    owners: [apex],
     sets: {
       // Admits only 192.0.2.1 and always returns it.
       choose(name, type) {

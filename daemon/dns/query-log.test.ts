@@ -15,7 +15,9 @@ const respond = createResponder({
 })
 const sections = { answers: [], authorities: [], additionals: [] }
 const packet = encodeMessage({
-  ...{ id: 1, flags: 0, ...sections },
+  id: 1,
+  flags: 0,
+  ...sections,
   questions: [{ name: parseName('Nobody.inxt'), type: 1, class: 1 }],
 })
 const client = { address: '192.0.2.77', port: 4711 }

@@ -21,8 +21,11 @@ const edges = ['1', '2', '3'].map(
 )
 const respondWith = (zones: () => readonly Zone[]) =>
   createResponder({
-    ...{ suffixes: [], zones, names: { site: () => undefined, serial: () => 0 } },
-    ...{ edges: { near: () => [], servers: () => [] }, meter: createMeter() },
+    suffixes: [],
+    zones,
+    names: { site: () => undefined, serial: () => 0 },
+    edges: { near: () => [], servers: () => [] },
+    meter: createMeter(),
   })
 const registry = { claims: () => claims, edges: () => edges }
 const respond = withClaimedDomains(

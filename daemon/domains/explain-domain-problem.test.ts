@@ -62,7 +62,10 @@ const rows: readonly Row[] = [
 for (const [what, result, kept, surroundings, expected] of rows) {
   test(what, () => {
     const status: ClaimStatus = {
-      ...{ domain: 'shop.test', result, resultKind: result.kind, checkedAt: 0 },
+      domain: 'shop.test',
+      result,
+      resultKind: result.kind,
+      checkedAt: 0,
       confirmed: kept && { claim, delegation: kept, clearAt: 0 },
     }
     const problem = problemOf(status, { ...context, ...surroundings })

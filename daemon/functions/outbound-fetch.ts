@@ -39,14 +39,12 @@ export function createOutbound(
     const hasBody = fields.some(([name]) => /^(content-length|transfer-encoding)$/i.test(name))
     const outcome = await open(origin)
       .request({
-        ...{
-          method,
-          path: pathname + search,
-          fields: endToEnd(fields),
-          upgrade: undefined,
-          client: '',
-          signal,
-        },
+        method,
+        path: pathname + search,
+        fields: endToEnd(fields),
+        upgrade: undefined,
+        client: '',
+        signal,
         body: hasBody ? body : undefined,
       })
       .catch(error => {

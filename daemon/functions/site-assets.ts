@@ -16,9 +16,16 @@ export function assetsOf(pipeline: Pipeline, host: string, now: () => number): B
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'Files are only read.')
     const own = /^(host|content-length)$/i
     const response = await pipeline.handler!({
-      ...{ method, target: url, version: '1.1', secure: false, client: '', body: noBody, receivedAt: now() },
+      method,
+      target: url,
+      version: '1.1',
+      secure: false,
+      client: '',
+      body: noBody,
+      receivedAt: now(),
       fields: [['Host', host], ...endToEnd(fields).filter(([name]) => !own.test(name))],
-      ...{ signal, isForFiles: true },
+      signal,
+      isForFiles: true,
     })
     return {
       status: response.status,

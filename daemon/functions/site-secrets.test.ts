@@ -36,7 +36,10 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
   }
   const edges = names.map(self => {
     const values = new ReplicatedValues({
-      ...{ self, now, store: stores.get(self)!.store, edgesOf: () => state.live },
+      self,
+      now,
+      store: stores.get(self)!.store,
+      edgesOf: () => state.live,
       async ask(peer, question) {
         const isServing = state.live.includes(self) || mayHandOver(question.site, question.kind)
         if (!state.live.includes(peer) || !isServing) throw new Fault('net/unreachable', peer)
@@ -80,9 +83,16 @@ test('only the owner changes a secret, and an old value never comes back', async
   await secrets.set('mysite', second)
   await secrets.set('mysite', second)
   const refusedOnes: readonly unknown[] = [
-    ...[first, signed('x', now + 2, { by: stranger }), signed('x', now + 2, { name: 'other' })],
-    ...[signed('x', now + 400_000), { ...second, at: now + 2 }, { ...second, value: 'x' }],
-    ...[{}, null, signed('x'.repeat(9000), now + 2), signed('x', now + 2, { key: 'no name' })],
+    first,
+    signed('x', now + 2, { by: stranger }),
+    signed('x', now + 2, { name: 'other' }),
+    signed('x', now + 400_000),
+    { ...second, at: now + 2 },
+    { ...second, value: 'x' },
+    {},
+    null,
+    signed('x'.repeat(9000), now + 2),
+    signed('x', now + 2, { key: 'no name' }),
   ]
   for (const one of refusedOnes) await assert.rejects(secrets.set('mysite', one), { code: 'publish/refused' })
   // Another edge that is admitted states a higher version.

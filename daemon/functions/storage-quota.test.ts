@@ -6,7 +6,9 @@ test('the sites of an owner share a quarter of the space', () => {
   const sites = ['a', 'a schedules', 'b', 'c', 'other']
   const clock = { now: 0 }
   const share = createOwnerShares({
-    ...{ bytesMax: 1200, sites: () => sites, now: () => clock.now },
+    bytesMax: 1200,
+    sites: () => sites,
+    now: () => clock.now,
     ownerOf: label => (label.length === 1 ? 'Ann' : undefined),
   })
   assert.deepEqual(['a', 'b schedules', 'other', 'new'].map(share), [100, 100, 300, 300])

@@ -13,7 +13,9 @@ const now = 1_800_000_000_000
 function setUp() {
   const commands: string[] = []
   const routes = commandRoute({
-    ...{ self: 'self', date: () => now, now: () => 0 },
+    self: 'self',
+    date: () => now,
+    now: () => 0,
     publishersOf: name => (name === 'myapp' ? [owner.address.toLowerCase()] : undefined),
     async execute(name, service, command) {
       commands.push(`${name} ${service} ${command.join(' ')}`)

@@ -14,8 +14,14 @@ import type { Network } from '../live-network.ts'
 import { createMachinesRoute, nearestCountries } from './machines-route.ts'
 
 const offer: Offer = {
-  ...{ processors: 2, memoryBytes: 2 ** 30, cpuHourInxt: 0.01, gbMonthInxt: 0.1 },
-  ...{ diskBytes: 2 ** 30, bytesPerS: 12_500_000, architecture: 'amd64', country: 'DE' },
+  processors: 2,
+  memoryBytes: 2 ** 30,
+  cpuHourInxt: 0.01,
+  gbMonthInxt: 0.1,
+  diskBytes: 2 ** 30,
+  bytesPerS: 12_500_000,
+  architecture: 'amd64',
+  country: 'DE',
 }
 const small = { ...offer, processors: 0.1, country: 'AT' }
 const record = (publisher: string, key: string, value: Uint8Array, sequence = 1) =>

@@ -75,8 +75,11 @@ export function questionOf(query: URLSearchParams): Question {
   if (!countries.every(country => /^[A-Z]{2}$/.test(country)))
     throw new Fault('input/invalid', 'country must have two capital letters')
   const needs = {
-    ...{ processors: amount('cpu') ?? 0, memoryBytes: amount('memory') ?? 0, countries },
-    ...{ bytesPerS: amount('bandwidth'), priceMaxInxt: amount('price') },
+    processors: amount('cpu') ?? 0,
+    memoryBytes: amount('memory') ?? 0,
+    countries,
+    bytesPerS: amount('bandwidth'),
+    priceMaxInxt: amount('price'),
   }
   return { needs, near: query.get('near'), limit: Math.min(machinesMax, amount('limit') ?? machinesMax) }
 }
@@ -110,7 +113,9 @@ async function findMachines(
   const isAsked = Math.max(processors, memoryBytes, bytesPerS, countries.length) > 0
   const nearest = (): readonly string[] => nearestCountries([...edges.values()], facts.countryOf, rttOf)
   const found = await searchOffers(network.overlay.records.between, {
-    ...{ needs, countries: countries.length > 0 ? countries : isAsked ? nearest() : [], wanted: limit },
+    needs,
+    countries: countries.length > 0 ? countries : isAsked ? nearest() : [],
+    wanted: limit,
     fits: offer => fits(machineOf(offer.peer, offer)),
   })
   const offers = new Map<string, MachineOffer | FoundOffer>(await readEarlier())

@@ -62,17 +62,17 @@ function openEdge() {
     bytesMax: siteBytesMax,
   })
   const replication = createReplicationController({
-    ...{
-      pinnedSites: keptSites,
-      store,
-      uploadTtlMs: graceMs,
-      named: nothing,
-      assigned: nothing,
-      unreferencedTtlMs: 100,
-      startDelayMs: 0,
-      retryMs: 10,
-    },
-    ...{ announce() {}, retract() {}, meter: createMeter() },
+    pinnedSites: keptSites,
+    store,
+    uploadTtlMs: graceMs,
+    named: nothing,
+    assigned: nothing,
+    unreferencedTtlMs: 100,
+    startDelayMs: 0,
+    retryMs: 10,
+    announce() {},
+    retract() {},
+    meter: createMeter(),
   })
   const lookUp = async (): Promise<never[]> => {
     edge.lookups++
@@ -92,13 +92,11 @@ function openEdge() {
     read,
   }
   const routes = createRoutes({
-    ...{
-      store,
-      replication,
-      siteBytesMax,
-      uploadTtlMs: graceMs,
-      blocks: store as unknown as Blocks,
-    },
+    store,
+    replication,
+    siteBytesMax,
+    uploadTtlMs: graceMs,
+    blocks: store as unknown as Blocks,
     publishersOf: () => [owner.address.toLowerCase(), delegate.address.toLowerCase()],
     preview: (name, root) => ({ name, root, expiresAt: now + 1000 }),
     status: () => {

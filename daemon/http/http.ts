@@ -90,7 +90,8 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const functions = await openEdgeFunctions(context, network, content, { ...sources, origins, certificates })
   const routes = createRoutes({
     status: sources.status,
-    ...{ usage: context.usage, functionLog: bothLogs(functions.log, sources.hosting.log) },
+    usage: context.usage,
+    functionLog: bothLogs(functions.log, sources.hosting.log),
     secrets: functions.secrets,
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
@@ -107,10 +108,13 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     invite: inviterOf(context, network),
     siteBytesMax: settings['content.siteBytesMax'],
     uploadTtlMs: settings['content.uploadTtlMs'],
-    ...{ now: Date.now, steadyNow: realClock.now },
+    now: Date.now,
+    steadyNow: realClock.now,
   })
   const registryRoutes = createRegistryRoutes({
-    ...{ registry: network.follower.registry, changeBlocks: sources.changeBlocks, now: realClock.now },
+    registry: network.follower.registry,
+    changeBlocks: sources.changeBlocks,
+    now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
   const ingress = createIngress({
@@ -248,7 +252,9 @@ async function holdersAnswer(network: Network, cid: string): Promise<HoldersResp
 
 async function recordsAnswer({ overlay }: Network, key: string): Promise<RecordsResponse['records']> {
   return (await overlay.records.get(key)).map(({ publisher, sequence, expiresAt, value }) => ({
-    ...{ publisher, sequence, expiresAt },
+    publisher,
+    sequence,
+    expiresAt,
     value: Buffer.from(value).toString('base64url'),
   }))
 }

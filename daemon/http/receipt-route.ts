@@ -34,9 +34,14 @@ function createReceiptRoute(options: ReceiptOptions): Routes {
       throw new Fault('name/invalid', `this edge serves no site named ${label}`)
     const { root, sequence } = version
     const facts = {
-      ...{ chainId, host: `${label}.${suffix}`, root, sequence },
+      chainId,
+      host: `${label}.${suffix}`,
+      root,
+      sequence,
       block: { number: block.number, hash: block.hash },
-      ...{ storesAll: storesAll(root), signedAt: now(), peerKey },
+      storesAll: storesAll(root),
+      signedAt: now(),
+      peerKey,
     }
     return { ...facts, signature: `0x${toHex(sign(utf8(receiptText(facts))))}` }
   }
@@ -55,7 +60,8 @@ export function receiptRoute(
   { pinnedSites }: Pick<ContentPart, 'pinnedSites'>,
 ): Routes {
   return createReceiptRoute({
-    ...{ chainId, suffix: settings['edge.suffix'] },
+    chainId,
+    suffix: settings['edge.suffix'],
     versionOf(label) {
       const entry = name(label)
       const root = entry && rootOf(entry)
@@ -63,6 +69,8 @@ export function receiptRoute(
     },
     head: follower.registry.head,
     storesAll: root => pinnedSites.isComplete(parseCid(root)),
-    ...{ publicKey: overlay.publicKey, sign: overlay.sign, now: () => dateOf(realClock.now()) },
+    publicKey: overlay.publicKey,
+    sign: overlay.sign,
+    now: () => dateOf(realClock.now()),
   })
 }

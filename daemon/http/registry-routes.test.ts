@@ -18,7 +18,9 @@ function entries(count: number, read: () => void) {
       read()
       return '192.0.2.1'
     },
-    ...{ ipv6: '', owner: '0x1', site: `0x${i}` },
+    ipv6: '',
+    owner: '0x1',
+    site: `0x${i}`,
   }))
 }
 

@@ -36,7 +36,13 @@ function edgesResponse(edges: readonly EdgeEntry[]): EdgesResponse {
     edges: edges
       .slice(0, edgesMax)
       .map(({ peerKey, owner, operatorKey, address, ipv6, dnsPort, httpPort, httpsPort, overlayPort }) => ({
-        ...{ peerKey, owner, operatorKey, dnsPort, httpPort, httpsPort, overlayPort },
+        peerKey,
+        owner,
+        operatorKey,
+        dnsPort,
+        httpPort,
+        httpsPort,
+        overlayPort,
         addresses: [address, ipv6].filter(text => text !== ''),
       })),
   }

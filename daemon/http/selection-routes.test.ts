@@ -20,8 +20,13 @@ const routes = createSelectionRoutes({
 })
 const get = (route: string, query: string) =>
   routes[`GET ${route}`]!.answer({
-    ...{ path: route, params: {}, query: new URLSearchParams(query), fields: [], client: '192.0.2.1' },
-    ...{ body: (async function* () {})(), signal: new AbortController().signal },
+    path: route,
+    params: {},
+    query: new URLSearchParams(query),
+    fields: [],
+    client: '192.0.2.1',
+    body: (async function* () {})(),
+    signal: new AbortController().signal,
   })
 
 test('an edge reports its traffic and learns the load', async () => {

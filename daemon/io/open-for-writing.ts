@@ -8,7 +8,7 @@ import type { Work } from '../../base/work-in-steps.ts'
 
 /** Types of file systems that other machines can write to: NFS, SMB, CIFS, Ceph, 9P and FUSE (statfs(2)). */
 const networkTypes: ReadonlySet<number> = new Set([
-  ...[0x6969, 0x517b, 0xfe534d42, 0xff534d42, 0x00c36400, 0x01021997, 0x65735546],
+  0x6969, 0x517b, 0xfe534d42, 0xff534d42, 0x00c36400, 0x01021997, 0x65735546,
 ])
 
 /** O_WRONLY and O_RDWR. */

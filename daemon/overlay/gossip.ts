@@ -57,7 +57,9 @@ export async function openGossip(
       tuning: membershipTuning(settings),
       // After a restart it must be higher than what other members remember of the last run.
       self: { ...at, id, incarnation: Math.floor(startedAt / 1000) },
-      ...{ random: realRandom, sign, verify },
+      random: realRandom,
+      sign,
+      verify,
       coordinate: () => coordinates.own(),
       predictRttMs: rttMs,
     },
@@ -78,7 +80,12 @@ export async function openGossip(
     decode: (bytes: Uint8Array) => decodeFrame(bytes, verify),
   }
   const driver = openDriver({
-    ...{ udp, machine: membership, codec, clock: realClock, meter, onEvent },
+    udp,
+    machine: membership,
+    codec,
+    clock: realClock,
+    meter,
+    onEvent,
     isPlausible: (bytes, from) => isPlausibleFrame(bytes, from, at),
     isMember: from => membership.isMemberAddress(from),
   })

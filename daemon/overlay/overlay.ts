@@ -83,7 +83,10 @@ export async function openOverlay(
     const isRouted = id === identity.id || routable.has(id)
     const predicted = coordinates.between(identity.id, id, now) ?? null
     return {
-      ...{ peer: id, host, standing, isRouted },
+      peer: id,
+      host,
+      standing,
+      isRouted,
       rttMs: { predicted, measured: coordinates.measuredMs(id, now) ?? null },
     }
   }

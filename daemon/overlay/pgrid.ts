@@ -82,12 +82,21 @@ export async function openGrid(
   )
   const roundTripsTo = countRoundTrips(host.node, '/inxt/queries/1')
   const queries = new Queries({
-    ...{ view: structure, partition, gridKeyOf, random: realRandom, dateOf, tuning: queryTuning(settings) },
+    view: structure,
+    partition,
+    gridKeyOf,
+    random: realRandom,
+    dateOf,
+    tuning: queryTuning(settings),
     answerMs: peer => roundTripsTo(peer) * (rttMs(peer) ?? settings['membership.probeTimeoutMs']),
   })
   const contacts = createContacts(peer => membership.routableMember(peer))
   const common = {
-    ...{ node: host.node, clock, meter, contactOf: contacts.of, settled: () => store.settled() },
+    node: host.node,
+    clock,
+    meter,
+    contactOf: contacts.of,
+    settled: () => store.settled(),
     validate: <M extends StructureMessage | QueryMessage>(message: M, from: PeerId) =>
       validated(message, from, gate),
   }
@@ -118,7 +127,13 @@ export async function openGrid(
     },
   })
   const records = createPgridRecords({
-    ...{ self: self.id, sign: self.sign, clock, dateOf, queries, gridRangeOf, run: queryDriver.run },
+    self: self.id,
+    sign: self.sign,
+    clock,
+    dateOf,
+    queries,
+    gridRangeOf,
+    run: queryDriver.run,
     isLive: peer => contacts.of(peer) !== undefined,
     validate: async record => void (await gate.validator.validate(record, clock.now())),
   })

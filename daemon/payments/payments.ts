@@ -212,13 +212,11 @@ function createReport(
     .sort((a, b) => distance(a.peer) - distance(b.peer))
   const prices = parsePrices(context.settings['payments.prices'])
   const facts = {
-    ...{
-      chainId: chain.addresses.chainId,
-      peerKey,
-      owner: self.owner,
-      address: self.address || self.ipv6,
-      start,
-    },
+    chainId: chain.addresses.chainId,
+    peerKey,
+    owner: self.owner,
+    address: self.address || self.ipv6,
+    start,
     prices: Object.fromEntries(Object.entries(prices).map(([name, wei]) => [name, `${wei}`])),
     near: nearest.slice(0, nearMax).map(edge => edge.peerKey),
     verified: nearest
@@ -315,7 +313,10 @@ function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): R
       const request = parseVoucherRequest(value)
       limits.countSignature(client)
       await requireEarned(request, {
-        ...{ terms: await terms(), now: nowS(), self: peerKey, reportsOf: store.of },
+        terms: await terms(),
+        now: nowS(),
+        self: peerKey,
+        reportsOf: store.of,
         async entryOf(edge) {
           const owner = entryOf(payments, edge)?.owner
           const { EdgeRegistry } = chain.addresses.contracts

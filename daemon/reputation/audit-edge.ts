@@ -44,7 +44,10 @@ export function createAuditor(options: AuditorOptions): (audit: AuditRequest) =>
     const cid = sample.cids[integerBelow(realRandom, sample.cids.length)]!
     let statement: string | undefined
     const wanted = {
-      ...{ cid, root: sample.root, bytesMax: blockBytesMax, signal },
+      cid,
+      root: sample.root,
+      bytesMax: blockBytesMax,
+      signal,
       ...(isSigned && { onStatement: (text: string) => void (statement = text) }),
     }
     meter.count('audits.requests')

@@ -25,7 +25,9 @@ test('the servers of the network are asked for some minutes, and their answers a
     usual: recursorOf('the root'),
     findServers: async () => servers,
     open: found => ({ recursor: recursorOf(found.join()), close() {} }),
-    ...{ clock, wallNow: clock.now, onChange: state => changes.push(state) },
+    clock,
+    wallNow: clock.now,
+    onChange: state => changes.push(state),
   })
   const ask = async (): Promise<[string, number]> => {
     const { source, ttlS } = await mode.recursor.resolve(parseName('login.hotel.example'), 1)

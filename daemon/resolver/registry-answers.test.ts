@@ -34,7 +34,11 @@ function setUp({ endpoint = true, lies = false, clockErrorMs = 0 } = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
   const names = createRegistryNames({
-    ...{ suffix: 'inxt', suffixNode: nodeOf('inxt'), headers, clock, wallNow: () => wallAt + clockErrorMs },
+    suffix: 'inxt',
+    suffixNode: nodeOf('inxt'),
+    headers,
+    clock,
+    wallNow: () => wallAt + clockErrorMs,
     registry: { address: target.registry, codeHash: target.codeHash! },
     async prove(_, wanted) {
       state.proofs++
@@ -63,7 +67,11 @@ function setUp({ endpoint = true, lies = false, clockErrorMs = 0 } = {}) {
     { ipv4: '203.0.113.1', ipv6: '2001:db8::1', httpsPort: 443 },
   ]
   const answers = createRegistryAnswers({
-    ...{ suffix: 'inxt', names, near: () => edges, awaitEdges: async () => {}, meter: createMeter() },
+    suffix: 'inxt',
+    names,
+    near: () => edges,
+    awaitEdges: async () => {},
+    meter: createMeter(),
   })
   const ask = async (question: string): Promise<string> => {
     const [name, type] = question.split(' ') as [string, string]

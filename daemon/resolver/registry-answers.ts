@@ -136,14 +136,20 @@ function zonesWithServices({ zones, services }: RegistryAnswersOptions, suffix: 
 
 function ask(respond: Respond, name: Name, type: number, source: string): Resolution {
   const packet = encodeMessage({
-    ...{ id: 0, flags: 0, questions: [{ name, type, class: classes.IN }] },
-    ...{ answers: [], authorities: [], additionals: [] },
+    id: 0,
+    flags: 0,
+    questions: [{ name, type, class: classes.IN }],
+    answers: [],
+    authorities: [],
+    additionals: [],
   })
   const message = decodeMessage(respond(packet, { address: '127.0.0.1', port: 1 }, 'tcp')!)
   const rcode = rcodeOf(message)
   const authorities = rrsetsOf(message.authorities)
   return localResolution(rcode, rrsetsOf(message.answers), {
-    ...{ ttlS: rcode === rcodes.SERVFAIL ? 0 : ttlS, source, authorities },
+    ttlS: rcode === rcodes.SERVFAIL ? 0 : ttlS,
+    source,
+    authorities,
     ...(rcode === rcodes.SERVFAIL && {
       reason: { code: reasons.noReachableAuthority, text: 'no edge of the network can be reached' },
     }),

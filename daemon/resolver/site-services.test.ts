@@ -20,7 +20,8 @@ test('only services that the proven owner admitted are answered', async () => {
       if (records.length === 0) throw new Fault('net/unreachable', 'no edge answers')
       return records.map(encodeRecord)
     },
-    ...{ now: () => clock, wallNow: () => 1000 },
+    now: () => clock,
+    wallNow: () => 1000,
   })
   const found = (): number => {
     const set = services.service('mysite', site, type)?.rrset(12)

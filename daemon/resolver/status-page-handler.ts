@@ -156,11 +156,17 @@ function problem(status: number, what: string): IngressResponse {
 function explanationOf(name: Name, type: number, resolution: Resolution): Explanation {
   const { rcode, answers, source, isCached, isStale, ttlS, reason } = resolution
   return {
-    ...{ name: nameText(name), type: typeText(type), rcode: rcodeText(rcode) },
+    name: nameText(name),
+    type: typeText(type),
+    rcode: rcodeText(rcode),
     security: verdictOf(resolution),
     answers: answers.flatMap(set =>
       set.data.map(data => `${nameText(set.name)} ${typeText(set.type)} ${dataText(data, set.type)}`),
     ),
-    ...{ source, isCached, isStale, ttlS, reason: reason?.text ?? '' },
+    source,
+    isCached,
+    isStale,
+    ttlS,
+    reason: reason?.text ?? '',
   }
 }

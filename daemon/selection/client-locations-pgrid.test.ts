@@ -55,9 +55,18 @@ async function edge(i: number) {
   await mkdir(ground.folder)
   const overlay = await openOverlay(ground, () => {}, { checkProof: () => undefined })
   serving.push({
-    ...{ peer: overlay.peer, peerKey: `0x${toHex(overlay.publicKey)}`, owner: '0x0', operatorKey: '0x0' },
-    ...{ address, ipv6: '', dnsPort: 53, httpPort: 80, httpsPort: 443, overlayPort: 4093 },
-    ...{ stakeWei: 0n, withdrawableAt: 0 },
+    peer: overlay.peer,
+    peerKey: `0x${toHex(overlay.publicKey)}`,
+    owner: '0x0',
+    operatorKey: '0x0',
+    address,
+    ipv6: '',
+    dnsPort: 53,
+    httpPort: 80,
+    httpsPort: 443,
+    overlayPort: 4093,
+    stakeWei: 0n,
+    withdrawableAt: 0,
   })
   const clients = await openEdgeSelector(ground, {
     serving: () => serving,

@@ -69,8 +69,14 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
     const load = options.clients.loads.loadOf(edge.peer)?.load
     const [isChosen, reputation] = [isNamed(edge), options.reputationOf(edge.peer)]
     return {
-      ...{ address: edge.address, peer: edge.peer, isChosen, reason, reputation },
-      ...{ rttMs: rttMs && round(rttMs, 10), isMeasured, load: load === undefined ? null : round(load, 100) },
+      address: edge.address,
+      peer: edge.peer,
+      isChosen,
+      reason,
+      reputation,
+      rttMs: rttMs && round(rttMs, 10),
+      isMeasured,
+      load: load === undefined ? null : round(load, 100),
     }
   }
   const reasonLeftOut = ({ peer }: LiveEdge): SelectionReason => {
@@ -123,8 +129,12 @@ function addressesFor(respond: Respond, host: string, { octets, bits }: ClientPr
   const options = [{ code: optionCodes.subnet, bytes: subnet }]
   const edns = { udpBytesMax: 4096, version: 0, dnssecOk: false, rcodeHigh: 0, options }
   const query = encodeMessage({
-    ...{ id: 0, flags: 0, questions: [{ name: parseName(host), type: types.A, class: 1 }] },
-    ...{ answers: [], authorities: [], additionals: [optRecord(edns)] },
+    id: 0,
+    flags: 0,
+    questions: [{ name: parseName(host), type: types.A, class: 1 }],
+    answers: [],
+    authorities: [],
+    additionals: [optRecord(edns)],
   })
   const packet = respond(query, { address: '127.0.0.1', port: 53 }, 'tcp')
   const answer = packet && decodeMessage(packet)

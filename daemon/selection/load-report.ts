@@ -25,7 +25,10 @@ function signedText(to: PeerId, query: URLSearchParams): Uint8Array {
 
 export function writeReport(to: PeerId, { from, traffic, penaltyMs, at }: LoadReport, sign: Sign): string {
   const query = new URLSearchParams({
-    ...{ from, traffic: traffic.toFixed(3), penalty: penaltyMs.toFixed(3), at: `${Math.round(at)}` },
+    from,
+    traffic: traffic.toFixed(3),
+    penalty: penaltyMs.toFixed(3),
+    at: `${Math.round(at)}`,
   })
   query.set('signature', toHex(sign(signedText(to, query))))
   return `${query}`

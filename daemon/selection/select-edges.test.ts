@@ -37,9 +37,18 @@ const places: [name: string, x: number, y: number][] = [
 ]
 const keys = new Map(places.map(([name], i) => [name, testKey(i)]))
 const edgeOf = (key: TestKey, i: number): LiveEdge => ({
-  ...{ peer: key.id, peerKey: `0x${toHex(key.publicKey)}`, owner: '0x0', operatorKey: '0x0' },
-  ...{ address: `203.0.113.${i + 1}`, ipv6: `2001:db8::${i + 1}`, dnsPort: 53, httpPort: 80, httpsPort: 443 },
-  ...{ overlayPort: 4001, stakeWei: 0n, withdrawableAt: 0 },
+  peer: key.id,
+  peerKey: `0x${toHex(key.publicKey)}`,
+  owner: '0x0',
+  operatorKey: '0x0',
+  address: `203.0.113.${i + 1}`,
+  ipv6: `2001:db8::${i + 1}`,
+  dnsPort: 53,
+  httpPort: 80,
+  httpsPort: 443,
+  overlayPort: 4001,
+  stakeWei: 0n,
+  withdrawableAt: 0,
 })
 const edges = [...keys.values()].map(edgeOf)
 const coordinates = new Map(
@@ -94,7 +103,10 @@ function open(
   return openEdgeSelector(
     { settings, folder, log, meter, stack, onReload() {} },
     {
-      ...{ clock, self: self.id, records: world.of(self), serving: live },
+      clock,
+      self: self.id,
+      records: world.of(self),
+      serving: live,
       rttMs: peer => (peer === self.id ? 0 : 100),
       coordinateOf: peer => coordinates.get(peer),
       requestLoad,

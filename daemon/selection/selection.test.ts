@@ -27,8 +27,18 @@ const rttsMs = [0, 12, 13, 90, 200]
 const edges = rttsMs.map((_, i): LiveEdge => {
   const address = `203.0.113.${i + 1}`
   return {
-    ...{ peer: `peer ${i}`, peerKey: '0x', owner: '0x', operatorKey: '0x', stakeWei: 0n, withdrawableAt: 0 },
-    ...{ address, ipv6: '', dnsPort: 53, httpPort: 80, httpsPort: 0, overlayPort: 4001 },
+    peer: `peer ${i}`,
+    peerKey: '0x',
+    owner: '0x',
+    operatorKey: '0x',
+    stakeWei: 0n,
+    withdrawableAt: 0,
+    address,
+    ipv6: '',
+    dnsPort: 53,
+    httpPort: 80,
+    httpsPort: 0,
+    overlayPort: 4001,
   }
 })
 const idle: LoadResponse = { load: 0.1, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }
@@ -47,16 +57,14 @@ async function open({
   const log = createLog({ name: 'test', level: 'silent' })
   const context = { settings: settingsFrom([]), folder: '', log, meter: createMeter(), stack, onReload() {} }
   return openEdgeSelector(context, {
-    ...{
-      clock,
-      serving,
-      requestLoad,
-      loads: new Map(),
-      sign,
-      ownLoad,
-      self,
-      coordinateOf: () => undefined,
-    },
+    clock,
+    serving,
+    requestLoad,
+    loads: new Map(),
+    sign,
+    ownLoad,
+    self,
+    coordinateOf: () => undefined,
     rttMs: peer => rttMs([...edges, ...serving()].findIndex(edge => edge.peer === peer) % edges.length),
     records: { get: async () => [], publish: async () => 0, withdraw: async () => 0 },
   })
@@ -187,7 +195,10 @@ test('two name servers bring an overloaded edge to the right load and keep it th
   let requests = 0
   for (const [i, { id, sign }] of keys.entries()) {
     const server = await open({
-      ...{ clock, sign, self: id, serving: () => all },
+      clock,
+      sign,
+      self: id,
+      serving: () => all,
       ownLoad: () => (i === 1 ? requests / 30 : 0.1),
       requestLoad: async (edge, path) =>
         servers.get(edge.peer)!.loads.answer(new URLSearchParams(path.split('?')[1])),
@@ -215,13 +226,14 @@ test('two name servers bring an overloaded edge to the right load and keep it th
 
 describe('the explanation of an answer', () => {
   const optionsFor = (clients: EdgeSelector): WhyOptions => ({
-    ...{ suffix: 'inxt', respond: respondWith(clients), clients, serving: () => edges.slice(0, 4) },
-    ...{
-      members: () => edges.slice(0, 4),
-      admittedTo: label => (label === 'site' ? edges.slice(0, 3) : undefined),
-      registered: () => edges,
-      reputationOf: () => ({ score: 1, excluded: false, evidence: [] }),
-    },
+    suffix: 'inxt',
+    respond: respondWith(clients),
+    clients,
+    serving: () => edges.slice(0, 4),
+    members: () => edges.slice(0, 4),
+    admittedTo: label => (label === 'site' ? edges.slice(0, 3) : undefined),
+    registered: () => edges,
+    reputationOf: () => ({ score: 1, excluded: false, evidence: [] }),
   })
 
   test('names the reason for each edge', async () => {

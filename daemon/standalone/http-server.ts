@@ -55,7 +55,10 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   const listeners = [
     ...http.map(text => ({ text, flag: '--http', standardPort: 8080, protocol: 'HTTP', tls: {} })),
     ...options.https.map(text => ({
-      ...{ text, flag: '--https', standardPort: 8443, protocol: 'HTTPS' },
+      text,
+      flag: '--https',
+      standardPort: 8443,
+      protocol: 'HTTPS',
       tls: { secure: secure! },
     })),
   ]

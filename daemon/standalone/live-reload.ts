@@ -78,7 +78,9 @@ function withScript(response: IngressResponse): IngressResponse {
   const longer = ([name, value]: Field): Field =>
     name.toLowerCase() === 'content-length' ? [name, `${Number(value) + tag.length}`] : [name, value]
   return {
-    ...{ ...rest, status, fields: fields.map(longer) },
+    ...rest,
+    status,
+    fields: fields.map(longer),
     sizeBytes: sizeBytes === undefined ? undefined : sizeBytes + tag.length,
     body: body === undefined ? undefined : followed(body),
   }

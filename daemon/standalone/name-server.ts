@@ -153,7 +153,11 @@ async function listen(
   const handler = transfers?.wrap(responder, meter, responderOptions.limit)
   const respond = withQueryLog(handler?.respond ?? responder, () => settings['dns.logPer1000'], log)
   const serveOptions = {
-    ...{ respond, ready, meter, log, workers: workersFrom(settings) },
+    respond,
+    ready,
+    meter,
+    log,
+    workers: workersFrom(settings),
     connectionsMax: settings['dns.tcpConnectionsMax'],
     // The same value that clients receive as their idle timeout (RFC 7828).
     idleTimeoutMs: settings['dns.tcpIdleMs'],

@@ -25,7 +25,9 @@ const sized = (status: number, bytes: number): IngressResponse =>
 const pages: Record<string, IngressResponse> = {
   '/small': sized(200, 10),
   '/streamed': {
-    ...{ status: 200, body: streamed(), sizeBytes: undefined },
+    status: 200,
+    body: streamed(),
+    sizeBytes: undefined,
     fields: [['Cache-Status', 'INXT; fwd=miss; detail=peer']],
   },
   '/function': { ...sized(200, 0), source: () => ({ from: 'function' }) },
@@ -44,7 +46,10 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
     },
   }
   const server = await serveHttp({
-    ...{ address: '127.0.0.1', port: 0, log: silentLog, meter: createMeter() },
+    address: '127.0.0.1',
+    port: 0,
+    log: silentLog,
+    meter: createMeter(),
     ingress: ({ target }) => pages[target]!,
     onResponse: countTraffic(usage, host => siteOfHost(host, 'inxt', sites), {
       add: (site, client) => void visits.push(`${site} ${client}`),

@@ -39,8 +39,12 @@ export function countTraffic(
     for (const { site, requests, bytes, hits, functions, errors, serverErrors } of counts.values()) {
       if (site === undefined) continue
       const amounts = {
-        ...{ requests, bytes, 'cache-hits': hits, functions },
-        ...{ errors, 'server-errors': serverErrors },
+        requests,
+        bytes,
+        'cache-hits': hits,
+        functions,
+        errors,
+        'server-errors': serverErrors,
       }
       for (const [unit, amount] of Object.entries(amounts))
         if (amount > 0) usage.add({ service: 'traffic', site, unit, amount })

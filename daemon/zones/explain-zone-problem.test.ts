@@ -5,8 +5,13 @@ import { zoneProblem } from './explain-zone-problem.ts'
 import type { ZoneStatus } from './zone-entry.ts'
 
 const well: ZoneStatus = {
-  ...{ zone: 'site.inxt.', label: 'site', serial: 7, records: 4 },
-  ...{ endsAt: Date.UTC(2026, 0, 2), freshness: 'fresh', refused: undefined },
+  zone: 'site.inxt.',
+  label: 'site',
+  serial: 7,
+  records: 4,
+  endsAt: Date.UTC(2026, 0, 2),
+  freshness: 'fresh',
+  refused: undefined,
 }
 const refused = (refusal: Refusal): Partial<ZoneStatus> => ({ refused: { root: 'bafy', refusal, why: 'so' } })
 

@@ -32,9 +32,16 @@ const optionsOfZones: OwnerZonesOptions = {
   labels: () => [],
   read: async () => ({ zone, addresses: places }),
   validate: createZoneValidator(new AbortController().signal),
-  ...{ serves: () => true, withSite: zone => zone, retain() {}, save() {} },
+  serves: () => true,
+  withSite: zone => zone,
+  retain() {},
+  save() {},
   clock: { now: () => performance.now(), after: () => () => {} },
-  ...{ wallNow: Date.now, zonesMax: 10, bytesMax: 1e9, log: silentLog, meter: createMeter() },
+  wallNow: Date.now,
+  zonesMax: 10,
+  bytesMax: 1e9,
+  log: silentLog,
+  meter: createMeter(),
 }
 
 /** The zones, and the time in ms. */

@@ -43,7 +43,11 @@ test('a zone that is signed on demand cannot be transferred', async t => {
   const plain = createZone(readZone(text, apex).records, apex)
   const signer = createOnlineSigner({ ...defaultOnlineOptions, keys: [] })
   const online = signOnline(plain, {
-    ...{ denial: 'compact', signer, keySigner: signer, keySets: [], nowS: () => 0 },
+    denial: 'compact',
+    signer,
+    keySigner: signer,
+    keySets: [],
+    nowS: () => 0,
   })
   const open = (zone: Zone) => openTransfers(['example.com=192.0.2.1'], file, () => [zone], silentLog)
   using transfers = await open(plain)

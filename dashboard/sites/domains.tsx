@@ -32,7 +32,9 @@ export function Domains({ site: { name, domains }, onChange }: DomainsProps) {
         <label>
           Domain <input name="domain" placeholder="example.com" required size={20} />
         </label>
-        <button type="submit" disabled={action.isRunning}>Add</button>
+        <button type="submit" disabled={action.isRunning}>
+          Add
+        </button>
       </form>
       <ActionSteps action={action} />
     </>
@@ -59,7 +61,9 @@ function Domain({ domain }: { readonly domain: string }) {
           <p>Enter these name servers at the registrar of the domain, with their addresses:</p>
           <ul class="files">
             {found.nameServers.map(({ host, addresses }) => (
-              <li key={host} class="hash">{host} {addresses.join(', ')}</li>
+              <li key={host} class="hash">
+                {host} {addresses.join(', ')}
+              </li>
             ))}
           </ul>
         </>

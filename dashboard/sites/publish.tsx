@@ -2,13 +2,13 @@
 
 import { useState } from 'preact/hooks'
 import type { PlanOverview } from '../../client/dashboard/network-overview.ts'
-import { inxtText } from '../format-amounts.ts'
 import { send } from '../api.ts'
 import { Figures } from '../figure-row.tsx'
+import { inxtText } from '../format-amounts.ts'
 import { bytesText, countText } from '../format-text.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
-import { edgeRules, noSettings, SettingsForm } from './site-settings.tsx'
 import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from './site-files.tsx'
+import { edgeRules, noSettings, SettingsForm } from './site-settings.tsx'
 
 interface PublishProps {
   readonly onPublished: (name: string) => void
@@ -69,7 +69,11 @@ export function Publish({ onPublished }: PublishProps) {
         </button>
       </form>
       {state && <p role="status">{state}</p>}
-      {problem && <p class="problem" role="alert">{problem}</p>}
+      {problem && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
       {plan && <Plan plan={plan} isEncrypted={settings.isEncrypted} onPublished={onPublished} />}
     </>
   )
@@ -161,7 +165,11 @@ function Plan({ plan, isEncrypted, onPublished }: PlanProps) {
         rows={[
           ['Size', bytesText(plan.bytes), countText(plan.files, 'file')],
           ['Changes', `${plan.changed}`, 'compared with the live version'],
-          ['Name', `${inxtText(plan.rentWei)} INXT`, plan.ownership === 'free' ? 'for a year' : 'it is registered'],
+          [
+            'Name',
+            `${inxtText(plan.rentWei)} INXT`,
+            plan.ownership === 'free' ? 'for a year' : 'it is registered',
+          ],
           ['Network fee', `${inxtText(plan.gasWei)} ETH`, 'for gas, about'],
         ]}
       />
@@ -170,12 +178,20 @@ function Plan({ plan, isEncrypted, onPublished }: PlanProps) {
           <summary>Files that change</summary>
           <ul class="files">
             {plan.changes.map(({ path, change }) => (
-              <li key={path}>{change}: <span class="hash">{path}</span></li>
+              <li key={path}>
+                {change}: <span class="hash">{path}</span>
+              </li>
             ))}
           </ul>
         </details>
       )}
-      {notes.length > 0 && <ul class="files">{notes.map(note => <li key={note}>{note}</li>)}</ul>}
+      {notes.length > 0 && (
+        <ul class="files">
+          {notes.map(note => (
+            <li key={note}>{note}</li>
+          ))}
+        </ul>
+      )}
       {plan.ownership !== 'taken' && (
         <p class="buttons">
           <button type="button" class="main" disabled={action.isRunning} onClick={() => run('publish')}>

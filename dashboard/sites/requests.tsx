@@ -39,7 +39,9 @@ function Counts({ found: { days, edges, missingEdges } }: { readonly found: Site
         ]}
       />
       {missingEdges.length > 0 && (
-        <p class="problem">{countText(missingEdges.length, 'edge')} did not answer and is missing in the sums.</p>
+        <p class="problem">
+          {countText(missingEdges.length, 'edge')} did not answer and is missing in the sums.
+        </p>
       )}
       {busy.length > 0 && (
         <table>

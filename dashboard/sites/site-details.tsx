@@ -1,11 +1,11 @@
 // One site of the visitor: its versions, which can be made live again, its domains and its requests.
 
-import { timeText } from '../format-text.ts'
 import { useCallback, useEffect, useState } from 'preact/hooks'
 import type { EdgeOverview } from '../../client/dashboard/edge-summaries.ts'
 import type { SiteOverview } from '../../client/dashboard/network-overview.ts'
 import type { OwnSite } from '../../client/own-sites.ts'
 import { ask } from '../api.ts'
+import { timeText } from '../format-text.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { Domains } from './domains.tsx'
 import { Requests } from './requests.tsx'
@@ -24,13 +24,16 @@ export function SiteDetails({ site, edges, onChange }: SiteDetailsProps) {
     ask<SiteOverview>('/site', { name }).then(setDetails, (error: Error) => setProblem(error.message))
   }, [name])
   // `site` is another object after each change.
-  // biome-ignore lint/correctness/useExhaustiveDependencies: as above.
   useEffect(refresh, [refresh, site])
   return (
     <>
       <section class="wide">
         <h2>Versions of {name}</h2>
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         {!details && !problem && <p class="none">Reading the versions…</p>}
         {details && <Versions site={details} edgeCount={edges.length} onChange={onChange} />}
       </section>
@@ -65,7 +68,11 @@ function Versions({ site: { name, versions, previews, holders }, edgeCount, onCh
   if (rows.length === 0) return <p class="none">{name} has never had a site.</p>
   return (
     <>
-      {live && <p class="soft">{holders.length} of {edgeCount} edges store all of the live version.</p>}
+      {live && (
+        <p class="soft">
+          {holders.length} of {edgeCount} edges store all of the live version.
+        </p>
+      )}
       <table>
         <thead>
           <tr>

@@ -27,7 +27,12 @@ interface SettingsFormProps {
 }
 
 export function SettingsForm({ settings, change }: SettingsFormProps) {
-  const text = (name: 'countries' | 'preferred' | 'priceMax', label: string, hint: string, example: string) => (
+  const text = (
+    name: 'countries' | 'preferred' | 'priceMax',
+    label: string,
+    hint: string,
+    example: string,
+  ) => (
     <label>
       {label}
       <input

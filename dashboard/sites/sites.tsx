@@ -1,10 +1,10 @@
 // The visitor's sites: publish one, and look at each.
 
-import { dayText } from '../format-text.ts'
 import { useCallback, useEffect, useState } from 'preact/hooks'
 import type { EdgeOverview } from '../../client/dashboard/edge-summaries.ts'
 import type { OwnSite } from '../../client/own-sites.ts'
 import { ask } from '../api.ts'
+import { dayText } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
 import { SignInButton } from '../wallet/sign-in.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -19,8 +19,8 @@ export function Sites({ edges }: { readonly edges: readonly EdgeOverview[] }) {
       <h2>Your sites</h2>
       {isSite ? (
         <p>
-          Publishing needs a program on your computer: <code>inxt dashboard</code> opens this page with your sites,
-          and <code>inxt publish FOLDER NAME</code> works without a page.
+          Publishing needs a program on your computer: <code>inxt dashboard</code> opens this page with your
+          sites, and <code>inxt publish FOLDER NAME</code> works without a page.
         </p>
       ) : (
         <>
@@ -65,7 +65,11 @@ function OwnSites({ address, edges }: OwnSitesProps) {
       </section>
       <section class="wide">
         <h2>Your sites</h2>
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         {!sites && !problem && <p class="none">Reading your names from the chain…</p>}
         {sites?.length === 0 && <p class="none">This account has no sites yet.</p>}
         {sites && sites.length > 0 && <SiteList sites={sites} selected={selected} select={select} />}
@@ -96,7 +100,12 @@ function SiteList({ sites, selected, select }: SiteListProps) {
         {sites.map(({ name, isOwner, expiresAt, cid, domains }) => (
           <tr key={name} class={name === selected ? 'selected' : ''}>
             <td>
-              <button type="button" class="link" aria-pressed={name === selected} onClick={() => select(name)}>
+              <button
+                type="button"
+                class="link"
+                aria-pressed={name === selected}
+                onClick={() => select(name)}
+              >
                 {name}
               </button>
               {!isOwner && <span class="soft"> you may publish it</span>}

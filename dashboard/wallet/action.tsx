@@ -45,12 +45,19 @@ export function ActionSteps({ action: { isRunning, steps, problem } }: { readonl
       <ul class="steps">
         {ordered.map(({ step, title, state, share }) => (
           <li key={step} class={state}>
-            <span aria-label={state}>{marks[state]}</span> {title}
+            <span role="img" aria-label={state}>
+              {marks[state]}
+            </span>{' '}
+            {title}
             {state === 'running' && share !== undefined && ` (${Math.round(100 * share)} %)`}
           </li>
         ))}
       </ul>
-      {problem && <p class="problem" role="alert">{problem}</p>}
+      {problem && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
     </div>
   )
 }

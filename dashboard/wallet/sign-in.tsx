@@ -18,8 +18,12 @@ export function VisitorAccount() {
   if (visitor === undefined) return <SignInButton />
   return (
     <p class="account">
-      <span class="hash" title={visitor.address}>{addressText(visitor.address)}</span>
-      <button type="button" onClick={signOut}>Sign out</button>
+      <span class="hash" title={visitor.address}>
+        {addressText(visitor.address)}
+      </span>
+      <button type="button" onClick={signOut}>
+        Sign out
+      </button>
     </p>
   )
 }
@@ -47,7 +51,9 @@ export function SignInButton({ isMain = false }: { readonly isMain?: boolean }) 
   }
   return (
     <>
-      <button type="button" class={isMain ? 'main' : ''} onClick={open}>Sign in</button>
+      <button type="button" class={isMain ? 'main' : ''} onClick={open}>
+        Sign in
+      </button>
       <dialog ref={dialog} aria-label="Sign in">
         <h2>Sign in with a wallet</h2>
         <p class="soft">
@@ -57,7 +63,12 @@ export function SignInButton({ isMain = false }: { readonly isMain?: boolean }) 
         </p>
         <div class="wallets">
           {wallets.map(wallet => (
-            <button key={wallet.info.uuid} type="button" disabled={busy} onClick={() => attempt(signIn(wallet))}>
+            <button
+              key={wallet.info.uuid}
+              type="button"
+              disabled={busy}
+              onClick={() => attempt(signIn(wallet))}
+            >
               <img src={wallet.info.icon} alt="" width="24" height="24" />
               {wallet.info.name}
             </button>
@@ -67,7 +78,11 @@ export function SignInButton({ isMain = false }: { readonly isMain?: boolean }) 
           <LocalSignIn wallet={local} busy={busy} signIn={passphrase => attempt(signInLocally(passphrase))} />
         )}
         {busy && <p role="status">One moment. Your wallet may ask for confirmation.</p>}
-        {problem && <p class="problem" role="alert">{problem}</p>}
+        {problem && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
         <form method="dialog">
           <button type="submit">Close</button>
         </form>

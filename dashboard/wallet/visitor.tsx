@@ -2,8 +2,8 @@
 
 import { createContext } from 'preact'
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks'
-import type { VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { ActionEvent, WalletRequest } from '../../client/dashboard/action-events.ts'
+import type { VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import { ask, request, send, token } from '../api.ts'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'

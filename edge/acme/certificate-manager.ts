@@ -181,15 +181,13 @@ export class CertificateManager implements Certificates {
     const known = this.#hosts.get(host)
     if (known !== undefined || this.#hosts.size >= hostsMax) return known
     const managed: ManagedHost = {
-      ...{
-        certificate: undefined,
-        renewAt: 0,
-        renewalPosition: 0,
-        checkAt: 0,
-        failures: 0,
-        failureReason: '',
-        retryAt: 0,
-      },
+      certificate: undefined,
+      renewAt: 0,
+      renewalPosition: 0,
+      checkAt: 0,
+      failures: 0,
+      failureReason: '',
+      retryAt: 0,
       running: undefined,
     }
     this.#hosts.set(host, managed)

@@ -132,8 +132,17 @@ test('an order runs from the account to the certificate chain, with signatures a
   assert.equal(await done, 'CHAIN')
   const paths = requested.map(({ url }) => url.slice('https://ca.example/'.length))
   assert.deepEqual(paths, [
-    ...['account', 'order', 'authz/1', 'chall/h', 'authz/1', 'authz/1'],
-    ...['order/1', 'fin', 'order/1', 'order/1', 'cert/1'],
+    'account',
+    'order',
+    'authz/1',
+    'chall/h',
+    'authz/1',
+    'authz/1',
+    'order/1',
+    'fin',
+    'order/1',
+    'order/1',
+    'cert/1',
   ])
   assert.ok(requested[0]!.head.jwk && !requested[0]!.head.kid)
   assert.ok(requested.slice(1).every(({ head }) => head.kid === 'https://ca.example/acct/7'))

@@ -57,7 +57,11 @@ export function createBodyOnDisk(
   file: BodyFile,
 ): SharedBody {
   const arrival: Arrival = {
-    ...{ sizeBytes: 0, writtenBytes: 0, recent: [], recentBytes: 0, end: undefined },
+    sizeBytes: 0,
+    writtenBytes: 0,
+    recent: [],
+    recentBytes: 0,
+    end: undefined,
     changed: Promise.withResolvers(),
   }
   let readers = 0

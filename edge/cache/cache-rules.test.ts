@@ -365,7 +365,9 @@ describe('invalidation (RFC 9111 §4.4)', () => {
     invalidated(origins, '/x/y?q', { status, fields })
   test('the URL itself, and URLs of the same origin that the response names', () => {
     assert.deepEqual(places(201, ['Location', '../z?r#f'], ['Content-Location', 'http://a.example:81/w']), [
-      ...['/x/y?q', '/z?r', '/w'],
+      '/x/y?q',
+      '/z?r',
+      '/w',
     ])
     assert.deepEqual(places(201, ['Location', 'https://origin.example/v']), ['/x/y?q', '/v'])
     assert.deepEqual(places(303, ['Location', 'http://b.example/'], ['Location', 'http://[']), ['/x/y?q'])

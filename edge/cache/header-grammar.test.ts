@@ -54,16 +54,17 @@ describe('HTTP dates (RFC 9110 §5.6.7)', () => {
     assert.equal(parseHttpDate('Thursday, 18-Aug-77 02:01:18 GMT', now), Date.UTC(1977, 7, 18, 2, 1, 18))
   })
   const bad = [
-    ...[
-      '0',
-      '',
-      'now',
-      'Sun, 06 Nov 1994 08:49:37',
-      'Sun, 06 Nov 1994 08:49:37 UTC',
-      'Sun, 6 Nov 1994 08:49:37 GMT',
-    ],
-    ...['Sun, 31 Feb 1994 08:49:37 GMT', 'Sun, 06 Nov 1994 24:00:00 GMT'],
-    ...['Sun, 06 Nov 1994 08:60:00 GMT', 'Sun, 06 Nov 94 08:49:37 GMT', ' Sun, 06 Nov 1994 08:49:37 GMT'],
+    '0',
+    '',
+    'now',
+    'Sun, 06 Nov 1994 08:49:37',
+    'Sun, 06 Nov 1994 08:49:37 UTC',
+    'Sun, 6 Nov 1994 08:49:37 GMT',
+    'Sun, 31 Feb 1994 08:49:37 GMT',
+    'Sun, 06 Nov 1994 24:00:00 GMT',
+    'Sun, 06 Nov 1994 08:60:00 GMT',
+    'Sun, 06 Nov 94 08:49:37 GMT',
+    ' Sun, 06 Nov 1994 08:49:37 GMT',
   ]
   for (const text of bad) test(`no date: "${text}"`, () => assert.equal(parseHttpDate(text, now), undefined))
 })
@@ -85,22 +86,25 @@ describe('dictionaries (RFC 9651 §4.2.2)', () => {
     })
   }
   const bad = [
-    ...[
-      'a=1,',
-      ',a',
-      'a=1 b',
-      'A=1',
-      'a =1',
-      'a= 1',
-      'a="x',
-      'a=1, &&&&&',
-      'a=1.',
-      'a=1.2345',
-      'a=?2',
-      'a=(1',
-      'a=(1"x")',
-    ],
-    ...['a=1234567890123456', 'a=:a-b:', 'a;=1', 'a="\u00e9"', '\ta=1', 'a==1'],
+    'a=1,',
+    ',a',
+    'a=1 b',
+    'A=1',
+    'a =1',
+    'a= 1',
+    'a="x',
+    'a=1, &&&&&',
+    'a=1.',
+    'a=1.2345',
+    'a=?2',
+    'a=(1',
+    'a=(1"x")',
+    'a=1234567890123456',
+    'a=:a-b:',
+    'a;=1',
+    'a="\u00e9"',
+    '\ta=1',
+    'a==1',
   ]
   for (const text of bad)
     test(`rejected: ${JSON.stringify(text)}`, () => assert.equal(parseDictionary(text), undefined))

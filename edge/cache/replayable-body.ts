@@ -73,8 +73,15 @@ interface Reader {
 /** Reads the source immediately and to its end, or until nothing is kept and no reader is left. */
 export function createSharedBody(source: Bytes, options: SharedBodyOptions): SharedBody {
   const buffer: BodyBuffer = {
-    ...{ chunks: [], readers: new Set(), dropped: 0, sizeBytes: 0, keeping: true, end: undefined },
-    ...{ share: options.share, isStored: true, reservedBytes: 0 },
+    chunks: [],
+    readers: new Set(),
+    dropped: 0,
+    sizeBytes: 0,
+    keeping: true,
+    end: undefined,
+    share: options.share,
+    isStored: true,
+    reservedBytes: 0,
     changed: Promise.withResolvers(),
   }
   const kept = Promise.withResolvers<boolean>()

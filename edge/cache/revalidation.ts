@@ -66,7 +66,12 @@ export function conditionsFor(stored: readonly Field[]): Field[] | undefined {
  * The ETag stays as well, because the origin confirmed the version that was requested.
  */
 const keptFields = new Set([
-  ...['content-length', 'content-encoding', 'content-range', 'content-md5', 'content-digest', 'etag'],
+  'content-length',
+  'content-encoding',
+  'content-range',
+  'content-md5',
+  'content-digest',
+  'etag',
 ])
 
 /** The stored fields, updated by those of a 304 or of a response to HEAD (§3.2, §4.3.4, §4.3.5). */

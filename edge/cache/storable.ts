@@ -14,8 +14,8 @@ import type { Freshness } from './response-age.ts'
 
 /** Statuses whose caching rules are implemented (§3, `must-understand`). */
 const understood = new Set([
-  ...[200, 203, 204, 300, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 410, 414, 421, 451],
-  ...[500, 501, 502, 503, 504],
+  200, 203, 204, 300, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405, 410, 414, 421, 451, 500, 501, 502,
+  503, 504,
 ])
 
 interface Exchange {

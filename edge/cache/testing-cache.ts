@@ -56,16 +56,15 @@ export function createTestCache(answer: Answer, options: Partial<CacheOptions> =
   })
   const send = async (path: string, more: Partial<IngressRequest> = {}): Promise<IngressResponse> => {
     const request: IngressRequest = {
-      ...{
-        method: 'GET',
-        target: path,
-        version: '1.1',
-        secure: false,
-        fields: [],
-        body: stream(),
-        client: '192.0.2.1',
-      },
-      ...{ receivedAt: clock.now, signal: new AbortController().signal },
+      method: 'GET',
+      target: path,
+      version: '1.1',
+      secure: false,
+      fields: [],
+      body: stream(),
+      client: '192.0.2.1',
+      receivedAt: clock.now,
+      signal: new AbortController().signal,
       ...more,
     }
     return step({ request, authority: { host: 'a.example', port: undefined } }, async ({ request }) => {

@@ -38,7 +38,12 @@ const dags: Dags = {
 function ingressWith(gateway: GatewayOptions): ReturnType<typeof createIngress> {
   const resolve = gateway.isServed ? () => content.resolve('cid-root', 'letters.txt', never) : content.resolve
   return createIngress({
-    ...{ suffixes: ['inxt'], ownHosts: ['127.0.0.1'], sites, routes, gateway, meter: createMeter() },
+    suffixes: ['inxt'],
+    ownHosts: ['127.0.0.1'],
+    sites,
+    routes,
+    gateway,
+    meter: createMeter(),
     content: { ...content, resolve },
   })
 }
@@ -187,7 +192,8 @@ describe('requested formats', () => {
   test('entity-bytes implies the scope entity', () => {
     const found = wanted('?format=car&dag-scope=all&entity-bytes=-1024:*')
     assert.deepEqual(found.form === 'car' && found.shape, {
-      ...{ scope: 'entity', duplicates: false },
+      scope: 'entity',
+      duplicates: false,
       bytes: { first: -1024, last: undefined },
     })
   })

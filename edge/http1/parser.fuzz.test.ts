@@ -37,27 +37,23 @@ function eventsOf(input: Buffer, cuts: readonly number[]): string[] {
 }
 
 const words = fc.constantFrom(
-  ...[
-    'GET / HTTP/1.1\r\n',
-    'POST /a HTTP/1.1\r\n',
-    'Host: a\r\n',
-    'Content-Length: 3\r\n',
-    '\r\n',
-    '\r',
-    '\n',
-    'abc',
-  ],
-  ...[
-    'Transfer-Encoding: chunked\r\n',
-    '3\r\nabc\r\n',
-    '0\r\n\r\n',
-    '0\r\nX: y\r\n\r\n',
-    '5;a=b\r\n',
-    ' ',
-    ':',
-    '\0',
-    '\xff',
-  ],
+  'GET / HTTP/1.1\r\n',
+  'POST /a HTTP/1.1\r\n',
+  'Host: a\r\n',
+  'Content-Length: 3\r\n',
+  '\r\n',
+  '\r',
+  '\n',
+  'abc',
+  'Transfer-Encoding: chunked\r\n',
+  '3\r\nabc\r\n',
+  '0\r\n\r\n',
+  '0\r\nX: y\r\n\r\n',
+  '5;a=b\r\n',
+  ' ',
+  ':',
+  '\0',
+  '\xff',
 )
 
 test('fuzz: the events do not depend on how the bytes are split', () => {

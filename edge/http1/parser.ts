@@ -240,6 +240,18 @@ export class Http1Parser {
 
 /** RFC 9110 §6.5.1: fields for framing, routing and authorization are not allowed as trailers. */
 const forbiddenTrailers = new Set([
-  ...['content-length', 'transfer-encoding', 'trailer', 'host', 'te', 'connection', 'content-encoding'],
-  ...['content-type', 'content-range', 'authorization', 'cookie', 'set-cookie', 'cache-control', 'expect'],
+  'content-length',
+  'transfer-encoding',
+  'trailer',
+  'host',
+  'te',
+  'connection',
+  'content-encoding',
+  'content-type',
+  'content-range',
+  'authorization',
+  'cookie',
+  'set-cookie',
+  'cache-control',
+  'expect',
 ])

@@ -209,7 +209,10 @@ export class Http1Connection implements Receiver {
     const body = head.body === 0 ? undefined : this.#createBody(head.expectsContinue)
     const { method, target, version, fields } = head
     const exchange = new Exchange(this.#context, this.#client, {
-      ...{ method, target, version, fields },
+      method,
+      target,
+      version,
+      fields,
       interim: (status, more) => this.#sendInterimResponse(status, more),
       body: body?.stream ?? noBody,
       trailers: () => body?.trailers ?? [],

@@ -155,7 +155,11 @@ export class Http2Connection implements HttpConnection {
     })
     const { method, target, fields } = head
     const exchange = new Exchange(this.#context, this.#client, {
-      ...{ method, target, fields, version: '2', body: body.stream },
+      method,
+      target,
+      fields,
+      version: '2',
+      body: body.stream,
       trailers: () => body.trailers,
       interim: (status, more) => this.#interim(stream, status, more),
     })

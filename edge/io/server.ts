@@ -46,7 +46,12 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { ingress, log, meter, secure, onResponse, requests, clock = realClock } = options
   const limits = { ...defaultLimits, ...options.limits }
   const context = createServerContext({
-    ...{ ingress, log, meter, limits, clock, onResponse },
+    ingress,
+    log,
+    meter,
+    limits,
+    clock,
+    onResponse,
     ...(requests && { requests }),
   })
   const open = new OpenConnections(context)

@@ -45,15 +45,28 @@ function bench(answersRest: boolean, fields: readonly Field[] = []) {
     },
   }
   const ingress = createIngress({
-    ...{ suffixes: ['inxt'], ownHosts: [], content, routes: {}, meter: createMeter(), functions },
+    suffixes: ['inxt'],
+    ownHosts: [],
+    content,
+    routes: {},
+    meter: createMeter(),
+    functions,
     sites: { find: label => ({ root: label, sequence: 1 }) },
     edgeName: 'this',
   })
   const send = async (method: string, url: string, more: { isForFiles?: boolean } = {}) => {
     const { host, pathname } = new URL(url)
     const response = await (more.isForFiles ? pipeline! : ingress)({
-      ...{ method, target: pathname, version: '1.1', secure: false, client: '192.0.2.1', body: noBody },
-      ...{ fields: [['Host', host]], receivedAt: 0, signal: new AbortController().signal, ...more },
+      method,
+      target: pathname,
+      version: '1.1',
+      secure: false,
+      client: '192.0.2.1',
+      body: noBody,
+      fields: [['Host', host]],
+      receivedAt: 0,
+      signal: new AbortController().signal,
+      ...more,
     })
     const parts: Uint8Array[] = []
     const { body = [] } = response

@@ -111,7 +111,7 @@ export function requestKey({
 }
 
 /** Requests with these fields are rare and vary too much to be cached. */
-const uncachedFields = new Set([...['range', 'if-range', 'if-match', 'transfer-encoding', 'content-length']])
+const uncachedFields = new Set(['range', 'if-range', 'if-match', 'transfer-encoding', 'content-length'])
 const fieldLengths = new Set(
   [...uncachedFields, 'host', 'accept-encoding', 'if-none-match'].map(({ length }) => length),
 )

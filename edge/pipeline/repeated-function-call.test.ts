@@ -18,7 +18,11 @@ function rig() {
   let root = 'r1'
   let answer: () => Partial<OriginAnswer> = () => ({})
   const ingress = createIngress({
-    ...{ suffixes: ['inxt'], ownHosts: [], routes: {}, meter: createMeter(), edgeName: 'edge' },
+    suffixes: ['inxt'],
+    ownHosts: [],
+    routes: {},
+    meter: createMeter(),
+    edgeName: 'edge',
     sites: { find: () => ({ root, sequence: 1 }) },
     content: {
       resolve: async () => ({ kind: 'missing' }),
@@ -55,8 +59,14 @@ function rig() {
   const send = async (more: { fields?: readonly Field[]; client?: string } = {}) => {
     const { fields = [], client = '192.0.2.1' } = more
     const response = await ingress({
-      ...{ method: 'GET', target: '/api?a=1', version: '1.1', secure: false, client, receivedAt: 5000 },
-      ...{ fields: [['Host', 'a.inxt'], ...fields], body: (async function* () {})() },
+      method: 'GET',
+      target: '/api?a=1',
+      version: '1.1',
+      secure: false,
+      client,
+      receivedAt: 5000,
+      fields: [['Host', 'a.inxt'], ...fields],
+      body: (async function* () {})(),
       signal: new AbortController().signal,
     })
     const { status, sizeBytes, body = [] } = response
@@ -66,7 +76,9 @@ function rig() {
     return { status, sizeBytes, text, fields: response.fields }
   }
   return {
-    ...{ asked, send, matched: () => matched },
+    asked,
+    send,
+    matched: () => matched,
     /** From then on, the request is known. */
     async sendTwice() {
       await send()

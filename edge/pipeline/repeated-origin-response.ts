@@ -7,8 +7,19 @@ import type { Field, IngressRequest, IngressResponse } from '../semantics/messag
 
 /** A response that varies by any but `accept-encoding`, which is in the key, is not repeated. */
 const harmlessFields = new Set([
-  ...['accept', 'accept-encoding', 'accept-language', 'connection', 'cookie', 'dnt', 'host'],
-  ...['if-none-match', 'priority', 'referer', 'save-data', 'upgrade-insecure-requests', 'user-agent'],
+  'accept',
+  'accept-encoding',
+  'accept-language',
+  'connection',
+  'cookie',
+  'dnt',
+  'host',
+  'if-none-match',
+  'priority',
+  'referer',
+  'save-data',
+  'upgrade-insecure-requests',
+  'user-agent',
 ])
 
 export function isRepeatable({ sharedUntil, body, status }: IngressResponse, bodyBytesMax: number): boolean {

@@ -83,8 +83,17 @@ export function pathOf(target: string): string | undefined {
 
 /** Removed in addition to the fields that Connection lists (RFC 9110 §7.6.1). */
 const connectionFields = new Set([
-  ...['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade'],
-  ...['proxy-authenticate', 'proxy-authentication-info', 'proxy-authorization', 'http2-settings'],
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+  'proxy-authenticate',
+  'proxy-authentication-info',
+  'proxy-authorization',
+  'http2-settings',
 ])
 const isOfConnection = byName(name => connectionFields.has(name.toLowerCase()))
 

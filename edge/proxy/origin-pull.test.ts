@@ -76,18 +76,18 @@ function bench(
   const meter = createMeter()
   const now = (): number => Date.UTC(2026, 10, 22)
   const pull = createOriginPull({
-    ...{
-      name: 'inxt',
-      meter,
-      now,
-      after: realClock.after,
-      open,
-      backoffMs: 0,
-      backoffMaxMs: 0,
-      staleOnErrorMs: 60_000,
-      sharesCookies: false,
-    },
-    ...{ storeOf: createSiteStores(1 << 20), bodyBytesMax: 1 << 16, arrivingBytesMax: 1 << 18 },
+    name: 'inxt',
+    meter,
+    now,
+    after: realClock.after,
+    open,
+    backoffMs: 0,
+    backoffMaxMs: 0,
+    staleOnErrorMs: 60_000,
+    sharesCookies: false,
+    storeOf: createSiteStores(1 << 20),
+    bodyBytesMax: 1 << 16,
+    arrivingBytesMax: 1 << 18,
     heuristic: { share: 0, lifetimeMaxMs: 0 },
     requestsPerSiteMax: 2,
     onFull: () => {},
@@ -96,7 +96,14 @@ function bench(
     ...more,
   })
   const ingress = createIngress({
-    ...{ suffixes: ['inxt'], ownHosts: [], content, routes: {}, meter, pull, edgeName: 'this', hstsS: 9 },
+    suffixes: ['inxt'],
+    ownHosts: [],
+    content,
+    routes: {},
+    meter,
+    pull,
+    edgeName: 'this',
+    hstsS: 9,
     sites: {
       find: label =>
         label in rulesOf ? { root: `${label}.${versions[label] ?? 1}`, sequence: 1 } : 'unknown',
@@ -107,14 +114,14 @@ function bench(
   const requestPage: Bench['send'] = async (url, more = {}) => {
     const { host, pathname, search } = new URL(url)
     const answer = await ingress({
-      ...{
-        method: 'GET',
-        target: `${pathname}${search}`,
-        version: '1.1',
-        secure: false,
-        client: '192.0.2.1',
-      },
-      ...{ body: (async function* () {})(), receivedAt: now(), signal: new AbortController().signal },
+      method: 'GET',
+      target: `${pathname}${search}`,
+      version: '1.1',
+      secure: false,
+      client: '192.0.2.1',
+      body: (async function* () {})(),
+      receivedAt: now(),
+      signal: new AbortController().signal,
       ...more,
       fields: [['Host', host], ...(more.fields ?? [])],
     })
@@ -208,7 +215,9 @@ test('502 for refused origins, sites under a CID, disabled origins and loops', a
   const none = await pullByName(undefined, () => false)(
     { request: {} as IngressRequest },
     {
-      ...{ kind: 'origin', origin: 'https://api.example', path: '/' },
+      kind: 'origin',
+      origin: 'https://api.example',
+      path: '/',
     },
   )
   assert.equal(none.status, 502)
@@ -241,7 +250,10 @@ test('arriving bodies of all sites and origins have one limit', async () => {
         await end.promise
       })()
       return {
-        ...{ status: 200, body, trailers: () => [], ended: end.promise },
+        status: 200,
+        body,
+        trailers: () => [],
+        ended: end.promise,
         fields: [
           ['Cache-Control', 'max-age=60'],
           ['Content-Length', '60'],

@@ -6,9 +6,22 @@ import { type Located, locate } from './find-file.ts'
 import { readRules } from './rule-files.ts'
 
 const files = [
-  ...['index.html', 'both.html', 'both/index.html', 'page.html', 'folder/index.html', 'bare/x', 'style.css'],
-  ...['exact', 'exact.html', '404.html', 'deep/404.html', 'app/start.html', 'old/kept.txt', '_redirects'],
-  ...['u\u0308ber/e\u0301.html', 'caf\u00e9.txt'],
+  'index.html',
+  'both.html',
+  'both/index.html',
+  'page.html',
+  'folder/index.html',
+  'bare/x',
+  'style.css',
+  'exact',
+  'exact.html',
+  '404.html',
+  'deep/404.html',
+  'app/start.html',
+  'old/kept.txt',
+  '_redirects',
+  'u\u0308ber/e\u0301.html',
+  'caf\u00e9.txt',
 ]
 
 const rules = `

@@ -103,7 +103,8 @@ describe('Coordinates', () => {
   test('uses the local coordinate only between members of a large cluster', () => {
     const far = (n: number, label: Label): Uint8Array =>
       encodeCoordinate({
-        ...{ madeAtS: 1, label },
+        madeAtS: 1,
+        label,
         base: { point: [n, 0, 0, 0, 0], error: 0.1 },
         local: { point: [100 * n, 0, 0, 0, 0], error: 0.1 },
       })

@@ -46,7 +46,10 @@ function createNetwork(size: number) {
     const machine = new Membership({ ...options, self, verify }, clock.now())
     const driver = openDriver<Message, MembershipEvent>({
       udp: { socket, address } as unknown as UdpSocket,
-      ...{ machine, clock, meter: createMeter(), onEvent: event => void events.push(event) },
+      machine,
+      clock,
+      meter: createMeter(),
+      onEvent: event => void events.push(event),
       codec: {
         encode: message => encodeFrame(message, options.sign),
         decode: bytes => decodeFrame(bytes, verify),

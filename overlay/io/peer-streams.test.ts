@@ -57,7 +57,8 @@ async function openPair() {
   const streams = await openPeerStreams({ node: hosts[0]!.node, protocol, meter, onFrame: () => {} })
   const far = await openPeerStreams({
     node: hosts[1]!.node,
-    ...{ protocol, meter },
+    protocol,
+    meter,
     onFrame: (_, frame) => void received.push(frame),
   })
   stack.defer(() => streams.close())

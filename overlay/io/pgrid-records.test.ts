@@ -13,19 +13,21 @@ const rangeOf = (): { from: string; to: undefined } => ({ from: '', to: undefine
 /** Peers with real query machines. The clock of the record services and that of the trie advance together. */
 function village(peers: number, depth: number, dateOf: (peer: number) => DateOf = () => oneClock) {
   const trie = new Trie({
-    ...{
-      seed: 3,
-      paths: evenPaths(peers, depth),
-      tuning: { ...wideQueries, compareIntervalMs: 2000 },
-      gridKeyOf: hashedGridKey,
-      isCoded: true,
-    },
+    seed: 3,
+    paths: evenPaths(peers, depth),
+    tuning: { ...wideQueries, compareIntervalMs: 2000 },
+    gridKeyOf: hashedGridKey,
+    isCoded: true,
   })
   const clock = testClock(trie.now)
   const nodes = trie.peers.map((peer, index) => {
     const { id, sign } = testKey(index)
     return createPgridRecords({
-      ...{ self: id, sign, clock, queries: peer.queries, gridRangeOf: rangeOf },
+      self: id,
+      sign,
+      clock,
+      queries: peer.queries,
+      gridRangeOf: rangeOf,
       run: effects => trie.do(peer, effects),
       isLive: other => trie.peerOf(other).isUp,
       dateOf: dateOf(index),

@@ -74,7 +74,12 @@ async function openPeer(framesPerSecondMax?: number): Promise<Peer> {
   const onUnreachable: PeerId[] = []
   const disk: Peer['disk'] = { settled: undefined }
   const driver = await openStreamDriver<string, string>({
-    ...{ node: host.node, protocol, machine, codec, clock: realClock, meter },
+    node: host.node,
+    protocol,
+    machine,
+    codec,
+    clock: realClock,
+    meter,
     onEvent: event => void received.push(event),
     contactOf: id => contacts.get(id),
     validationsMax: 8,

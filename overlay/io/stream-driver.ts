@@ -93,7 +93,10 @@ export async function openStreamDriver<Message, Event>(
     receive(validated, from)
   }
   const streams: PeerStreams = await openPeerStreams({
-    ...{ node, protocol, meter, onFrame },
+    node,
+    protocol,
+    meter,
+    onFrame,
     onUnreachable: peer => run(onUnreachable?.(peer, clock.now()) ?? []),
   })
   run([])

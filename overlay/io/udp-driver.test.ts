@@ -34,7 +34,11 @@ async function openPeer(number: number, bootstraps: Address[]) {
   const random = seededRandom(number)
   const machine = new Membership({ tuning, self, random, sign, verify }, realClock.now())
   const driver: Driver<Message, MembershipEvent> = openDriver({
-    ...{ udp, machine, clock: realClock, meter, onEvent: event => void events.push(event) },
+    udp,
+    machine,
+    clock: realClock,
+    meter,
+    onEvent: event => void events.push(event),
     codec: { encode: message => encodeFrame(message, sign), decode: bytes => decodeFrame(bytes, verify) },
     isPlausible: (bytes, from) => isPlausibleFrame(bytes, from, udp.address),
     isMember: from => machine.isMemberAddress(from),

@@ -194,14 +194,15 @@ export class FailureDetector {
     if (id === undefined || address === undefined) return effects
     const sequence = this.#frames.nextSequence()
     this.#probe = {
-      ...{
-        id,
-        address,
-        sequence,
-        sentAt: now,
-        helpAt: now + this.#timeoutMs(id) * this.#awareness.multiplier,
-      },
-      ...{ helpers: [], nacks: new Set<PeerId>(), state: 'open', isInvalid: false },
+      id,
+      address,
+      sequence,
+      sentAt: now,
+      helpAt: now + this.#timeoutMs(id) * this.#awareness.multiplier,
+      helpers: [],
+      nacks: new Set<PeerId>(),
+      state: 'open',
+      isInvalid: false,
     }
     effects.push(this.#frames.gossip(id, address, { kind: 'ping', sequence }))
     return effects

@@ -37,7 +37,10 @@ const update: fc.Arbitrary<Update> = fc.oneof(
     .map(([accused, accusers]) => ({ ...accused, accusers })),
 )
 const accusation: fc.Arbitrary<Accusation> = fc.record({
-  ...{ id, accuser: id, incarnation: fc.nat(0xffff_ffff), signature: bytesOf(64) },
+  id,
+  accuser: id,
+  incarnation: fc.nat(0xffff_ffff),
+  signature: bytesOf(64),
 })
 const frame = {
   sender: member(['alive', 'left']),
@@ -52,7 +55,9 @@ const listed = fc.array(member(statuses), { maxLength: membersPerFrameMax })
 const updates = fc.array(update, { maxLength: 3 })
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({
-    ...{ ...frame, updates, kind: fc.constantFrom('ping' as const, 'ack' as const) },
+    ...frame,
+    updates,
+    kind: fc.constantFrom('ping' as const, 'ack' as const),
     coordinate: fc.uint8Array({ maxLength: coordinateBytesMax }),
     accusations: fc.array(accusation, { maxLength: 3 }),
   }),
@@ -64,7 +69,9 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   }),
   fc
     .record({
-      ...{ ...frame, updates: listed, kind: fc.constant('sync' as const) },
+      ...frame,
+      updates: listed,
+      kind: fc.constant('sync' as const),
       after: fc.oneof(id, fc.constant('')),
       extra: fc.nat(11),
     })

@@ -22,14 +22,22 @@ function machine(tuning = fastTuning): Membership {
 
 let stamp = 0
 const frame = (sender: Member, updates: Update[] = [], sequence = 9) => ({
-  ...{ sender, updates, sequence, stamp: ++stamp, to: { host: '10.0.0.1', port: 7000 } },
+  sender,
+  updates,
+  sequence,
+  stamp: ++stamp,
+  to: { host: '10.0.0.1', port: 7000 },
 })
 const bare = { coordinate: new Uint8Array(0), accusations: [] as Accusation[] }
 const ping = (sender: Member, updates: Update[] = []): ProbeFrame => ({
-  ...{ kind: 'ping', ...frame(sender, updates), ...bare },
+  kind: 'ping',
+  ...frame(sender, updates),
+  ...bare,
 })
 const ack = (sender: Member, sequence: number): ProbeFrame => ({
-  ...{ kind: 'ack', ...frame(sender, [], sequence), ...bare },
+  kind: 'ack',
+  ...frame(sender, [], sequence),
+  ...bare,
 })
 /** A machine that knows the members with these numbers. */
 function acquainted(numbers: number[], tuning = fastTuning): Membership {
@@ -67,7 +75,10 @@ describe('admission of members', () => {
   test('a new peer that requests members is pinged, and admitted when it answers', () => {
     const subject = acquainted([1])
     const sync: Message = {
-      ...{ kind: 'sync', ...frame(testMember(2)), after: '', room: membersPerFrameMax },
+      kind: 'sync',
+      ...frame(testMember(2)),
+      after: '',
+      room: membersPerFrameMax,
     }
     const effects = subject.receive(sync, testMember(2), 1)
     const [synced, pinged] = sends(effects)
@@ -151,7 +162,10 @@ describe('a replayed frame', () => {
     assert.deepEqual(kinds(reborn.receive(old, testMember(1), 1)), ['refused'])
     const late = new Membership(
       {
-        ...{ tuning: fastTuning, random: seededRandom(1), sign: own.sign, verify },
+        tuning: fastTuning,
+        random: seededRandom(1),
+        sign: own.sign,
+        verify,
         self: { id: own.id, host: '10.0.0.1', port: 7000, incarnation: 5 },
       },
       1e12,
@@ -247,7 +261,10 @@ describe('coordinates', () => {
   test('are sent with pings and acks, and a direct answer is a sample', () => {
     const subject = new Membership(
       {
-        ...{ tuning: fastTuning, random: seededRandom(1), sign: own.sign, verify },
+        tuning: fastTuning,
+        random: seededRandom(1),
+        sign: own.sign,
+        verify,
         self: { id: own.id, host: '10.0.0.1', port: 7000, incarnation: 5 },
         coordinate: () => Uint8Array.of(4, 2),
       },
@@ -273,7 +290,9 @@ describe('membership', () => {
     const [sync] = sends(subject.join([testMember(1)], 0))
     assert.equal(sync!.message.kind, 'sync')
     const reply = (sequence: number): Message => ({
-      ...{ kind: 'synced', ...frame(testMember(1), [testMember(2)], sequence), more: true },
+      kind: 'synced',
+      ...frame(testMember(1), [testMember(2)], sequence),
+      more: true,
     })
     assert.deepEqual(sends(subject.receive(reply(sync!.message.sequence + 1), testMember(1), 1)), [])
     assert.equal(subject.live().length, 0)

@@ -30,8 +30,12 @@ test('an offer has one encoding, and others are malformed', () => {
   assert.deepEqual(decodeEarlierOffer(Uint8Array.from([1, ...utf8(text)])), earlier)
   assert.deepEqual(encodeEarlierOffer(offer), Uint8Array.from([1, ...utf8(text)]))
   const texts = [
-    ...['', '{}', 'null', '{"processors":1.50,"memoryBytes":1,"cpuHourInxt":0,"gbMonthInxt":0}'],
-    ...[text.replace('1.5', '-1'), text.replace('1.5', '"1"')],
+    '',
+    '{}',
+    'null',
+    '{"processors":1.50,"memoryBytes":1,"cpuHourInxt":0,"gbMonthInxt":0}',
+    text.replace('1.5', '-1'),
+    text.replace('1.5', '"1"'),
   ]
   const malformed = (error: unknown): boolean => isFault(error, 'bytes/malformed')
   for (const one of texts) {

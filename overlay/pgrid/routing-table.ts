@@ -212,8 +212,14 @@ export class RoutingTable {
     const quarter = quarterIn(group, reference.path)
     if (!isFirsthand && distanceMs >= group.refusedMs[quarter]!) return
     const entry: Entry = {
-      ...{ reference, group, quarter, isFirsthand, distanceMs },
-      ...{ reportedAt: now, misses: 0, tookMs: undefined },
+      reference,
+      group,
+      quarter,
+      isFirsthand,
+      distanceMs,
+      reportedAt: now,
+      misses: 0,
+      tookMs: undefined,
     }
     group.counts[quarter]!++
     const last = group.entries.length < this.#boundOf(group) ? undefined : evicted(group, entry)
@@ -249,8 +255,11 @@ export class RoutingTable {
     const known = this.#groups.get(number)
     if (known !== undefined) return known
     const group: Group = {
-      ...{ number, entries: [], sorted: undefined },
-      ...{ counts: Array(quarters).fill(0), refusedMs: Array(quarters).fill(Number.POSITIVE_INFINITY) },
+      number,
+      entries: [],
+      sorted: undefined,
+      counts: Array(quarters).fill(0),
+      refusedMs: Array(quarters).fill(Number.POSITIVE_INFINITY),
     }
     this.#groups.set(number, group)
     return group

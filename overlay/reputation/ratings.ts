@@ -63,8 +63,11 @@ function withoutDuplicates({ size, starts, targets, good, bad }: Ratings): Ratin
   }
   starts[size] = end
   return {
-    ...{ size, starts },
-    ...{ targets: targets.slice(0, end), good: good.slice(0, end), bad: bad.slice(0, end) },
+    size,
+    starts,
+    targets: targets.slice(0, end),
+    good: good.slice(0, end),
+    bad: bad.slice(0, end),
   }
 }
 

@@ -83,8 +83,12 @@ describe('finality', () => {
       {
         finality: async () =>
           testChain.update({
-            ...{ finalizedSlot: head - 40, attestedSlot: head - 2, signatureSlot: head - 1, signers: 300 },
-            ...{ kind: 'finality', executionHash: hash(0xee) },
+            finalizedSlot: head - 40,
+            attestedSlot: head - 2,
+            signatureSlot: head - 1,
+            signers: 300,
+            kind: 'finality',
+            executionHash: hash(0xee),
           }),
       },
       /only 300 of 512/,

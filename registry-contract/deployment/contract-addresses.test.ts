@@ -5,7 +5,9 @@ import { paymentContracts } from '../payments/io/payment-contract.ts'
 import { contractNames, parseAddresses } from './contract-addresses.ts'
 
 const created = {
-  ...{ address: `0x${'c0'.repeat(20)}`, codeHash: `0x${'00'.repeat(32)}`, creationHash: '0'.repeat(64) },
+  address: `0x${'c0'.repeat(20)}`,
+  codeHash: `0x${'00'.repeat(32)}`,
+  creationHash: '0'.repeat(64),
   blockNumber: 1,
 }
 

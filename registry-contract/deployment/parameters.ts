@@ -168,7 +168,11 @@ export const constructorTypes: Readonly<Record<ContractName, readonly string[]>>
   NameRegistry: ['uint256', 'address', 'address', 'address', 'bytes32'],
   NameResolver: ['address', 'string'],
   NameRegistrar: [
-    ...['address', 'address', 'address', 'address', 'bytes32'],
+    'address',
+    'address',
+    'address',
+    'address',
+    'bytes32',
     '(uint256,uint256,uint128,uint128[5])',
   ],
   DomainClaims: ['address'],

@@ -18,7 +18,9 @@ test('a failed write is repeated after growing pauses, and its success is report
   let recovered = 0
   const faults: string[] = []
   const options = {
-    ...{ file: join(blocked, 'registry.bin'), checkpointMs: 1000, clock: { now: () => now } },
+    file: join(blocked, 'registry.bin'),
+    checkpointMs: 1000,
+    clock: { now: () => now },
     onFault: ({ code }: { code: string }) => faults.push(code),
     onRecovered: () => recovered++,
   }

@@ -13,7 +13,11 @@ const created = (i: number) => {
   return { address: `0x1${i}${'00'.repeat(19)}`, codeHash, creationHash: '00'.repeat(32), blockNumber: 7 }
 }
 const addresses: Addresses = {
-  ...{ format: 2, chainId: 5, suffix: 'inxt', suffixNode: nodeOf('inxt'), deployedAtBlock: 7 },
+  format: 2,
+  chainId: 5,
+  suffix: 'inxt',
+  suffixNode: nodeOf('inxt'),
+  deployedAtBlock: 7,
   contracts: Object.fromEntries(contractNames.map((name, i) => [name, created(i)])) as Addresses['contracts'],
 }
 const hash = (number: number): string => `0x${number.toString(16).padStart(64, '0')}`
@@ -30,7 +34,10 @@ const results: Record<string, (first: unknown) => unknown> = {
 }
 const call: Rpc['call'] = async (method, [first]) => results[method]!(first)
 const rpc: Rpc = {
-  ...{ url: 'http://pruned/', host: 'pruned', call, close: async () => {} },
+  url: 'http://pruned/',
+  host: 'pruned',
+  call,
+  close: async () => {},
   request: async (method, params) => ({ result: await call(method, params) }),
 }
 

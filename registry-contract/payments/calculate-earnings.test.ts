@@ -26,7 +26,11 @@ interface Given {
 function reports(given: readonly Given[]): UsageReport[] {
   const keys = given.map((_, i) => key(i + 1))
   return given.map((one, i) => ({
-    ...{ chainId: 1, peerKey: key(i + 1), owner: account(i + 1), start: 0, signature: '' },
+    chainId: 1,
+    peerKey: key(i + 1),
+    owner: account(i + 1),
+    start: 0,
+    signature: '',
     address: one.address ?? `203.0.${i}.1`,
     prices: { gb: `${one.price ?? price}` },
     near: one.near ?? keys.filter(other => other !== key(i + 1)),
@@ -74,7 +78,9 @@ describe('earnings', () => {
     assert.deepEqual(paid([{ bytes: 3 * gb }, { bytes: gb }, ...Array(3).fill({ bytes: 0 })], 5n * price), [
       3n * price,
       price,
-      ...[0n, 0n, 0n],
+      0n,
+      0n,
+      0n,
     ])
     assert.equal(paid([{ bytes: 30 * gb }, ...Array(3).fill({ bytes: 0 })], 5n * price)[0], 5n * price)
   })
@@ -183,7 +189,11 @@ describe('the bonus', () => {
 
   test('for services counts those that others support, for their owner only', () => {
     const use = (service: string, unit: string, by = payer): SiteUse => ({
-      ...{ site: `site-${by.at(-1)}`, payer: by, service, unit, amount: 3_600_000 },
+      site: `site-${by.at(-1)}`,
+      payer: by,
+      service,
+      unit,
+      amount: 3_600_000,
     })
     const both = [
       use('functions', 'cpu-ms'),

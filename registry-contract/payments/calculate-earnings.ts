@@ -130,7 +130,11 @@ function bonusUses(uses: readonly PaidUse[], availablePeriods: number, services:
   return [...bySite].flatMap(([site, own]) => {
     const bonuses = bonusesOn(sumOf(own), availablePeriods, services)
     return (['availability', 'services'] as const).map(name => ({
-      ...{ site, payer: own[0]!.payer, service: bonusServices[name], unit: 'periods', amount: 1 },
+      site,
+      payer: own[0]!.payer,
+      service: bonusServices[name],
+      unit: 'periods',
+      amount: 1,
       cost: bonuses[name],
     }))
   })

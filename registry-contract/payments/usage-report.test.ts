@@ -11,8 +11,15 @@ const peerKey = `0x${Buffer.from(publicKey.export({ format: 'jwk' }).x!, 'base64
 const account = `0x${'a1'.repeat(20)}`
 const use = { site: 'mysite', payer: account, service: 'traffic', unit: 'bytes', amount: 12 }
 const facts = {
-  ...{ chainId: 1, peerKey, owner: account, address: '203.0.113.7', start: 600 },
-  ...{ prices: { gb: '10' }, near: [peerKey], verified: [], uses: [use] },
+  chainId: 1,
+  peerKey,
+  owner: account,
+  address: '203.0.113.7',
+  start: 600,
+  prices: { gb: '10' },
+  near: [peerKey],
+  verified: [],
+  uses: [use],
 }
 const signed = <Facts extends typeof facts>(given: Facts) => ({
   ...given,
@@ -28,25 +35,23 @@ describe('a usage report', () => {
   test('that was changed, or has invalid fields, is rejected', () => {
     const report = signed(facts)
     const changes: object[] = [
-      ...[
-        { start: 601 },
-        { chainId: 2 },
-        { owner: `0x${'b2'.repeat(20)}` },
-        { prices: { gb: '11' } },
-        { near: [] },
-      ],
+      { start: 601 },
+      { chainId: 2 },
+      { owner: `0x${'b2'.repeat(20)}` },
+      { prices: { gb: '11' } },
+      { near: [] },
       { uses: [{ ...use, amount: 13 }] },
     ]
     const invalid: object[] = [
-      ...[
-        { start: -1 },
-        { start: 1.5 },
-        { address: '<b>' },
-        { prices: { constructor: '1' } },
-        { prices: null },
-      ],
+      { start: -1 },
+      { start: 1.5 },
+      { address: '<b>' },
+      { prices: { constructor: '1' } },
+      { prices: null },
       { uses: [use, { ...use, amount: 1 }] },
-      ...[{ near: Array(nearMax + 1).fill(peerKey) }, { verified: ['x'] }, { uses: {} }],
+      { near: Array(nearMax + 1).fill(peerKey) },
+      { verified: ['x'] },
+      { uses: {} },
       ...[{ amount: -1 }, { amount: 0.5 }, { amount: '1' }, { site: '../x' }, { payer: 'x' }].map(field => ({
         uses: [{ ...use, ...field }],
       })),
@@ -58,7 +63,12 @@ describe('a usage report', () => {
         const odd = { ...facts, ...change }
         return Array.isArray(odd.uses) && odd.prices !== null ? signed(odd) : { ...report, ...change }
       }),
-      ...[null, 1, 'x', [], {}, { ...report, signature: '0x' }],
+      null,
+      1,
+      'x',
+      [],
+      {},
+      { ...report, signature: '0x' },
     ]
     for (const value of all)
       assert.throws(

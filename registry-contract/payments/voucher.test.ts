@@ -16,7 +16,10 @@ const contract = `0x${'c0'.repeat(20)}`
 const at = { chainId: 31_337, contract }
 const domain = { name: 'INXT EdgePayments', version: '1', chainId: at.chainId, verifyingContract: contract }
 const voucher = {
-  ...{ entry: 7, payee: `0x${'0a'.repeat(20)}`, start: 1_800_000_000, end: 1_800_003_600 },
+  entry: 7,
+  payee: `0x${'0a'.repeat(20)}`,
+  start: 1_800_000_000,
+  end: 1_800_003_600,
   bills: [
     { payer: `0x${'0b'.repeat(20)}`, amount: 12_345_678_901_234_567_890n },
     { payer: `0x${'a1'.repeat(20)}`, amount: 0n },

@@ -40,10 +40,22 @@ test('any JSON causes a Fault or is encoded to bytes with the same fields', () =
     fc.uint8Array({ minLength: bytes, maxLength: bytes }).map(b => `0x${Buffer.from(b).toString('hex')}`)
   const hash = data(32)
   const block = fc.record({
-    ...{ parentHash: hash, sha3Uncles: hash, miner: data(20), stateRoot: hash, transactionsRoot: hash },
-    ...{ receiptsRoot: hash, logsBloom: data(256), difficulty: quantity, number: quantity },
-    ...{ gasLimit: quantity, gasUsed: quantity, timestamp: quantity, extraData: data(9), mixHash: hash },
-    ...{ nonce: data(8), baseFeePerGas: fc.option(quantity) },
+    parentHash: hash,
+    sha3Uncles: hash,
+    miner: data(20),
+    stateRoot: hash,
+    transactionsRoot: hash,
+    receiptsRoot: hash,
+    logsBloom: data(256),
+    difficulty: quantity,
+    number: quantity,
+    gasLimit: quantity,
+    gasUsed: quantity,
+    timestamp: quantity,
+    extraData: data(9),
+    mixHash: hash,
+    nonce: data(8),
+    baseFeePerGas: fc.option(quantity),
   })
   fc.assert(
     fc.property(block, given => {

@@ -118,7 +118,10 @@ export function evidencePart(bytes: Uint8Array): EvidencePart {
   const { data, state } = parts[index]!
   const before = parts[index - 1]
   return [
-    ...([index, `0x${toHex(data)}`, `0x${toHex(state)}`, proofOf(rows, index)] as const),
+    index,
+    `0x${toHex(data)}`,
+    `0x${toHex(state)}`,
+    proofOf(rows, index),
     before === undefined ? noWord : `0x${toHex(before.state)}`,
     before === undefined ? noWord : `0x${toHex(before.hash)}`,
     before === undefined ? [] : proofOf(rows, index - 1),
@@ -132,13 +135,21 @@ function signedHash(statement: Statement, { chainId, policy }: StatementDomain):
   const { peerKey, entry, digest, length, root, servedAt } = statement
   const domain = hashWords(
     textHash('EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)'),
-    ...[textHash('INXT SlashPolicy'), textHash('2'), chainId, policy],
+    textHash('INXT SlashPolicy'),
+    textHash('2'),
+    chainId,
+    policy,
   )
   const message = hashWords(
     textHash(
       'Statement(bytes32 peerKey,uint48 entry,bytes32 digest,uint64 length,bytes32 root,uint64 servedAt)',
     ),
-    ...[peerKey, entry, digest, length, root, servedAt],
+    peerKey,
+    entry,
+    digest,
+    length,
+    root,
+    servedAt,
   )
   return keccak_256(concatBytes([Uint8Array.of(0x19, 0x01), domain, message]))
 }

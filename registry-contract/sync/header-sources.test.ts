@@ -23,11 +23,21 @@ function chainOf(length: number, salt = 0, from = 0): Block[] {
   for (let number = 0; number < length; number++) {
     const fields = {
       parentHash: blocks.at(-1)?.hash ?? word(0),
-      ...{ sha3Uncles: word(1), miner: `0x${'00'.repeat(20)}`, stateRoot: word(number >= from ? salt : 0) },
-      ...{ transactionsRoot: word(2), receiptsRoot: word(3), logsBloom: `0x${'00'.repeat(256)}` },
-      ...{ difficulty: '0x0', number: quantity(number), gasLimit: '0x1', gasUsed: '0x0', extraData: '0x' },
+      sha3Uncles: word(1),
+      miner: `0x${'00'.repeat(20)}`,
+      stateRoot: word(number >= from ? salt : 0),
+      transactionsRoot: word(2),
+      receiptsRoot: word(3),
+      logsBloom: `0x${'00'.repeat(256)}`,
+      difficulty: '0x0',
+      number: quantity(number),
+      gasLimit: '0x1',
+      gasUsed: '0x0',
+      extraData: '0x',
       timestamp: quantity(now / 1000 - 12 * (length - 1 - number)),
-      ...{ mixHash: word(4), nonce: '0x0000000000000000', baseFeePerGas: '0x7' },
+      mixHash: word(4),
+      nonce: '0x0000000000000000',
+      baseFeePerGas: '0x7',
     }
     blocks.push({ ...fields, hash: readHeader(encodeHeader(fields)).hash })
   }

@@ -42,8 +42,12 @@ test('an edge loses its stake for a signed statement about wrong bytes, and for 
       const { root, digest: actual } = servedRoot(bytes)
       assert.equal(actual, sha256(bytes))
       const statement = {
-        ...{ peerKey: key, entry: Number(entry), digest: sha256(block) },
-        ...{ length: bytes.length, root, servedAt: model.now() },
+        peerKey: key,
+        entry: Number(entry),
+        digest: sha256(block),
+        length: bytes.length,
+        root,
+        servedAt: model.now(),
       }
       const signature = signStatement(statement, domain, fromHex(operator.privateKey)!)
       assert.equal(statementSigner(statement, domain, signature), address)

@@ -127,7 +127,11 @@ async function act(step: Step, lies: Lie[]): Promise<boolean> {
   switch (step.what) {
     case 'enter':
       return modelChain.send(who, edges, 'register', [
-        ...[key, operatorAddress, who, endpoint, step.amount],
+        key,
+        operatorAddress,
+        who,
+        endpoint,
+        step.amount,
         [0, '0x'],
       ])
     case 'add':
@@ -180,7 +184,7 @@ async function check(model: Model, before: readonly bigint[]): Promise<void> {
 }
 
 const anyStep: fc.Arbitrary<Step> = fc.record({
-  what: fc.constantFrom(...whats, ...(['enter', 'unbond', 'withdraw', 'wait'] as const)),
+  what: fc.constantFrom(...whats, 'enter', 'unbond', 'withdraw', 'wait'),
   which: fc.nat(keys.length - 1),
   who: fc.nat(1),
   amount: fc.oneof(fc.bigInt(0n, 2n * stakeMin), fc.bigInt(stakeMin, stakeMin + one)),

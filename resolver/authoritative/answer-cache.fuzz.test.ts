@@ -43,7 +43,11 @@ function server(cacheMax: number, meter = createMeter()): Respond {
   const apex = parseName('example.com')
   const zones = [createZone(readZone(text, apex).records, apex)]
   return createResponder({
-    ...{ suffixes: ['inxt'], version: () => 0, zones: () => zones, cacheMax, meter },
+    suffixes: ['inxt'],
+    version: () => 0,
+    zones: () => zones,
+    cacheMax,
+    meter,
     names: {
       site: label => (label === 's' ? { contentCid: 'bafy', sequence: 1 } : undefined),
       serial: () => 1,
@@ -70,7 +74,8 @@ test(`${queries} queries with and without a cache`, () => {
       id: integerBelow(random, 0x1_0000),
       flags: pick([0, 0x100, 0x10]),
       questions: [{ name: parseName(pick(names)), type: pick(typeCodes), class: 1 }],
-      ...{ answers: [], authorities: [] },
+      answers: [],
+      authorities: [],
       additionals: random.next() < 0.5 ? [optRecord({ ...edns, options: pick(options) })] : [],
     })
     const client = { address: pick(['10.0.0.1', '20.0.0.1']), port: 4711 }

@@ -37,7 +37,13 @@ export function draftAnswer(context: DraftContext, lookUp: (query: Query) => Zon
       isCompact: authority.isCompact(apex),
     }
     return {
-      ...{ packet, query, client, found, decision, rcode, optValues },
+      packet,
+      query,
+      client,
+      found,
+      decision,
+      rcode,
+      optValues,
       opt: optFor(query, rcode, extendedErrorOf(decision), optValues, opt),
       limitKey: limitKeyFor(query, found.kind === 'site' ? found : decision, apex),
       counters: counters.countersFor(query.hasQuestion ? query.question.type : undefined, rcode, apex),

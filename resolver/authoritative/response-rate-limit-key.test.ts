@@ -26,7 +26,9 @@ const zones = [createZone(readZone(zoneText, apex).records, apex)]
 /** Counts answers to 200 queries with a limit of 10 per second. */
 function answered(nameOf: (i: number) => string): number {
   const respond = createResponder({
-    ...{ suffixes: [], zones: () => zones, meter: createMeter() },
+    suffixes: [],
+    zones: () => zones,
+    meter: createMeter(),
     names: { site: () => undefined, serial: () => 0 },
     edges: { near: () => [], servers: () => [] },
     limit: { answersPerS: 10, prefixAnswersPerS: 0, slip: 0, buckets: 1024, seed: 1, now: () => 1 },
@@ -36,8 +38,12 @@ function answered(nameOf: (i: number) => string): number {
   for (let i = 0; i < 200; i++) {
     const questions = [{ name: parseName(nameOf(i)), type: types.A, class: 1 }]
     const packet = encodeMessage({
-      ...{ id: 1, flags: 0, questions },
-      ...{ answers: [], authorities: [], additionals: [] },
+      id: 1,
+      flags: 0,
+      questions,
+      answers: [],
+      authorities: [],
+      additionals: [],
     })
     if (respond(packet, { address: '192.0.2.9', port: 53 }, 'udp') !== undefined) sent++
   }

@@ -82,7 +82,9 @@ export function createLimiter(options: LimitOptions): Limiter {
     return nowMs
   }
   return {
-    ...{ memory, buckets, seed },
+    memory,
+    buckets,
+    seed,
     putRates(into, at) {
       into[at] = advance()
       into[at + 1] = options.answersPerS

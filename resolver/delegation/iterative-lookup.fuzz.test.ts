@@ -19,8 +19,10 @@ const top = zone(
   `a.nic 60 IN A 192.0.2.1\nb.nic 60 IN A 192.0.2.2\nshop 60 IN NS ns1.${token}.shop\nother 60 IN NS ns.other`,
 )
 const internet = createInternet({
-  ...{ [roots[0]!]: { '.': root }, [roots[1]!]: { '.': root } },
-  ...{ '192.0.2.1': { test: top }, '192.0.2.2': { test: top } },
+  [roots[0]!]: { '.': root },
+  [roots[1]!]: { '.': root },
+  '192.0.2.1': { test: top },
+  '192.0.2.2': { test: top },
 })
 const honest = message(internet)
 

@@ -190,7 +190,9 @@ describe('an online-signed zone', () => {
     const served = signOnline(plain, { ...options, denial, nowS: () => now })
     const meter = createMeter()
     const respond = createResponder({
-      ...{ suffixes: [], zones: () => [served], meter },
+      suffixes: [],
+      zones: () => [served],
+      meter,
       names: { site: () => undefined, serial: () => 0 },
       edges: { near: () => [], servers: () => [] },
       onBug: error => assert.fail(`${error}`),

@@ -34,7 +34,10 @@ export function queryFromWords(parameters: URLSearchParams): Uint8Array | Reject
       authorities: [],
       additionals: [
         optRecord({
-          ...{ udpBytesMax: messageBytesMax, version: 0, rcodeHigh: 0, options: [] },
+          udpBytesMax: messageBytesMax,
+          version: 0,
+          rcodeHigh: 0,
+          options: [],
           dnssecOk: isSet('do'),
         }),
       ],
@@ -69,8 +72,12 @@ export function jsonView(answer: Uint8Array): string {
   }
   const view = {
     Status: rcodeOf(message),
-    ...{ TC: has(flagBits.TC), RD: has(flagBits.RD), RA: has(flagBits.RA) },
-    ...{ AA: has(flagBits.AA), AD: has(flagBits.AD), CD: has(flagBits.CD) },
+    TC: has(flagBits.TC),
+    RD: has(flagBits.RD),
+    RA: has(flagBits.RA),
+    AA: has(flagBits.AA),
+    AD: has(flagBits.AD),
+    CD: has(flagBits.CD),
     Question: message.questions.map(({ name, type }) => ({ name: nameText(name), type })),
     ...filled('Answer', message.answers),
     ...filled('Authority', message.authorities),

@@ -117,8 +117,16 @@ function openSocket(
     lengths[slots] = 0
   }
   const socket = native.open(
-    ...([address, port, receiveBytes, hasThread, onBatch] as const),
-    ...([input, output, peers, lengths, ready?.native] as const),
+    address,
+    port,
+    receiveBytes,
+    hasThread,
+    onBatch,
+    input,
+    output,
+    peers,
+    lengths,
+    ready?.native,
   )
   return {
     port: native.port(socket),

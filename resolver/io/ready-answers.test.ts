@@ -39,7 +39,10 @@ function query(
 ): Uint8Array {
   const edns = { udpBytesMax: 1232, version: 0, rcodeHigh: 0, options }
   return encodeMessage({
-    ...{ id, flags: id % 2 === 0 ? 0x100 : 0, answers: [], authorities: [] },
+    id,
+    flags: id % 2 === 0 ? 0x100 : 0,
+    answers: [],
+    authorities: [],
     questions: [{ name: parseName(name), type, class: 1 }],
     additionals: dnssecOk === undefined ? [] : [optRecord({ ...edns, dnssecOk })],
   })
@@ -55,7 +58,10 @@ const state = { contentCid: 'bafy1', version: 1 }
 function responder(ready?: ReadyTable, limit?: LimitOptions) {
   const meter = createMeter()
   const respond = createResponder({
-    ...{ suffixes: ['inxt'], meter, ready, version: () => state.version },
+    suffixes: ['inxt'],
+    meter,
+    ready,
+    version: () => state.version,
     names: {
       site: label => (label < 'n' ? { contentCid: state.contentCid, sequence: 1 } : undefined),
       serial: () => state.version,

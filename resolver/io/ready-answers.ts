@@ -22,8 +22,18 @@ const controls = 7
 
 /** The types that the add-on answers from zones. It must know which of them contain names. */
 const answeredTypes = [
-  ...[types.A, types.AAAA, types.TXT, types.NS, types.SOA, types.MX, types.PTR, types.CNAME],
-  ...[types.SRV, types.TLSA, types.CAA, types.HTTPS],
+  types.A,
+  types.AAAA,
+  types.TXT,
+  types.NS,
+  types.SOA,
+  types.MX,
+  types.PTR,
+  types.CNAME,
+  types.SRV,
+  types.TLSA,
+  types.CAA,
+  types.HTTPS,
 ]
 
 const countedEveryMs = 100
@@ -91,17 +101,16 @@ class Table implements ReadyTable {
     if (number === undefined) return
     const ttls = ttlsAt === undefined ? noTtls : Uint16Array.from(ttlsAt)
     this.addOn.set(
-      ...([
-        this.native!,
-        packet,
-        answer,
-        number,
-        limitKey,
-        ageMs,
-        Math.min(lifeMs, lifeMsMax),
-        ttls,
-      ] as const),
-      ...([client ?? allClients, isVerified] as const),
+      this.native!,
+      packet,
+      answer,
+      number,
+      limitKey,
+      ageMs,
+      Math.min(lifeMs, lifeMsMax),
+      ttls,
+      client ?? allClients,
+      isVerified,
     )
   }
 
@@ -120,8 +129,12 @@ class Table implements ReadyTable {
       })
       const apex = Buffer.from(zone.apex, 'latin1')
       return [
-        ...([apex, Uint16Array.from(groups), packed?.octets, packed?.slots] as const),
-        ...([packed?.seed ?? 0, zone.denial !== undefined] as const),
+        apex,
+        Uint16Array.from(groups),
+        packed?.octets,
+        packed?.slots,
+        packed?.seed ?? 0,
+        zone.denial !== undefined,
       ]
     })
     this.addOn.useZones(this.native!, native)

@@ -54,7 +54,8 @@ const typeCodes = [
 ]
 const existing = [
   ...(['', 'a.', 'A.', 'ns.', 'uPPER.b.', 'not.'] as const).map(name => [name, types.A] as const),
-  ...[['a.', types.AAAA] as const, ['_S._tcp.a.', types.SRV] as const],
+  ['a.', types.AAAA] as const,
+  ['_S._tcp.a.', types.SRV] as const,
   ...(['p.', 'q.', 'r.'] as const).map(name => [name, types.PTR] as const),
 ]
 
@@ -114,7 +115,10 @@ test('equal those of the responder', { skip: addOn === undefined }, () => {
       [{ code: 10, bytes: cookie.subarray(0, 8) }],
     ])
     const packet = encodeMessage({
-      ...{ id: integerBelow(random, 65_536), flags, answers: [], authorities: [] },
+      id: integerBelow(random, 65_536),
+      flags,
+      answers: [],
+      authorities: [],
       questions: [{ name, type, class: random.next() < 0.05 ? 3 : 1 }],
       additionals:
         random.next() < 0.5 ? [optRecord({ ...edns, dnssecOk: random.next() < 0.5, options })] : [],
@@ -142,8 +146,13 @@ test('count for the rate limit of the responder', { skip: addOn === undefined },
   const zones = [zoneOf('unsigned.test')]
   const limit = { answersPerS: 7, prefixAnswersPerS: 50, slip: 0, buckets: 64, seed: 7, now: () => 1000 }
   const respond = createResponder({
-    ...{ suffixes: [], zones: () => zones, names: { site: () => undefined, serial: () => 1 } },
-    ...{ edges: { near: () => [], servers: () => [] }, meter: createMeter(), ready: table, limit },
+    suffixes: [],
+    zones: () => zones,
+    names: { site: () => undefined, serial: () => 1 },
+    edges: { near: () => [], servers: () => [] },
+    meter: createMeter(),
+    ready: table,
+    limit,
   })
   const questions = [{ name: parseName('A.unsigned.test'), type: types.A, class: 1 }]
   const packet = encodeMessage({ id: 1, flags: 0, questions, answers: [], authorities: [], additionals: [] })

@@ -277,7 +277,11 @@ describe('TCP', () => {
 
 describe('ask', () => {
   const query = (port: number, more: Partial<DnsQuery> = {}): DnsQuery => ({
-    ...{ server: address, port, name: 'welcome.inxt', type: types.A, timeoutMs },
+    server: address,
+    port,
+    name: 'welcome.inxt',
+    type: types.A,
+    timeoutMs,
     ...more,
   })
   test('asks again over TCP after a truncated answer', async () => {

@@ -29,7 +29,10 @@ export async function replaceZones(
   let zones = [zoneWith(0)]
   const ready = createReadyTable(silentLog)!
   const respond = createResponder({
-    ...{ suffixes: [], zones: () => zones, meter: createMeter(), ready },
+    suffixes: [],
+    zones: () => zones,
+    meter: createMeter(),
+    ready,
     names: { site: () => undefined, serial: () => 1 },
     edges: { near: () => [], servers: () => [] },
   })

@@ -40,7 +40,10 @@ async function server(
     }
   }
   const listening = await serveTcp({
-    ...{ address, port: 0, meter: createMeter(), log: silentLog },
+    address,
+    port: 0,
+    meter: createMeter(),
+    log: silentLog,
     respond: packet => packet.slice(),
     transfer: packet => (packet[0] === 0 ? undefined : messages(packet[0]! * 10)),
     ...options,

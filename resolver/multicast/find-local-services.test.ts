@@ -34,8 +34,12 @@ test('finds a printer from its announcement, without addresses that nobody else 
   browser.receive(message(printer), 0)
   assert.deepEqual(browser.services(0), [
     {
-      ...{ name: 'Büro 2', type: '_ipp._tcp', subtypes: ['_color'], port: 631 },
-      ...{ text: [Uint8Array.from(Buffer.from('rp=print'))], addresses: ['192.0.2.2'] },
+      name: 'Büro 2',
+      type: '_ipp._tcp',
+      subtypes: ['_color'],
+      port: 631,
+      text: [Uint8Array.from(Buffer.from('rp=print'))],
+      addresses: ['192.0.2.2'],
     },
   ])
   assert.deepEqual(browser.services(121_000), [], 'its address has expired')

@@ -29,8 +29,13 @@ export interface Pattern {
 
 export function createBlockedNames(): BlockedNames {
   return {
-    ...{ blocked: new Map(), blockedBelow: new Map(), blockedAlways: new Map(), hosts: new Map() },
-    ...{ patterns: [], allowed: new Set(), allowedBelow: new Set() },
+    blocked: new Map(),
+    blockedBelow: new Map(),
+    blockedAlways: new Map(),
+    hosts: new Map(),
+    patterns: [],
+    allowed: new Set(),
+    allowedBelow: new Set(),
   }
 }
 

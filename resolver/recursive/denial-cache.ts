@@ -102,7 +102,12 @@ function deny(zone: Zone, apex: Name, name: Name, type: number, now: number): St
   const own = linkFor(name)
   if (own === undefined) return undefined
   const answer = (kind: 'nxdomain' | 'nodata', links: readonly Link[]): StoredAnswer => ({
-    ...{ kind, sets: [], zone: apex, security: 'secure', source: 'an earlier proof', storedAt: now },
+    kind,
+    sets: [],
+    zone: apex,
+    security: 'secure',
+    source: 'an earlier proof',
+    storedAt: now,
     authorities: [zone.soa, ...new Set(links.map(({ set }) => set))],
     endsAt: Math.min(zone.endsAt, ...links.map(({ endsAt }) => endsAt)),
   })

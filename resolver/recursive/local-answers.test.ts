@@ -126,7 +126,9 @@ describe('local answers', () => {
   const { records } = readMaster(zone, { origin: rootName, file: 'records', defaultTtlS: 60 })
   const own = setsByOwner(records)
   const local = createLocalAnswers({
-    ...{ rules: () => rules, records: () => own, blocksPrivateAddresses: true },
+    rules: () => rules,
+    records: () => own,
+    blocksPrivateAddresses: true,
     privateDomains: [parseName('corp.example')],
   })
   const rows: [name: string, type: number, expected: string | undefined][] = [

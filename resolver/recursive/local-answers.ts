@@ -40,16 +40,20 @@ const blockedTtlS = 10
 const localhost = parseName('localhost')
 const reverseZones = { 4: parseName('in-addr.arpa'), 16: parseName('ip6.arpa') }
 const missingNames = [
-  ...['local', 'onion', 'invalid', '10.in-addr.arpa', '168.192.in-addr.arpa', '254.169.in-addr.arpa'],
-  ...[
-    '0.in-addr.arpa',
-    '127.in-addr.arpa',
-    'd.f.ip6.arpa',
-    '8.e.f.ip6.arpa',
-    '9.e.f.ip6.arpa',
-    'a.e.f.ip6.arpa',
-  ],
-  ...['b.e.f.ip6.arpa', ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa`)],
+  'local',
+  'onion',
+  'invalid',
+  '10.in-addr.arpa',
+  '168.192.in-addr.arpa',
+  '254.169.in-addr.arpa',
+  '0.in-addr.arpa',
+  '127.in-addr.arpa',
+  'd.f.ip6.arpa',
+  '8.e.f.ip6.arpa',
+  '9.e.f.ip6.arpa',
+  'a.e.f.ip6.arpa',
+  'b.e.f.ip6.arpa',
+  ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa`),
 ].map(parseName)
 const noAddress = new Map([
   [types.A, parseIpv4('0.0.0.0')!],

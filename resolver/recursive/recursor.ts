@@ -284,7 +284,10 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
     return answer === undefined ? `${found.server} gave no usable answer` : { answer, source: found.server }
   }
   const trust = createTrustChain({
-    ...{ anchors: rest.anchors, negativeAnchors: rest.negativeAnchors, onKeys: rest.onKeys, now: wallNow },
+    anchors: rest.anchors,
+    negativeAnchors: rest.negativeAnchors,
+    onKeys: rest.onKeys,
+    now: wallNow,
     async lookUp(name, type) {
       const found = await ask(name, type)
       return typeof found === 'string' ? undefined : found.answer

@@ -176,8 +176,14 @@ function refusal(query: Query, decision: ZoneResult): Uint8Array {
 }
 
 const nothing: Resolution = {
-  ...{ rcode: 0, answers: [], authorities: [], security: 'insecure' },
-  ...{ ttlS: 0, source: '', isCached: false, isStale: false },
+  rcode: 0,
+  answers: [],
+  authorities: [],
+  security: 'insecure',
+  ttlS: 0,
+  source: '',
+  isCached: false,
+  isStale: false,
 }
 
 /** A resolution that this machine decides by itself. */

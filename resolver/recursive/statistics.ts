@@ -101,8 +101,13 @@ export function createStatistics(level: LogLevel, now: () => number): Statistics
       if (level === 'off') return
       const shownClient = level === 'clients' ? client : ''
       log.push({
-        ...{ at: now(), name: nameText(name), type: typeText(type), client: shownClient },
-        ...{ rcode: rcodeText(rcode), source, tookMs },
+        at: now(),
+        name: nameText(name),
+        type: typeText(type),
+        client: shownClient,
+        rcode: rcodeText(rcode),
+        source,
+        tookMs,
         security: verdictOf(resolution),
       })
       if (log.length > logMax) log.shift()

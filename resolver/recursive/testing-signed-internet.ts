@@ -91,8 +91,12 @@ export function createSignedWorld(): SignedWorld {
       log.push(`${name.replace(/[\0-\x20]/g, '.').slice(1)} ${type}`)
       const edns = { udpBytesMax: 1232, version: 0, dnssecOk: true, rcodeHigh: 0, options: [] }
       const packet = encodeMessage({
-        ...{ id: 1, flags: 0, questions: [{ name, type, class: classes.IN }] },
-        ...{ answers: [], authorities: [], additionals: [optRecord(edns)] },
+        id: 1,
+        flags: 0,
+        questions: [{ name, type, class: classes.IN }],
+        answers: [],
+        authorities: [],
+        additionals: [optRecord(edns)],
       })
       const answer = servers.get(server)?.(packet, { address: '192.0.2.1', port: 5353 }, 'tcp')
       return answer && decodeMessage(answer)
@@ -133,7 +137,9 @@ ${body}`
 function respondFrom(records: readonly ResourceRecord[], zone: string): Respond {
   const zones = [createZone(records, parseName(zone))]
   return createResponder({
-    ...{ suffixes: [], zones: () => zones, meter: createMeter() },
+    suffixes: [],
+    zones: () => zones,
+    meter: createMeter(),
     names: { site: () => undefined, serial: () => 0 },
     edges: { near: () => [], servers: () => [] },
   })

@@ -15,11 +15,16 @@ test('one proof that a zone is insecure is enough for all names below it', async
   const recursion = createZoneServerQueries({
     exchange: async question => world.answer(question),
     cache: createDelegationCache(rootOf([rootServer]), 1000, () => now),
-    ...{ random: seededRandom(1), times: createServerTimes(), now: () => now, onDs() {} },
+    random: seededRandom(1),
+    times: createServerTimes(),
+    now: () => now,
+    onDs() {},
   })
   let questions = 0
   const chain = createTrustChain({
-    ...{ anchors: world.anchors, negativeAnchors: [], now: () => now },
+    anchors: world.anchors,
+    negativeAnchors: [],
+    now: () => now,
     async lookUp(name, type) {
       questions++
       const found = await recursion(name, type, Number.POSITIVE_INFINITY)

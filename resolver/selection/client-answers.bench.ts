@@ -74,8 +74,12 @@ const packets = prefixes.map(({ octets }) => {
   const subnet = { code: optionCodes.subnet, bytes: Uint8Array.of(0, 1, 24, 0, ...octets.subarray(0, 3)) }
   const edns = { udpBytesMax: 1232, version: 0, dnssecOk: false, rcodeHigh: 0, options: [subnet] }
   return encodeMessage({
-    ...{ id: 7, flags: 0, questions: [{ name: parseName('welcome.inxt'), type: types.A, class: 1 }] },
-    ...{ answers: [], authorities: [], additionals: [optRecord(edns)] },
+    id: 7,
+    flags: 0,
+    questions: [{ name: parseName('welcome.inxt'), type: types.A, class: 1 }],
+    answers: [],
+    authorities: [],
+    additionals: [optRecord(edns)],
   })
 })
 

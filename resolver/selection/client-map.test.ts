@@ -55,21 +55,19 @@ test('reports all errors at once, with their lines', () => {
 
 test('arbitrary text gives a Fault or a map', () => {
   const word = fc.constantFrom(
-    ...[
-      '192.0.2.0/24',
-      '::/0',
-      '10.0.0.1',
-      '10.0.0.1*2',
-      '*',
-      '=',
-      '#',
-      '/',
-      ' ',
-      '\n',
-      '\r\n',
-      '\0',
-      '9'.repeat(99),
-    ],
+    '192.0.2.0/24',
+    '::/0',
+    '10.0.0.1',
+    '10.0.0.1*2',
+    '*',
+    '=',
+    '#',
+    '/',
+    ' ',
+    '\n',
+    '\r\n',
+    '\0',
+    '9'.repeat(99),
   )
   const texts = fc.array(fc.oneof({ weight: 6, arbitrary: word }, fc.string()), { maxLength: 30 })
   fc.assert(

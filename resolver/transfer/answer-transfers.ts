@@ -151,8 +151,12 @@ function reply(
 ): Uint8Array {
   const kept = queried & (flagBits.RD | flagBits.CD)
   return encodeMessage({
-    ...{ id, flags: flagBits.QR | kept | flags, questions, answers },
-    ...{ authorities: [], additionals: [] },
+    id,
+    flags: flagBits.QR | kept | flags,
+    questions,
+    answers,
+    authorities: [],
+    additionals: [],
   })
 }
 

@@ -37,7 +37,8 @@ function keptOf(versions: readonly (readonly string[])[]): { zone: Zone; kept: S
 }
 
 const versions = fc.array(fc.array(fc.stringMatching(/^[a-z]{1,9}$/), { maxLength: 3 }), {
-  ...{ minLength: 1, maxLength: 4 },
+  minLength: 1,
+  maxLength: 4,
 })
 
 test('a stored journal provides the changes from every version', () => {

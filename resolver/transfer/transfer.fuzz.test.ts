@@ -47,9 +47,13 @@ test('random packets and modified signed queries get no zone', () => {
         assert.ok(isFault(error, 'bytes/malformed'), String(error))
       }
       const transferHandler = createTransferHandler({
-        ...{ keys: [key], peers: new Map([[apex, [client.address]]]), zones: () => [zone] },
+        keys: [key],
+        peers: new Map([[apex, [client.address]]]),
+        zones: () => [zone],
         journal: createJournal(),
-        ...{ respond: () => undefined, now: () => nowS * 1000, meter: createMeter() },
+        respond: () => undefined,
+        now: () => nowS * 1000,
+        meter: createMeter(),
       })
       const answer = transferHandler.transfer(bytes, client)?.next().value
       // Apart from the id, only the case of the key name may change without breaking the signature.

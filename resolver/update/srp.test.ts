@@ -24,14 +24,22 @@ test('reads the services of a device that signed them', () => {
   assert.deepEqual(
     { ...update, key: '' },
     {
-      ...{ zone: parseName(zone), host: parseName(`lamp.${zone}`), key: '', addresses: ['192.0.2.5'] },
+      zone: parseName(zone),
+      host: parseName(`lamp.${zone}`),
+      key: '',
+      addresses: ['192.0.2.5'],
       services: [
         {
-          ...{ name: 'Kitchen lamp', type: '_hap._tcp', subtypes: ['_light'], port: 5540 },
+          name: 'Kitchen lamp',
+          type: '_hap._tcp',
+          subtypes: ['_light'],
+          port: 5540,
           text: [Uint8Array.from(Buffer.from('id=7'))],
         },
       ],
-      ...{ removed: [], leaseS: 7200, keyLeaseS: 14 * 86_400 },
+      removed: [],
+      leaseS: 7200,
+      keyLeaseS: 14 * 86_400,
     },
   )
 })

@@ -92,7 +92,11 @@ function contentOf({ questions, answers, authorities, additionals }: Message): S
   if (lease.length !== 4 && lease.length !== 8) return rcodes.FORMERR
   const leaseS = lease.readUInt32BE(0)
   return {
-    ...{ zone, host, key: key[0]!, leaseS, keyLeaseS: lease.length === 8 ? lease.readUInt32BE(4) : leaseS },
+    zone,
+    host,
+    key: key[0]!,
+    leaseS,
+    keyLeaseS: lease.length === 8 ? lease.readUInt32BE(4) : leaseS,
     addresses: [...added(types.A), ...added(types.AAAA)].map(({ data }) => addressText(dataOctets(data))),
     services: servers.map(server => serviceOf(server, added(types.TXT), added(types.PTR))),
     removed: removed.map(instanceOf),
@@ -130,7 +134,8 @@ function serviceOf(
   return {
     name: instanceOf(server.shown).name,
     type: instanceOf(server.name).type,
-    ...{ subtypes, port: serverOf(server.data).port },
+    subtypes,
+    port: serverOf(server.data).port,
     text: text?.kind === 'text' ? text.strings : [new Uint8Array(0)],
   }
 }

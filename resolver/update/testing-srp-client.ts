@@ -31,11 +31,16 @@ export function createSrpClient() {
       lease.writeUInt32BE(leaseS, 0)
       lease.writeUInt32BE(14 * 86_400, 4)
       const opt: ResourceRecord = {
-        ...{ name: rootName, type: 41, class: 1232, ttlS: 0 },
+        name: rootName,
+        type: 41,
+        class: 1232,
+        ttlS: 0,
         data: { kind: 'options', options: [{ code: 2, bytes: lease }] },
       }
       const message = {
-        ...{ id: 77, flags: 5 << 11, answers: [] },
+        id: 77,
+        flags: 5 << 11,
+        answers: [],
         questions: [{ name: origin, type: 6, class: 1 }],
         authorities: [...clears.map(name => ({ ...any, name: parseName(`${name}.${zone}`) })), ...added],
       }

@@ -83,37 +83,54 @@ function coded(what: string, count: number, words: Readonly<Record<string, numbe
 
 /** Mnemonics of IANA "DNS Security Algorithm Numbers" (RFC 4034 §A.1). */
 export const algorithm = coded('an algorithm', 1, {
-  ...{
-    RSAMD5: 1,
-    DH: 2,
-    DSA: 3,
-    RSASHA1: 5,
-    NSEC3DSA: 6,
-    NSEC3RSASHA1: 7,
-    'NSEC3-RSASHA1': 7,
-    'DSA-NSEC3-SHA1': 6,
-  },
-  ...{ RSASHA256: 8, RSASHA512: 10, ECCGOST: 12, 'ECC-GOST': 12, ECDSAP256SHA256: 13, ECDSAP384SHA384: 14 },
-  ...{
-    ED25519: 15,
-    ED448: 16,
-    SM2SM3: 17,
-    'ECC-GOST12': 23,
-    INDIRECT: 252,
-    PRIVATEDNS: 253,
-    PRIVATEOID: 254,
-  },
+  RSAMD5: 1,
+  DH: 2,
+  DSA: 3,
+  RSASHA1: 5,
+  NSEC3DSA: 6,
+  NSEC3RSASHA1: 7,
+  'NSEC3-RSASHA1': 7,
+  'DSA-NSEC3-SHA1': 6,
+  RSASHA256: 8,
+  RSASHA512: 10,
+  ECCGOST: 12,
+  'ECC-GOST': 12,
+  ECDSAP256SHA256: 13,
+  ECDSAP384SHA384: 14,
+  ED25519: 15,
+  ED448: 16,
+  SM2SM3: 17,
+  'ECC-GOST12': 23,
+  INDIRECT: 252,
+  PRIVATEDNS: 253,
+  PRIVATEOID: 254,
 })
 
 /** Mnemonics of IANA "Digest Algorithms" of DS. */
 export const digestType = coded('a digest type', 1, {
-  ...{ 'SHA-1': 1, SHA1: 1, 'SHA-256': 2, SHA256: 2, GOST: 3, 'SHA-384': 4, SHA384: 4, GOST12: 5, SM3: 6 },
+  'SHA-1': 1,
+  SHA1: 1,
+  'SHA-256': 2,
+  SHA256: 2,
+  GOST: 3,
+  'SHA-384': 4,
+  SHA384: 4,
+  GOST12: 5,
+  SM3: 6,
 })
 
 /** Certificate types of CERT (RFC 4398 §2.1). */
 export const certificateType = coded('a certificate type', 2, {
-  ...{ PKIX: 1, SPKI: 2, PGP: 3, IPKIX: 4, ISPKI: 5, IPGP: 6, ACPKIX: 7, IACPKIX: 8 },
-  ...{ URI: 253, OID: 254 },
+  PKIX: 1,
+  SPKI: 2,
+  PGP: 3,
+  IPKIX: 4,
+  ISPKI: 5,
+  IPGP: 6,
+  ACPKIX: 7,
+  IACPKIX: 8,
+  URI: 253,
+  OID: 254,
 })
 
 export const typeField: Field = {

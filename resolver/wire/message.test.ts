@@ -33,7 +33,14 @@ const address = (length: number): fc.Arbitrary<RecordData> =>
 const host = name.map((target): RecordData => ({ kind: 'host', host: target }))
 const authority = fc.tuple(name, name, u32, u32, u32, u32, u32).map(
   ([primary, mailbox, serial, refreshS, retryS, expireS, negativeS]): RecordData => ({
-    ...{ kind: 'authority', primary, mailbox, serial, refreshS, retryS, expireS, negativeS },
+    kind: 'authority',
+    primary,
+    mailbox,
+    serial,
+    refreshS,
+    retryS,
+    expireS,
+    negativeS,
   }),
 )
 const text = fc
@@ -57,7 +64,12 @@ const question = fc
   .map(([queried, type]) => ({ name: queried, type, class: classes.IN }))
 const message = fc.tuple(u16, u16, fc.array(question, { maxLength: 2 }), records, records, records).map(
   ([id, flags, questions, answers, authorities, additionals]): Message => ({
-    ...{ id, flags, questions, answers, authorities, additionals },
+    id,
+    flags,
+    questions,
+    answers,
+    authorities,
+    additionals,
   }),
 )
 

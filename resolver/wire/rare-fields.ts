@@ -108,9 +108,29 @@ export const oldBitmap: Field = {
 const protocols: Readonly<Record<string, number>> = { tcp: 6, udp: 17 }
 /** Services that zone files name; all others are written as port numbers. */
 const services: Readonly<Record<string, number>> = {
-  ...{ echo: 7, discard: 9, daytime: 13, 'ftp-data': 20, ftp: 21, ssh: 22, telnet: 23, smtp: 25, time: 37 },
-  ...{ domain: 53, tftp: 69, gopher: 70, finger: 79, http: 80, www: 80, pop3: 110, sunrpc: 111, nntp: 119 },
-  ...{ ntp: 123, imap: 143, imap2: 143, snmp: 161, https: 443 },
+  echo: 7,
+  discard: 9,
+  daytime: 13,
+  'ftp-data': 20,
+  ftp: 21,
+  ssh: 22,
+  telnet: 23,
+  smtp: 25,
+  time: 37,
+  domain: 53,
+  tftp: 69,
+  gopher: 70,
+  finger: 79,
+  http: 80,
+  www: 80,
+  pop3: 110,
+  sunrpc: 111,
+  nntp: 119,
+  ntp: 123,
+  imap: 143,
+  imap2: 143,
+  snmp: 161,
+  https: 443,
 }
 
 /** The protocol and ports of WKS (RFC 1035 §3.4.2). */

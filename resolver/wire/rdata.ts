@@ -133,7 +133,14 @@ export function canonicalData(data: RecordData, type: number): Uint8Array {
 
 /** Types whose data is structured in class IN. */
 const structured = new Set<number>([
-  ...[types.A, types.AAAA, types.NS, types.CNAME, types.PTR, types.MX, types.SOA, types.TXT],
+  types.A,
+  types.AAAA,
+  types.NS,
+  types.CNAME,
+  types.PTR,
+  types.MX,
+  types.SOA,
+  types.TXT,
 ])
 
 /** Parses data of class IN from a zone file. Throws Fault `config/invalid` or `name/invalid`. */

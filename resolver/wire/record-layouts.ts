@@ -67,7 +67,15 @@ const hashing: Layout = [u8('a hash algorithm'), u8('flags'), u16('iterations'),
 const times: Layout = ['refresh', 'retry', 'expire', 'minimum'].map(period)
 
 const signature: Layout = [
-  ...[typeField, algorithm, u8('labels'), u32('a TTL'), instant, instant, u16('a key tag'), name, base64],
+  typeField,
+  algorithm,
+  u8('labels'),
+  u32('a TTL'),
+  instant,
+  instant,
+  u16('a key tag'),
+  name,
+  base64,
 ]
 
 const layouts = new Map<number, Layout>([

@@ -38,7 +38,10 @@ deep.below.here TYPE731 \\# 3 abcdef
     assert.equal(there.octets.buffer instanceof SharedArrayBuffer, true)
     const name = parseName('www.example.com')
     assert.deepEqual(openZone(there).node(name, apex)?.rrset(types.A), {
-      ...{ name, type: types.A, ttlS: 300, signatures: [] },
+      name,
+      type: types.A,
+      ttlS: 300,
+      signatures: [],
       data: [{ kind: 'address', bytes: Uint8Array.of(192, 0, 2, 7) }],
     })
     here.octets.fill(0)

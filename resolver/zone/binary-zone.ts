@@ -309,7 +309,12 @@ class Node implements Cut {
 
 /** Types with structured data (rdata.ts). The data of all others is raw octets. */
 const structured: ReadonlySet<number> = new Set([
-  ...[types.NS, types.CNAME, types.PTR, types.MX, types.SOA, types.TXT],
+  types.NS,
+  types.CNAME,
+  types.PTR,
+  types.MX,
+  types.SOA,
+  types.TXT,
 ])
 
 /** Reverses `dataOctets`. */

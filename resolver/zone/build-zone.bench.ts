@@ -73,7 +73,10 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   const rate = { answersPerS: 1e9, prefixAnswersPerS: 1e9, slip: 2, buckets: 65_536, seed: 1, now: () => 1 }
   const responderOf = (readyMax: number): Respond =>
     createResponder({
-      ...{ suffixes: [], zones: () => zones, cacheMax: readyMax, meter: createMeter() },
+      suffixes: [],
+      zones: () => zones,
+      cacheMax: readyMax,
+      meter: createMeter(),
       names: { site: () => undefined, serial: () => 1 },
       edges: { near: () => [], servers: () => [] },
       limit: rate,
@@ -92,7 +95,11 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   const hot = spread[1]!
   const packetOf = (question: Question, options: readonly EdnsOption[] = []): Uint8Array =>
     encodeMessage({
-      ...{ id: 7, flags: 0, questions: [question], answers: [], authorities: [] },
+      id: 7,
+      flags: 0,
+      questions: [question],
+      answers: [],
+      authorities: [],
       additionals: dnssecOk || options.length > 0 ? [optRecord({ ...edns, dnssecOk, options })] : [],
     })
   const packets = [hot, ...spread.slice(0, 20_000)].map(question => packetOf(question))

@@ -10,13 +10,26 @@ import { createServiceNodes, hostLabelOf, type ServiceInstance } from './dns-sd-
 import type { Names } from './registered-names.ts'
 
 const web: ServiceInstance = {
-  ...{ id: 'aaaaaaaa00000000', labels: ['lab'], type: '_http._tcp', name: 'demo', subtypes: [] },
-  ...{ priority: 0, weight: 1, port: 8000, text: [new Uint8Array(0)], addresses: [{ ipv4: '192.0.2.1' }] },
+  id: 'aaaaaaaa00000000',
+  labels: ['lab'],
+  type: '_http._tcp',
+  name: 'demo',
+  subtypes: [],
+  priority: 0,
+  weight: 1,
+  port: 8000,
+  text: [new Uint8Array(0)],
+  addresses: [{ ipv4: '192.0.2.1' }],
 }
 const printer: ServiceInstance = {
   ...web,
-  ...{ id: 'bbbbbbbb00000000', type: '_ipp._tcp', name: 'Büro 2.1 🖨', subtypes: ['_color'], port: 631 },
-  ...{ text: [Buffer.from('rp=print')], addresses: [{ ipv4: '192.0.2.2' }, { ipv6: '2001:db8::2' }] },
+  id: 'bbbbbbbb00000000',
+  type: '_ipp._tcp',
+  name: 'Büro 2.1 🖨',
+  subtypes: ['_color'],
+  port: 631,
+  text: [Buffer.from('rp=print')],
+  addresses: [{ ipv4: '192.0.2.2' }, { ipv6: '2001:db8::2' }],
 }
 
 /** Asks the zone `inxt`, in which `mysite` is registered with these services. */

@@ -21,8 +21,16 @@ import { createSuffixZone, defaultTtls } from './suffix-zone.ts'
 import type { Zone } from './zone.ts'
 
 const web: ServiceInstance = {
-  ...{ id: 'aaaaaaaa00000000', labels: ['lab'], type: '_http._tcp', name: 'Büro 2', subtypes: [] },
-  ...{ priority: 0, weight: 1, port: 8000, text: [new Uint8Array(0)], addresses: [{ ipv4: '192.0.2.1' }] },
+  id: 'aaaaaaaa00000000',
+  labels: ['lab'],
+  type: '_http._tcp',
+  name: 'Büro 2',
+  subtypes: [],
+  priority: 0,
+  weight: 1,
+  port: 8000,
+  text: [new Uint8Array(0)],
+  addresses: [{ ipv4: '192.0.2.1' }],
 }
 const names: Names = {
   site: label => (label === 'mysite' ? { contentCid: 'bafy', sequence: 1 } : undefined),

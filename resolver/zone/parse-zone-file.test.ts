@@ -224,7 +224,10 @@ B 5 NSEC ns A RRSIG
     [
       ...['SOA', 'RRSIG', 'A', 'NS'].map(type => `example.com. ${type}`),
       ...['A', 'A', 'RRSIG', 'AAAA'].map(type => `b.example.com. ${type}`),
-      ...['B.example.com. NSEC', '*.b.example.com. TXT', 'ns.example.com. A', ''],
+      'B.example.com. NSEC',
+      '*.b.example.com. TXT',
+      'ns.example.com. A',
+      '',
     ],
   )
   assert.ok(records.every(({ name }) => nameText(name).endsWith('example.com.')))

@@ -75,12 +75,13 @@ export function readMaster(text: string, options: MasterOptions): MasterFile {
 const addressesInstead = 'write the A and AAAA records of its target instead'
 /** Words in the place of the type for which there is no record in DNS. */
 const foreign: Readonly<Record<string, string>> = {
-  ...{
-    WINS: 'only Windows DNS has it',
-    WINSR: 'only Windows DNS has it',
-    'WINS-R': 'only Windows DNS has it',
-  },
-  ...{ AWS: addressesInstead, ALIAS: addressesInstead, ANAME: addressesInstead, LUA: 'only PowerDNS has it' },
+  WINS: 'only Windows DNS has it',
+  WINSR: 'only Windows DNS has it',
+  'WINS-R': 'only Windows DNS has it',
+  AWS: addressesInstead,
+  ALIAS: addressesInstead,
+  ANAME: addressesInstead,
+  LUA: 'only PowerDNS has it',
 }
 /** Written by Windows DNS before the TTL of a record that a client registered. */
 const agePattern = /^\[(AGE|AGING):[0-9]+\]$/i

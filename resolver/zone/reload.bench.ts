@@ -31,8 +31,12 @@ function writeZone(serial: number): void {
 }
 
 const question = encodeMessage({
-  ...{ id: 7, flags: 0, questions: [{ name: parseName('example.com'), type: types.SOA, class: 1 }] },
-  ...{ answers: [], authorities: [], additionals: [] },
+  id: 7,
+  flags: 0,
+  questions: [{ name: parseName('example.com'), type: types.SOA, class: 1 }],
+  answers: [],
+  authorities: [],
+  additionals: [],
 })
 
 /** Sends queries until `isDone`. Returns the latencies in ms, the longest first. */

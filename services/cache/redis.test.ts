@@ -19,13 +19,18 @@ async function start(): Promise<number> {
   const file = { path: ':memory:', bytesMax: 1e8, onBroken: () => assert.fail('damaged') }
   const store = await openSqliteStore({ ...file, siteBytesMax: 5e6, now: () => clock.now })
   const values = new ReplicatedValues({
-    ...{ store, self: 'this', edgesOf: () => ['this'], now: () => clock.now },
+    store,
+    self: 'this',
+    edgesOf: () => ['this'],
+    now: () => clock.now,
     ask: async () => assert.fail('there is no other edge'),
   })
   const server = await serveRedis(
     { address: '127.0.0.1', port: 0 },
     {
-      ...{ values, now: () => clock.now, onCommand() {} },
+      values,
+      now: () => clock.now,
+      onCommand() {},
       authenticate: (user, password) => (password === `for ${user}` ? () => isValid : undefined),
       onBug: error => assert.fail(String(error)),
     },

@@ -32,7 +32,9 @@ async function network(count: number, siteBytesMax = 1e6) {
   /** Its store and what it wrote to `former-homes.json` remain from the last run. */
   function start(self: string, saved = formatIncomplete([])): void {
     const values = new ReplicatedValues({
-      ...{ store: stores.get(self)!, self, now: () => clock.now },
+      store: stores.get(self)!,
+      self,
+      now: () => clock.now,
       edgesOf: () => names.filter(name => known.has(name)),
       formerHomes: { restored: parseIncomplete(JSON.parse(saved))! },
       async ask(edge, question) {

@@ -74,7 +74,9 @@ export class ReplicatedValues {
       for (const listener of this.#listeners) listener(site, key)
     })
     this.#former = new FormerHomes({
-      ...{ ...options.formerHomes, store: this.#store, now: options.now },
+      ...options.formerHomes,
+      store: this.#store,
+      now: options.now,
       isSilent: edge => this.#isSilent(edge),
       ask: (edge, question) => this.#ask(edge, question),
     })

@@ -7,8 +7,13 @@ import { type FunctionSite, type PoolLimits, ProcessPool } from './process-pool.
 import { TestClock } from './testing-clock.ts'
 
 const usual: PoolLimits = {
-  ...{ processesMax: 4, requestsMax: 8, idleMs: 60_000, memoryBytesMax: 100, runtimeBytes: 0 },
-  ...{ requestMs: 10, reserveMs: 200 },
+  processesMax: 4,
+  requestsMax: 8,
+  idleMs: 60_000,
+  memoryBytesMax: 100,
+  runtimeBytes: 0,
+  requestMs: 10,
+  reserveMs: 200,
 }
 
 function pool(limits: Partial<PoolLimits> = {}) {
@@ -19,7 +24,8 @@ function pool(limits: Partial<PoolLimits> = {}) {
   const usage = { processorMs: 0, memoryBytes: 1 }
   const used: number[] = []
   const processes = new ProcessPool({
-    ...{ clock, limits: { ...usual, ...limits } },
+    clock,
+    limits: { ...usual, ...limits },
     onUsage: (_, { processorMs }) => void used.push(processorMs),
     async start({ label, root }) {
       started.push(`${label} ${root}`)

@@ -165,8 +165,15 @@ export class ProcessPool<Process extends PooledProcess> {
     if (pause?.version === versionOf(site) && clock.now() < pause.untilAt) throw pause.fault
     this.#makeRoom(site)
     const entry: Entry<Process> = {
-      ...{ site, active: 0, answered: 0, usedAt: clock.now(), budget: undefined, fault: undefined },
-      ...{ sampleAt: 0, measureSoon() {}, running: undefined },
+      site,
+      active: 0,
+      answered: 0,
+      usedAt: clock.now(),
+      budget: undefined,
+      fault: undefined,
+      sampleAt: 0,
+      measureSoon() {},
+      running: undefined,
       requests: new RequestQueue(this.#options.limits.requestsMax, clock),
       started: start(site),
     }

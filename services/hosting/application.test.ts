@@ -4,24 +4,24 @@ import { isFault } from '../../base/fault.ts'
 import { type Application, parseApplication, type Service } from './application.ts'
 
 const service: Service = {
-  ...{ name: 'web', image: 'oci:images/web', entrypoint: [], command: ['serve'], environment: { A: '1' } },
-  ...{
-    user: '1000:1000',
-    workingFolder: '/srv',
-    processors: 0.5,
-    memoryBytes: 2 ** 26,
-    temporary: ['/data'],
-  },
+  name: 'web',
+  image: 'oci:images/web',
+  entrypoint: [],
+  command: ['serve'],
+  environment: { A: '1' },
+  user: '1000:1000',
+  workingFolder: '/srv',
+  processors: 0.5,
+  memoryBytes: 2 ** 26,
+  temporary: ['/data'],
 }
 const application: Application = {
-  ...{
-    version: 1,
-    build: 'a1',
-    machines: ['a', 'b'],
-    count: 1,
-    entrance: { port: 80, health: '/' },
-    services: [service],
-  },
+  version: 1,
+  build: 'a1',
+  machines: ['a', 'b'],
+  count: 1,
+  entrance: { port: 80, health: '/' },
+  services: [service],
 }
 
 test('an application is read as it was written', () => {
@@ -33,7 +33,9 @@ test('an application with volumes is for one machine at a time', () => {
   const stored = { ...application, version: 2, services: [data], volumeKeys: { a: 'x' } }
   assert.deepEqual(parseApplication(JSON.stringify(stored)), stored)
   const others = [
-    ...[{ version: 1 }, { count: 2 }, { volumeKeys: { a: '/' } }],
+    { version: 1 },
+    { count: 2 },
+    { volumeKeys: { a: '/' } },
     ...[
       { name: '../x', path: '/a' },
       { name: 'a', path: '/../etc' },
@@ -51,35 +53,35 @@ test('an application with volumes is for one machine at a time', () => {
 test('what strangers write is checked before it reaches Podman', () => {
   const { entrance } = application
   const others = [
-    ...[
-      { version: 2 },
-      { build: '' },
-      { machines: ['a', 'a'] },
-      { count: 0 },
-      { countMax: 0 },
-      { countMax: 17 },
-      { services: [] },
-      { services: [service, service] },
-    ],
-    ...[
-      { entrance: { ...entrance, port: 0 } },
-      { entrance: { ...entrance, health: 'x' } },
-      { entrance: undefined },
-    ],
+    { version: 2 },
+    { build: '' },
+    { machines: ['a', 'a'] },
+    { count: 0 },
+    { countMax: 0 },
+    { countMax: 17 },
+    { services: [] },
+    { services: [service, service] },
+    { entrance: { ...entrance, port: 0 } },
+    { entrance: { ...entrance, health: 'x' } },
+    { entrance: undefined },
   ]
   const services = [
     ...['oci:/etc', 'oci:images/../../x', 'docker://x', 'oci:images/a/b', '--privileged'].map(image => ({
       image,
     })),
-    ...[
-      { name: '-a' },
-      { name: 'a:b' },
-      { user: '--x y' },
-      { temporary: ['/a:exec'] },
-      { temporary: ['/../x'] },
-    ],
-    ...[{ environment: { 'a=b': '' } }, { environment: { a: 1 } }, { command: 'x' }, { command: ['\0'] }],
-    ...[{ memoryBytes: 1 }, { memoryBytes: '64m' }, { processors: 0 }, { workingFolder: 'x' }],
+    { name: '-a' },
+    { name: 'a:b' },
+    { user: '--x y' },
+    { temporary: ['/a:exec'] },
+    { temporary: ['/../x'] },
+    { environment: { 'a=b': '' } },
+    { environment: { a: 1 } },
+    { command: 'x' },
+    { command: ['\0'] },
+    { memoryBytes: 1 },
+    { memoryBytes: '64m' },
+    { processors: 0 },
+    { workingFolder: 'x' },
   ]
   const texts = ['{', 'null', '[]', '{}'].concat(
     others.map(fields => JSON.stringify({ ...application, ...fields })),

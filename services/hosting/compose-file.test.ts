@@ -36,26 +36,39 @@ x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth
       { MODE: 'test' },
     )
     assert.deepEqual(rest, {
-      ...{ version: 1, count: 2, countMax: 5, priceMaxInxt: 3.5, countries: ['DE', 'AT'] },
-      ...{ bytesPerS: 2_500_000, architecture: 'arm64' },
+      version: 1,
+      count: 2,
+      countMax: 5,
+      priceMaxInxt: 3.5,
+      countries: ['DE', 'AT'],
+      bytesPerS: 2_500_000,
+      architecture: 'arm64',
       entrance: { port: 80, health: '/health' },
     })
     assert.deepEqual(services, [
       {
-        ...{ name: 'web', source: { image: 'example/web:1' }, entrypoint: [], user: '', workingFolder: '' },
+        name: 'web',
+        source: { image: 'example/web:1' },
+        entrypoint: [],
+        user: '',
+        workingFolder: '',
         command: ['serve', '--title', 'Hello you', 'a b'],
         environment: { GREETING: '$5', MODE: 'test' },
-        ...{ processors: 0.5, memoryBytes: 64 * 1024 ** 2, temporary: ['/data'] },
+        processors: 0.5,
+        memoryBytes: 64 * 1024 ** 2,
+        temporary: ['/data'],
       },
       {
-        ...{
-          name: 'store',
-          source: { folder: './store', file: 'Containerfile' },
-          entrypoint: [],
-          command: [],
-        },
-        ...{ environment: { SIZE: '5' }, user: '', workingFolder: '' },
-        ...{ processors: 0.25, memoryBytes: 1024 ** 3, temporary: [] },
+        name: 'store',
+        source: { folder: './store', file: 'Containerfile' },
+        entrypoint: [],
+        command: [],
+        environment: { SIZE: '5' },
+        user: '',
+        workingFolder: '',
+        processors: 0.25,
+        memoryBytes: 1024 ** 3,
+        temporary: [],
       },
     ])
   })

@@ -34,7 +34,8 @@ export function manifestsOf(
     ],
   }))
   const claims = kept.map(volume => ({
-    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
     metadata: { name: `${name}-${idOf(volume)}`, labels },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   }))
@@ -55,11 +56,15 @@ export function manifestsOf(
   return [
     ...claims,
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, labels } },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name, labels },
       spec: { replicas: count, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata: { name, labels } },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name, labels },
       spec: { selector: labels, ports: [{ port: 80, targetPort: entrance.port }] },
     },
   ]
@@ -78,7 +83,8 @@ function containerOf(service: Service, image: string): object {
   const { name, entrypoint, command, environment, workingFolder, processors, memoryBytes } = service
   const amounts = { cpu: `${Math.round(1000 * processors)}m`, memory: `${memoryBytes}` }
   return {
-    ...{ name: idOf(name), image },
+    name: idOf(name),
+    image,
     ...(entrypoint.length > 0 && { command: entrypoint }),
     ...(command.length > 0 && { args: command }),
     ...(workingFolder !== '' && { workingDir: workingFolder }),

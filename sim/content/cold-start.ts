@@ -48,7 +48,10 @@ export async function coldStart(
     }
   })
   const world = createContentWorld({
-    ...{ clock, site, providers, supportsCar: preparation.supportsCar },
+    clock,
+    site,
+    providers,
+    supportsCar: preparation.supportsCar,
     lookUpMs: preparation.isWarm ? 0 : lookUpRtts * rttMs,
   })
   const path = [...Array(folders).fill('folder'), 'index.html'].join('/')

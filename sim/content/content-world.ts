@@ -77,21 +77,26 @@ export function createContentWorld(options: ContentWorldOptions): ContentWorld {
         return found
       },
     },
-    ...{ clock, meter, gateway: gatewayOf(options, count => meter.count('asks', count)) },
-    ...{ store: createMemoryStore({ bytesMax: 1e9 }), memoryBytesMax: 64 * 1024 * 1024 },
-    ...{
-      requestsMax: 3,
-      hedgeMs: 400,
-      timeoutMs: idleMs,
-      roundsMax: 3,
-      pauseMs: 200,
-      requestsPerProviderMax: 8,
-    },
-    ...{ cacheTtlMs: 2000, coldBelow: 1, banMs: 600_000 },
+    clock,
+    meter,
+    gateway: gatewayOf(options, count => meter.count('asks', count)),
+    store: createMemoryStore({ bytesMax: 1e9 }),
+    memoryBytesMax: 64 * 1024 * 1024,
+    requestsMax: 3,
+    hedgeMs: 400,
+    timeoutMs: idleMs,
+    roundsMax: 3,
+    pauseMs: 200,
+    requestsPerProviderMax: 8,
+    cacheTtlMs: 2000,
+    coldBelow: 1,
+    banMs: 600_000,
     onMismatch: mismatch => mismatches.push(mismatch),
   })
   return {
-    ...{ blocks, meter, mismatches },
+    blocks,
+    meter,
+    mismatches,
     requests: () => meter.read()['asks'] ?? 0,
     async *read(path) {
       const get: GetOnPath = (cid, rest) =>

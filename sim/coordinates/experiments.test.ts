@@ -74,7 +74,10 @@ describe('coordinates on any matrix', () => {
   test('the same seed gives the same coordinates', () => {
     const simulate = (): string => {
       const group = new CoordinateGroup({
-        ...{ matrix: syntheticMatrix(20, 1), seed: 5, tuning: wideTuning, periodMs: 1000 },
+        matrix: syntheticMatrix(20, 1),
+        seed: 5,
+        tuning: wideTuning,
+        periodMs: 1000,
       })
       group.run(40)
       return group.nodes.map(node => Buffer.from(node.own()).toString('hex')).join()

@@ -48,7 +48,10 @@ export function withLiars(matrix: Matrix, seed: number, kind: 'random' | 'repuls
   const order = sample(seededRandom(seed), [...Array(matrix.size).keys()], matrix.size)
   const mixed = matrix.part(order)
   const group = new CoordinateGroup({
-    ...{ matrix: mixed, seed, tuning: wideTuning, periodMs },
+    matrix: mixed,
+    seed,
+    tuning: wideTuning,
+    periodMs,
     lies: lies(kind, liars),
   })
   group.runSamples(samplesPerPeer)

@@ -38,7 +38,10 @@ const payerOf = (site: number): string => text(1000 + site, 20)
 const stakeCost = (count: number): number => (count * inxt(edges.stakeMin) * interestPerYear * days) / 365
 
 const useOf = (site: number, amount: number, service = 'traffic'): SiteUse => ({
-  ...{ site: `site${site}`, payer: payerOf(site), service, unit: 'bytes' },
+  site: `site${site}`,
+  payer: payerOf(site),
+  service,
+  unit: 'bytes',
   amount: Math.round(amount),
 })
 
@@ -69,7 +72,11 @@ export function earn(all: readonly Edge[], random: Random, only?: string): numbe
         useOf(site, Math.max(0, bytesMean * (1 + bytesDeviation * gaussian(random)))),
       )
       return {
-        ...{ chainId: 1, peerKey: keyOf(i), owner: text(i + 1, 20), start, signature: '' },
+        chainId: 1,
+        peerKey: keyOf(i),
+        owner: text(i + 1, 20),
+        start,
+        signature: '',
         address: address ?? `198.18.${i}.1`,
         prices: { gb: `${price}` },
         near: seen.filter(key => key !== keyOf(i)).slice(0, 8),

@@ -57,8 +57,11 @@ export const grid2001: Section = {
           paper: '5.56',
         },
         {
-          ...{ name: 'successful, %', value: successPercent, paper: '99.97' },
-          ...{ min: isPaperSize ? 99.97 : 95, max: 100 },
+          name: 'successful, %',
+          value: successPercent,
+          paper: '99.97',
+          min: isPaperSize ? 99.97 : 95,
+          max: 100,
         },
         { name: 'contacts per successful search', value: contacts / found, min: 1, max: 30 },
         { name: 'hops of the successful path', value: hops / found, min: 0, max: depth },

@@ -99,7 +99,10 @@ class LookupWorld {
     this.#ranks = new ZipfRanks(scale.names, this.#random)
     const cities = Array.from({ length: scale.peers }, () => Math.floor(this.#random.next() * 1e6))
     this.#trie = new Trie({
-      ...{ seed, paths: evenPaths(scale.peers, scale.depth), gridKeyOf: hashedGridKey, isInformed: true },
+      seed,
+      paths: evenPaths(scale.peers, scale.depth),
+      gridKeyOf: hashedGridKey,
+      isInformed: true,
       tuning: { ...wideQueries, compareIntervalMs: 1e12, newReplicasMax: 0, popularityIntervalMs: 20_000 },
       rttMs: (a, b) => rtts.rttMs(cities[a]!, cities[b]!),
     })

@@ -43,13 +43,19 @@ export const partitioning: Section = {
       return [
         { ...within(`${percent} %: actual share`, known.share * 100, slack), paper: `${percent}` },
         {
-          ...{ name: '  exchanges per peer', value: known.exchanges, paper: cost.toFixed(3) },
-          ...{ min: Number((cost - 0.03).toFixed(2)), max: Number((cost + 0.03).toFixed(2)) },
+          name: '  exchanges per peer',
+          value: known.exchanges,
+          paper: cost.toFixed(3),
+          min: Number((cost - 0.03).toFixed(2)),
+          max: Number((cost + 0.03).toFixed(2)),
         },
         within('  actual share without waiting', eager.share * 100, slack),
         {
-          ...{ name: '  exchanges per peer', value: eager.exchanges, paper: '0.693' },
-          ...{ min: 0.66, max: 0.72 },
+          name: '  exchanges per peer',
+          value: eager.exchanges,
+          paper: '0.693',
+          min: 0.66,
+          max: 0.72,
         },
         within('  from samples, uncorrected', drawn(splitChances), 4),
         within(

@@ -45,7 +45,10 @@ export const rangeQueries: Section = {
 function simulate(seed: number, depth: number, width: number, count: number) {
   const roundTripMs = 10
   const trie = new Trie({
-    ...{ seed, paths: evenPaths(2 ** depth, depth), tuning: still, gridKeyOf: hashedGridKey },
+    seed,
+    paths: evenPaths(2 ** depth, depth),
+    tuning: still,
+    gridKeyOf: hashedGridKey,
     rttMs: () => roundTripMs,
   })
   const random = seededRandom(seed)

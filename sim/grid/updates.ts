@@ -49,8 +49,12 @@ export const updates: Section = {
 
 function simulate(seed: number, count: number, onlineShare: number) {
   const trie = new Trie({
-    ...{ seed, paths: evenPaths(count, 0), tuning: still, gridKeyOf: hashedGridKey },
-    ...{ rttMs: (a, b) => 40 + ((a * 31 + b * 31) % 160), noticeMs: 1e12 },
+    seed,
+    paths: evenPaths(count, 0),
+    tuning: still,
+    gridKeyOf: hashedGridKey,
+    rttMs: (a, b) => 40 + ((a * 31 + b * 31) % 160),
+    noticeMs: 1e12,
   })
   const random = seededRandom(seed + 1)
   const order = shuffle(random, [...trie.peers.keys()])

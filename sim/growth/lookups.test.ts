@@ -9,8 +9,13 @@ import { RecordPlaces } from './record-places.ts'
 test('peers that join one after the other find every record, also after a tenth has failed', () => {
   const sites = Array.from({ length: 400 }, (_, i) => `site${i}`)
   const { healthy, partitions, peersMin, reduced } = simulateLookups({
-    ...{ size: 100, seed: 1, sites, rttMs: syntheticRtts.rttMs, isConnecting: false },
-    ...{ structure: wideGridTuning, queries: wideQueries },
+    size: 100,
+    seed: 1,
+    sites,
+    rttMs: syntheticRtts.rttMs,
+    isConnecting: false,
+    structure: wideGridTuning,
+    queries: wideQueries,
     records: new RecordPlaces(sites.flatMap(recordKeysOf), 2 * sites.length),
   })
   assert.ok(partitions >= 5 && partitions <= 20, `${partitions} partitions`)

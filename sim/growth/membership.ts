@@ -32,7 +32,10 @@ const lateMs = 500
 export function simulateMembership(options: GrowthOptions): MembershipGrowth {
   const { coordinates, rttMs, seconds, seed, size } = options
   const swarm = new Swarm({
-    ...{ seed, size, coordinates, isLight: true },
+    seed,
+    size,
+    coordinates,
+    isLight: true,
     tuning: { ...options.membership, membersMax: Math.max(size, options.membership.membersMax) },
     weather: {
       latencyMs: 0,

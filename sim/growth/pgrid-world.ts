@@ -107,11 +107,22 @@ export class PgridWorld extends VirtualTime {
       this.now,
     )
     const queries = new Queries({
-      ...{ view: structure, partition, random, answerMs, tuning: queryTuning, gridKeyOf: records.gridKeyOf },
+      view: structure,
+      partition,
+      random,
+      answerMs,
+      tuning: queryTuning,
+      gridKeyOf: records.gridKeyOf,
     })
     return {
-      ...{ index, id, city, structure, queries },
-      ...{ isRunning: false, wakeSetAt: Number.POSITIVE_INFINITY, sentFrames: 0 },
+      index,
+      id,
+      city,
+      structure,
+      queries,
+      isRunning: false,
+      wakeSetAt: Number.POSITIVE_INFINITY,
+      sentFrames: 0,
     }
   }
 

@@ -47,8 +47,11 @@ export function simulateGrowth(options: GrowthOptions): GrowthResult {
   const { seed, capacity, countMax } = options
   const random = seededRandom(seed)
   const machines = Array.from({ length: options.machines }, (_, i) => ({
-    ...{ peer: `${i}`, growth: new Autoscaling(times), runsFrom: i === 0 ? 0 : Number.POSITIVE_INFINITY },
-    ...{ load: 0, lookAt: lookS * random.next() },
+    peer: `${i}`,
+    growth: new Autoscaling(times),
+    runsFrom: i === 0 ? 0 : Number.POSITIVE_INFINITY,
+    load: 0,
+    lookAt: lookS * random.next(),
   }))
   const peers = machines.map(({ peer }) => peer)
   const minutes: number[] = []

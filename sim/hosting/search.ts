@@ -77,12 +77,13 @@ function randomOffer(random: Random): Offer {
   const size = 10 * random.next() ** 2
   const amount = (unit: number): number => Math.round(unit * 2 ** (size + 3 * random.next()))
   return {
-    ...{
-      processors: amount(4) / 16,
-      memoryBytes: amount(units.memoryBytes),
-      bytesPerS: amount(units.bytesPerS),
-    },
-    ...{ cpuHourInxt: 0.01, gbMonthInxt: 0.1, diskBytes: 2 ** 30, architecture: 'amd64' },
+    processors: amount(4) / 16,
+    memoryBytes: amount(units.memoryBytes),
+    bytesPerS: amount(units.bytesPerS),
+    cpuHourInxt: 0.01,
+    gbMonthInxt: 0.1,
+    diskBytes: 2 ** 30,
+    architecture: 'amd64',
     country: countries[integerBelow(random, countries.length)]!,
   }
 }
@@ -96,7 +97,9 @@ type Search = (read: Read, question: Question) => Promise<readonly Offer[]>
 
 const searchByBox: Search = (read, { needs, countries: order }) =>
   searchOffers(async (...range) => read(...range), {
-    ...{ needs, countries: order, wanted },
+    needs,
+    countries: order,
+    wanted,
     fits: offer => fits(offer, needs),
   })
 
@@ -143,7 +146,10 @@ async function measure(
   const keyOf = (key: string): GridKey => known.get(key) ?? gridKeyOf(key)
   const gridKeys = [...known.values()].sort()
   const trie = new Trie({
-    ...{ seed, tuning, gridKeyOf: keyOf, rttMs: () => roundTripMs },
+    seed,
+    tuning,
+    gridKeyOf: keyOf,
+    rttMs: () => roundTripMs,
     paths: pathsFor(gridKeys, offers.length),
   })
   const byPath = Map.groupBy(trie.peers, ({ reference }) => reference.path)

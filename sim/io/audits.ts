@@ -48,6 +48,7 @@ function rowOf(scenario: Parameters<typeof simulateAudit>[0], count: number) {
     excludedPercent: (100 * times.length) / count,
     /** The median. */
     excludedAfterS: times[times.length >> 1] ?? null,
-    ...{ records: mean('records'), bytes: mean('bytes') },
+    records: mean('records'),
+    bytes: mean('bytes'),
   }
 }

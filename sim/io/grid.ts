@@ -38,7 +38,10 @@ function simulate(section: Section, seed: number, size: Size, isQuiet: boolean):
   const rows = [
     ['', 'measured', 'allowed', 'paper'],
     ...figures.map(({ name, value, min, max, paper }) => [
-      ...[name, value.toFixed(2), `${min} to ${max}`, paper ?? ''],
+      name,
+      value.toFixed(2),
+      `${min} to ${max}`,
+      paper ?? '',
     ]),
   ]
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map(row => row[column]!.length)))

@@ -125,9 +125,12 @@ function table(
     const base = of === 'inxtFast' && share < 1 ? simulateRow('swim', share / 3, 0, seed) : swim
     const figures = figuresOf(row, base)
     const measured = [
-      ...[figures.fpPercent.toFixed(2), figures.fpHealthyPercent.toFixed(2)],
-      ...[(figures.firstDetectMedianMs / 1000).toFixed(2), (quantile(row.firstMs, 0.99) / 1000).toFixed(2)],
-      ...[figures.messagesPercent.toFixed(1), ((100 * row.bytes) / base.bytes).toFixed(1)],
+      figures.fpPercent.toFixed(2),
+      figures.fpHealthyPercent.toFixed(2),
+      (figures.firstDetectMedianMs / 1000).toFixed(2),
+      (quantile(row.firstMs, 0.99) / 1000).toFixed(2),
+      figures.messagesPercent.toFixed(1),
+      ((100 * row.bytes) / base.bytes).toFixed(1),
     ]
     return [titles[of], ...measured.map((value, i) => `${value} | ${paper[of][i]}`)]
   })

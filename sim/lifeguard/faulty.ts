@@ -60,12 +60,11 @@ export function simulateFaulty(
   }
   const sizes = healthy.map(peer => peer.machine.routable().length)
   return {
-    ...{
-      exact: healthy.filter(isExact).length,
-      observers: healthy.length,
-      wronglyRemoved: wronglyRemoved.size,
-      settledMs,
-    },
-    ...{ sizeLeast: Math.min(...sizes), sizeMost: Math.max(...sizes) },
+    exact: healthy.filter(isExact).length,
+    observers: healthy.length,
+    wronglyRemoved: wronglyRemoved.size,
+    settledMs,
+    sizeLeast: Math.min(...sizes),
+    sizeMost: Math.max(...sizes),
   }
 }

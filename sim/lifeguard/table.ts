@@ -65,7 +65,10 @@ function thresholdCells(repeats: number, seed: number): Cell[] {
   return Array.from({ length: repeats }, (_, repeat) =>
     counts.flatMap(frozen =>
       [16_384, 32_768].map(durationMs => ({
-        ...{ frozen, durationMs, gapMs: 0, seed: Math.imul(seed + repeat, 1_000_003) + frozen + durationMs },
+        frozen,
+        durationMs,
+        gapMs: 0,
+        seed: Math.imul(seed + repeat, 1_000_003) + frozen + durationMs,
       })),
     ),
   ).flat()

@@ -42,11 +42,13 @@ describe('the simulator', () => {
 
   test('names the command that repeats a run with a figure out of bounds or a failed check', () => {
     const outOfBounds: Scenario = {
-      ...{ name: 'x', description: '' },
+      name: 'x',
+      description: '',
       simulate: () => ({ figures: [{ name: 'f', value: Number.NaN, min: 0, max: 1 }], hash: '' }),
     }
     const broken: Scenario = {
-      ...{ name: 'y', description: '' },
+      name: 'y',
+      description: '',
       simulate() {
         throw new Error('broken')
       },

@@ -74,8 +74,11 @@ export function simulateBrowsing(options: BrowsingOptions): BrowsingResult {
   }
   const all = Array.from({ length: count }, (_, i) => createService(i, proxies, Number.NEGATIVE_INFINITY))
   const trie = new Trie({
-    ...{ seed, paths: pathsFor(all.map(({ record }) => keyOf(record.key)).sort(), proxies) },
-    ...{ tuning, gridKeyOf: keyOf, rttMs: roundTripMs },
+    seed,
+    paths: pathsFor(all.map(({ record }) => keyOf(record.key)).sort(), proxies),
+    tuning,
+    gridKeyOf: keyOf,
+    rttMs: roundTripMs,
   })
   const byPath = Map.groupBy(trie.peers, ({ reference }) => reference.path)
   for (const { record } of all) {
@@ -115,8 +118,17 @@ function createService(index: number, proxies: number, bornAt: number): Service 
   const type = types[Math.floor(index / proxies) % types.length]!
   const subtypes = type === '_ipp._tcp' && index % 2 === 0 ? ['_color'] : []
   const registration: Registration = {
-    ...{ name: `Device ${index}`, hosts: ['192.0.2.1'], port: 631, weight: 1, subtypes, text: '' },
-    ...{ check: 'none', allow: [], state: 'passing', edge: '', isTied: false },
+    name: `Device ${index}`,
+    hosts: ['192.0.2.1'],
+    port: 631,
+    weight: 1,
+    subtypes,
+    text: '',
+    check: 'none',
+    allow: [],
+    state: 'passing',
+    edge: '',
+    isTied: false,
     admission: { untilAt: 0, signature: `0x${'0'.repeat(130)}` },
   }
   const record = {

@@ -103,7 +103,8 @@ export function powerLawGraph(size: number, seed: number): Graph {
     for (let i = 0; i < degree; i++) pairs.push([from, pick(popularity, random)])
   }
   return {
-    ...{ name: `power law ${size}`, size },
+    name: `power law ${size}`,
+    size,
     from: Int32Array.from(pairs, ([from]) => from),
     to: Int32Array.from(pairs, ([, to]) => to),
     transactions: Int16Array.from(pairs, () => 1 + integerBelow(random, 2 * transactionsMedian - 1)),

@@ -63,8 +63,11 @@ process.env['XDG_CONFIG_HOME'] = join(folder, 'config')
 await writeImage(folder)
 const localFolder = join(folder, 'authority')
 const authority = await openLocalAuthority({
-  ...{ folder: localFolder, suffixes: ['inxt'], ownNames: ['localhost'] },
-  ...{ clock: realClock, serves: () => false },
+  folder: localFolder,
+  suffixes: ['inxt'],
+  ownNames: ['localhost'],
+  clock: realClock,
+  serves: () => false,
 })
 
 const { rtts, source } = testbedRtts(size)
@@ -203,9 +206,13 @@ const rows = names.map((name, i) => {
   const lost = lostOf(name)
   const meanwhile = lost.filter(({ at, endedAt }) => endedAt >= killedAt && at < againAt)
   return {
-    ...{ application: name, machines: hosts[name].length, hadKilledOne: hosts[name].includes(host.address) },
-    ...{ runsOnThirdAfterS: moved[i], lostBefore: lost.filter(({ endedAt }) => endedAt < killedAt).length },
-    ...{ lostMeanwhile: meanwhile.length, lostAfterwards: lost.filter(({ at }) => at >= againAt).length },
+    application: name,
+    machines: hosts[name].length,
+    hadKilledOne: hosts[name].includes(host.address),
+    runsOnThirdAfterS: moved[i],
+    lostBefore: lost.filter(({ endedAt }) => endedAt < killedAt).length,
+    lostMeanwhile: meanwhile.length,
+    lostAfterwards: lost.filter(({ at }) => at >= againAt).length,
   }
 })
 // Each visit adds one to the count that it gets, so a count that two visits got was lost once.
@@ -216,8 +223,11 @@ const lostWrites = before.filter(({ count }) => count > kept)
 const lostMs = Math.max(0, ...lostWrites.map(({ at }) => killedAt - at))
 const lostLater = after.length - new Set(after.map(({ count }) => count)).size
 const data = {
-  ...{ writes: before.length, lostWrites: lostWrites.length, lostS: Math.round(lostMs / 100) / 10 },
-  ...{ lostLater, isAsDocumented: kept > 0 && lostMs <= lostMsMax && lostLater === 0 },
+  writes: before.length,
+  lostWrites: lostWrites.length,
+  lostS: Math.round(lostMs / 100) / 10,
+  lostLater,
+  isAsDocumented: kept > 0 && lostMs <= lostMsMax && lostLater === 0,
 }
 const state = runningFolder(join(dirname(dirname(network.walletFiles[0]!)), `edge-${host.number}`, 'hosting'))
 await until('nothing is left of the containers', deadlineMs, async () => !existsSync(state) || undefined)

@@ -49,7 +49,10 @@ const setup = await openRun(
   stack,
 )
 const report = await runFaults(setup, {
-  ...{ seed: Number(values.seed), readers: Number(values.readers), spanMs, writeLog },
+  seed: Number(values.seed),
+  readers: Number(values.readers),
+  spanMs,
+  writeLog,
   publishEveryMs: 20_000,
   peaceMs: Math.min(60_000, spanMs / 4),
   signal: interruption.signal,

@@ -246,7 +246,13 @@ async function openEdge(
   }
   stack.defer(kill)
   return {
-    ...{ plan, number, address, relay, ...ports, start, kill },
+    plan,
+    number,
+    address,
+    relay,
+    ...ports,
+    start,
+    kill,
     shardsFolder: join(plan.folder, 'blocks', 'shards'),
     pid: () => running?.pid,
   }

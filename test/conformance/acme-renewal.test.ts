@@ -46,7 +46,9 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
     pebble = await startPebble({ badNonces: 0, validityS }, stack)
     const port = await startProxy(
       {
-        ...{ port: 0, pebblePort: Number(new URL(pebble.directoryUrl).port), ...pebble.own },
+        port: 0,
+        pebblePort: Number(new URL(pebble.directoryUrl).port),
+        ...pebble.own,
         renewalInfo: certId => renewalInfo(certId),
         onRequest(path, payload) {
           if (path === orderPath) orders.push(payload)
@@ -84,34 +86,43 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
     })
     const failures: Error[] = []
     const certificates = new CertificateManager({
-      ...{
-        isServed: name => name === host,
-        now: () => Date.now() + aheadMs,
-        calendarNow: () => Date.now() + aheadMs,
-      },
+      isServed: name => name === host,
+      now: () => Date.now() + aheadMs,
+      calendarNow: () => Date.now() + aheadMs,
       async obtain(_host, old, begin): Promise<StoredCertificate> {
         begin()
         const { csr, key } = await createCsr([host])
         const chain = await orderCertificate(session, {
-          ...{ names: [host], csr, thumbprint: thumbprint(accountKey), types: ['http-01'] as const },
+          names: [host],
+          csr,
+          thumbprint: thumbprint(accountKey),
+          types: ['http-01'] as const,
           prepare: async ({ keyAuthorization }) => {
             shown++
             answer = keyAuthorization
             return () => {}
           },
           ...(old?.certId && { replaces: old.certId }),
-          ...{ now: Date.now, pause: delay, totalMs: 60_000, onPlaced: async () => {} },
+          now: Date.now,
+          pause: delay,
+          totalMs: 60_000,
+          onPlaced: async () => {},
         })
         return { host, chain, key, ...parseCertificate(chain) }
       },
       proposalFor: ({ certId }) => requestProposal(session, certId, Date.now),
-      ...{ challenge: () => undefined, store: async () => {}, remove: async () => {} },
+      challenge: () => undefined,
+      store: async () => {},
+      remove: async () => {},
       after: (ms, action) => {
         const timer = AbortSignal.timeout(ms)
         timer.addEventListener('abort', action)
         return () => timer.removeEventListener('abort', action)
       },
-      ...{ random: seededRandom(1), meter: createMeter(), ordersPerHourMax: 100, handshakeWaitMs: 60_000 },
+      random: seededRandom(1),
+      meter: createMeter(),
+      ordersPerHourMax: 100,
+      handshakeWaitMs: 60_000,
       onFailed: (_host, error) => failures.push(error),
     })
     /** Moves the clock to `share` of the certificate's lifetime and waits for the renewal that follows. */

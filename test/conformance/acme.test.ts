@@ -75,8 +75,16 @@ describe('certificates from an authority', skip || {}, () => {
       })
       const { csr, key } = await createCsr(names)
       const chain = await orderCertificate(session, {
-        ...{ names, csr, types, prepare, thumbprint: thumbprint(accountKey) },
-        ...{ now: Date.now, pause: delay, totalMs: 60_000, onPlaced: async () => {}, ...changes },
+        names,
+        csr,
+        types,
+        prepare,
+        thumbprint: thumbprint(accountKey),
+        now: Date.now,
+        pause: delay,
+        totalMs: 60_000,
+        onPlaced: async () => {},
+        ...changes,
       })
       return { chain, key }
     } finally {

@@ -24,8 +24,18 @@ import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 const [address, folder] = process.argv.slice(2) as [string, string]
 const edges = [1, 2, 3].map(
   (i): LiveEdge => ({
-    ...{ peer: `peer ${i}`, peerKey: '0x', owner: '0x', operatorKey: '0x', stakeWei: 0n, withdrawableAt: 0 },
-    ...{ address: `203.0.113.${i}`, ipv6: '', dnsPort: 53, httpPort: 80, httpsPort: 0, overlayPort: 4001 },
+    peer: `peer ${i}`,
+    peerKey: '0x',
+    owner: '0x',
+    operatorKey: '0x',
+    stakeWei: 0n,
+    withdrawableAt: 0,
+    address: `203.0.113.${i}`,
+    ipv6: '',
+    dnsPort: 53,
+    httpPort: 80,
+    httpsPort: 0,
+    overlayPort: 4001,
   }),
 )
 const log = createLog({ name: 'clients', level: 'warn' })

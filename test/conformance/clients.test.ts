@@ -174,27 +174,22 @@ async function startRecursor(namespace: Namespace, ds: string): Promise<void> {
   const lua = await namespace.file('recursor.lua', `clearTA('.')\naddTA('example.lab', '${ds}')\n`)
   await namespace.file('recursor.conf', '')
   await namespace.start('recursor', 'pdns_recursor', [
-    ...[
-      `--config-dir=${namespace.folder}`,
-      `--socket-dir=${namespace.folder}`,
-      '--daemon=no',
-      '--setuid=',
-      '--setgid=',
-    ],
-    ...[
-      `--local-address=${resolvers.recursor}`,
-      `--lua-config-file=${lua}`,
-      '--dnssec=validate',
-      '--threads=1',
-    ],
-    ...[
-      '--disable-syslog',
-      '--dont-query=',
-      '--security-poll-suffix=',
-      '--allow-from=0.0.0.0/0',
-      '--write-pid=no',
-    ],
-    ...[`--forward-zones=example.lab=${subject}`, `--edns-subnet-allow-list=${subject}`],
+    `--config-dir=${namespace.folder}`,
+    `--socket-dir=${namespace.folder}`,
+    '--daemon=no',
+    '--setuid=',
+    '--setgid=',
+    `--local-address=${resolvers.recursor}`,
+    `--lua-config-file=${lua}`,
+    '--dnssec=validate',
+    '--threads=1',
+    '--disable-syslog',
+    '--dont-query=',
+    '--security-poll-suffix=',
+    '--allow-from=0.0.0.0/0',
+    '--write-pid=no',
+    `--forward-zones=example.lab=${subject}`,
+    `--edns-subnet-allow-list=${subject}`,
   ])
 }
 

@@ -13,22 +13,36 @@ import { brokenZones } from './broken-zones.ts'
 import type { Namespace } from './namespace.ts'
 
 const names = [
-  ...[
-    '',
-    'www',
-    'WwW',
-    'alias',
-    'chain1',
-    'loop1',
-    'away',
-    'dangling',
-    'nothing',
-    'a.nothing',
-    'wild',
-    'x.wild',
-  ],
-  ...['x.y.wild', 'exact.wild', 'x.exact.wild', '*.wild', 'x.walias', 'ent', 'x.ent', 'branch.ent', 'tree'],
-  ...['www.tree', 'x.y.tree', 'long', '_443._tcp.www', 'svc', 'unknown', 'plain', 'www.www', 'zzz'],
+  '',
+  'www',
+  'WwW',
+  'alias',
+  'chain1',
+  'loop1',
+  'away',
+  'dangling',
+  'nothing',
+  'a.nothing',
+  'wild',
+  'x.wild',
+  'x.y.wild',
+  'exact.wild',
+  'x.exact.wild',
+  '*.wild',
+  'x.walias',
+  'ent',
+  'x.ent',
+  'branch.ent',
+  'tree',
+  'www.tree',
+  'x.y.tree',
+  'long',
+  '_443._tcp.www',
+  'svc',
+  'unknown',
+  'plain',
+  'www.www',
+  'zzz',
 ]
 const common = [
   'www A',
@@ -50,14 +64,16 @@ export const resolverQuestions: readonly string[] = [
   ...['ed.lab', 'live.lab', 'expired.lab', 'wrong.lab', ...Object.keys(brokenZones)].flatMap(zone =>
     common.map(question => question.replace(/^(\S*) /, (_, name) => `${name && `${name}.`}${zone} `)),
   ),
-  ...[
-    'www.secure.example.lab A',
-    'nothing.secure.example.lab A',
-    'www.plain.example.lab A',
-    'lab DS',
-    'lab NS',
-  ],
-  ...['nothing A', '. SOA', '. DNSKEY', 'nothing.plain.example.lab A', 'plain.example.lab DS'],
+  'www.secure.example.lab A',
+  'nothing.secure.example.lab A',
+  'www.plain.example.lab A',
+  'lab DS',
+  'lab NS',
+  'nothing A',
+  '. SOA',
+  '. DNSKEY',
+  'nothing.plain.example.lab A',
+  'plain.example.lab DS',
 ]
 
 /** `secure NOERROR | www.example.lab A 192.0.2.80` */
@@ -66,7 +82,10 @@ export async function verdictsOf(namespace: Namespace, server: string): Promise<
     const [name, type] = question.split(' ') as [string, string]
     const edns = { udpBytesMax: 1232, version: 0, dnssecOk: true, rcodeHigh: 0, options: [] }
     return encodeMessage({
-      ...{ id, flags: flagBits.RD | flagBits.AD, answers: [], authorities: [] },
+      id,
+      flags: flagBits.RD | flagBits.AD,
+      answers: [],
+      authorities: [],
       questions: [{ name: parseName(name), type: parseType(type)!, class: classes.IN }],
       additionals: [optRecord(edns)],
     })

@@ -43,7 +43,9 @@ async function world() {
   const ascii = await file(utf8('hello application/vnd.ipld.car\n'))
   const mixed = await folder({ 'ascii.txt': ascii, 'multiblock.bin': await file(multi, 256) })
   const doubles = await folder({
-    ...{ 'ascii-copy.txt': ascii, 'ascii.txt': ascii, 'hello.txt': await file(utf8('hello world\n')) },
+    'ascii-copy.txt': ascii,
+    'ascii.txt': ascii,
+    'hello.txt': await file(utf8('hello world\n')),
     'multiblock.bin': await file(multi, 256),
   })
   const hole = noise(4, 3 * 1024)

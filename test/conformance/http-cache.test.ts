@@ -56,10 +56,12 @@ const parts = [
 
 const notPassed = new Set([
   ...ages.map(name => `age-parse-${name}`),
-  ...['age-parse-parameter', 'age-parse-numeric-parameter'],
+  'age-parse-parameter',
+  'age-parse-numeric-parameter',
   ...closed.map(name => `stale-close-${name}`),
   ...[...surrogates, ...moreSurrogates].map(name => `surrogate-max-age${name && '-'}${name}`),
-  ...['surrogate-no-store-cc-fresh', 'surrogate-fresh-cc-nostore'],
+  'surrogate-no-store-cc-fresh',
+  'surrogate-fresh-cc-nostore',
   ...parts.map(name => `partial-store-partial-${name}`),
   // RFC 9111 §4.3.2: without Last-Modified the Date of the response counts, and it is later.
   'conditional-lm-fresh-no-lm',

@@ -31,21 +31,34 @@ export const wholeZones = {
 export const onlineZones = { 'live.lab': 'p256', 'edlive.lab': 'ed25519' } as const
 /** The addresses of the real root servers, which some tools have compiled in. */
 const rootIpv4 = [
-  ...[
-    '198.41.0.4',
-    '170.247.170.2',
-    '192.33.4.12',
-    '199.7.91.13',
-    '192.203.230.10',
-    '192.5.5.241',
-    '192.112.36.4',
-  ],
-  ...['198.97.190.53', '192.36.148.17', '192.58.128.30', '193.0.14.129', '199.7.83.42', '202.12.27.33'],
+  '198.41.0.4',
+  '170.247.170.2',
+  '192.33.4.12',
+  '199.7.91.13',
+  '192.203.230.10',
+  '192.5.5.241',
+  '192.112.36.4',
+  '198.97.190.53',
+  '192.36.148.17',
+  '192.58.128.30',
+  '193.0.14.129',
+  '199.7.83.42',
+  '202.12.27.33',
 ]
 const rootIpv6 = [
-  ...['2001:503:ba3e::2:30', '2801:1b8:10::b', '2001:500:2::c', '2001:500:2d::d', '2001:500:a8::e'],
-  ...['2001:500:2f::f', '2001:500:12::d0d', '2001:500:1::53', '2001:7fe::53', '2001:503:c27::2:30'],
-  ...['2001:7fd::1', '2001:500:9f::42', '2001:dc3::35'],
+  '2001:503:ba3e::2:30',
+  '2801:1b8:10::b',
+  '2001:500:2::c',
+  '2001:500:2d::d',
+  '2001:500:a8::e',
+  '2001:500:2f::f',
+  '2001:500:12::d0d',
+  '2001:500:1::53',
+  '2001:7fe::53',
+  '2001:503:c27::2:30',
+  '2001:7fd::1',
+  '2001:500:9f::42',
+  '2001:dc3::35',
 ]
 export const rootAddresses = [...rootIpv4, ...rootIpv6]
 export const labAddresses = ['48.1.1.1', '49.1.1.1', '2a0e:48::1', '2a0e:49::1'] as const
@@ -216,8 +229,21 @@ async function signedByDebian(
   const out = `${file}.signed`
   // -z signs everything with the given key; -S would search for keys.
   await checked(namespace, 'dnssec-signzone', [
-    ...['-z', '-q', '-P', '-N', 'keep', '-x', '-o', zone, '-f', out, ...more],
-    ...['-S', '-K', namespace.folder, file],
+    '-z',
+    '-q',
+    '-P',
+    '-N',
+    'keep',
+    '-x',
+    '-o',
+    zone,
+    '-f',
+    out,
+    ...more,
+    '-S',
+    '-K',
+    namespace.folder,
+    file,
   ])
   return {
     file: out,
@@ -293,7 +319,8 @@ ${serverLines(servers, zone)}${ds}`
     online: new Map([...online].map(([zone, { file }]) => [zone, file])),
     keyFolder: join(namespace.folder, onlineKeys),
     owner: { zone: owner.file, places },
-    ...{ root: root.file, lab: lab.file },
+    root: root.file,
+    lab: lab.file,
     keyFile: await namespace.file('root.key', key),
     dsFile: await namespace.file('root.ds', root.ds),
     hintsFile: await namespace.file('root.hints', rootServers('. 3600000', ' 3600000')),

@@ -72,9 +72,21 @@ async function startSubject(namespace: Namespace, { subject, online, keyFolder }
   ])
   const files = [...subject, ...online].flatMap(([zone, file]) => ['--zone', `${zone}=${file}`])
   await namespace.start('subject', process.execPath, [
-    ...[inxt, 'edge', '--standalone', ...files, ...places, '--sign-online', keyFolder],
-    ...['--dot', subjectAddresses[0], '--doh', subjectAddresses[0]],
-    ...['--tls-cert', join(namespace.folder, 'tls.crt'), '--tls-key', join(namespace.folder, 'tls.key')],
+    inxt,
+    'edge',
+    '--standalone',
+    ...files,
+    ...places,
+    '--sign-online',
+    keyFolder,
+    '--dot',
+    subjectAddresses[0],
+    '--doh',
+    subjectAddresses[0],
+    '--tls-cert',
+    join(namespace.folder, 'tls.crt'),
+    '--tls-key',
+    join(namespace.folder, 'tls.key'),
   ])
 }
 
@@ -260,23 +272,23 @@ zone "." { type hint; file "${zones.hintsFile}"; };
   const lua = await namespace.file('recursor.lua', `clearTA('.')\naddTA('.', '${ds.join('').trim()}')\n`)
   const empty = await namespace.file('recursor.conf', '')
   await namespace.start('recursor', 'pdns_recursor', [
-    ...[
-      `--config-dir=${join(empty, '..')}`,
-      '--daemon=no',
-      `--socket-dir=${namespace.folder}`,
-      '--setuid=',
-      '--setgid=',
-    ],
-    ...[`--local-address=${at.recursor}`, `--hint-file=${zones.hintsFile}`, `--lua-config-file=${lua}`],
-    ...[
-      '--dnssec=validate',
-      '--threads=1',
-      '--disable-syslog',
-      '--dont-query=',
-      '--query-local-address=0.0.0.0,::',
-      '--security-poll-suffix=',
-    ],
-    ...['--allow-from=0.0.0.0/0', '--write-pid=no', '--qname-minimization=yes'],
+    `--config-dir=${join(empty, '..')}`,
+    '--daemon=no',
+    `--socket-dir=${namespace.folder}`,
+    '--setuid=',
+    '--setgid=',
+    `--local-address=${at.recursor}`,
+    `--hint-file=${zones.hintsFile}`,
+    `--lua-config-file=${lua}`,
+    '--dnssec=validate',
+    '--threads=1',
+    '--disable-syslog',
+    '--dont-query=',
+    '--query-local-address=0.0.0.0,::',
+    '--security-poll-suffix=',
+    '--allow-from=0.0.0.0/0',
+    '--write-pid=no',
+    '--qname-minimization=yes',
   ])
   const kresd = await namespace.file(
     'kresd.conf',
@@ -294,15 +306,18 @@ modules.unload('detect_time_skew')
   )
   await namespace.start('kresd', 'kresd', ['-n', '-c', kresd, namespace.folder])
   await namespace.start('ours', process.execPath, [
-    ...[inxt, 'resolver', '--listen', `${at.ours}:53`, '--root-hints', zones.hintsFile],
-    ...[
-      '--trust-anchor',
-      zones.keyFile,
-      '--page',
-      'off',
-      '--cache-file',
-      join(namespace.folder, 'ours.cache'),
-    ],
+    inxt,
+    'resolver',
+    '--listen',
+    `${at.ours}:53`,
+    '--root-hints',
+    zones.hintsFile,
+    '--trust-anchor',
+    zones.keyFile,
+    '--page',
+    'off',
+    '--cache-file',
+    join(namespace.folder, 'ours.cache'),
   ])
   await Promise.all(
     Object.entries(at).map(([label, address]) => answers(namespace, label, address, 'example.lab')),

@@ -54,7 +54,8 @@ export async function openNamespace(
   const inside = (program: string, args: readonly string[]) => ['netns', 'exec', name, program, ...args]
   const logFile = (label: string): string => join(folder, `${label}.log`)
   return {
-    ...{ name, folder },
+    name,
+    folder,
     run: (program, args, timeoutMs = 60_000) => ran('ip', inside(program, args), { timeoutMs, cwd: folder }),
     async start(label, program, args) {
       const words = ['-c', 'log=$1; shift; exec "$@" > "$log" 2>&1', 'sh', logFile(label), program, ...args]

@@ -16,7 +16,11 @@ import { thumbprint } from '../../edge/acme/jws.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 
 const [folder, directoryUrl, trustFile, httpPort, host] = process.argv.slice(2) as [
-  ...[string, string, string, string, string],
+  string,
+  string,
+  string,
+  string,
+  string,
 ]
 const key = createPrivateKey(await readFile(join(folder, 'identity.pem')))
 const publicKey = Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url')

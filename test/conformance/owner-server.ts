@@ -28,7 +28,12 @@ const zones = new OwnerZones(
     withSite: zone => zone,
     retain: () => {},
     save: () => {},
-    ...{ clock: realClock, wallNow: Date.now, zonesMax: 1, bytesMax: 2 ** 24, log, meter },
+    clock: realClock,
+    wallNow: Date.now,
+    zonesMax: 1,
+    bytesMax: 2 ** 24,
+    log,
+    meter,
   },
   [],
 )

@@ -46,14 +46,21 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
   const { certificate, key } = await selfSigned(folder)
   const dnsPort = await serveNames(stack)
   const config = {
-    ...{ listenAddress: `127.0.0.1:${listen}`, managementListenAddress: `127.0.0.1:${manage}` },
-    ...{ certificate: certificate.file, privateKey: key, httpPort, tlsPort },
-    ...{ externalAccountBindingRequired: false, certificateValidityPeriod: options.validityS ?? 7_776_000 },
+    listenAddress: `127.0.0.1:${listen}`,
+    managementListenAddress: `127.0.0.1:${manage}`,
+    certificate: certificate.file,
+    privateKey: key,
+    httpPort,
+    tlsPort,
+    externalAccountBindingRequired: false,
+    certificateValidityPeriod: options.validityS ?? 7_776_000,
   }
   const file = join(folder, 'pebble.json')
   await writeFile(file, JSON.stringify({ pebble: config }))
   const env = {
-    ...{ ...process.env, PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: `${options.badNonces}` },
+    ...process.env,
+    PEBBLE_VA_NOSLEEP: '1',
+    PEBBLE_WFE_NONCEREJECT: `${options.badNonces}`,
     // Every order is validated, including renewals.
     PEBBLE_AUTHZREUSE: '0',
   }
@@ -85,8 +92,11 @@ ns 0 A 127.0.0.1
 `
   const zones = [createZone(readZone(text, apex).records, apex)]
   const respond = createResponder({
-    ...{ suffixes: [], zones: () => zones, names: { site: () => undefined, serial: () => 0 } },
-    ...{ edges: { near: () => [], servers: () => [] }, meter: createMeter() },
+    suffixes: [],
+    zones: () => zones,
+    names: { site: () => undefined, serial: () => 0 },
+    edges: { near: () => [], servers: () => [] },
+    meter: createMeter(),
   })
   const log = { info() {}, warn() {}, error() {}, debug() {} } as never
   const listening = await serveUdp({ address: '127.0.0.1', port: 0, respond, meter: createMeter(), log })
@@ -100,8 +110,20 @@ async function selfSigned(
   const [key, file] = [join(folder, 'key.pem'), join(folder, 'cert.pem')]
   const subject = ['-subj', '/CN=pebble', '-addext', 'subjectAltName=IP:127.0.0.1']
   const { code, stderr } = await ran('openssl', [
-    ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'],
-    ...[...subject, '-keyout', key, '-out', file],
+    'req',
+    '-x509',
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-nodes',
+    '-days',
+    '2',
+    ...subject,
+    '-keyout',
+    key,
+    '-out',
+    file,
   ])
   if (code !== 0) throw new Error(`openssl: ${stderr}`)
   return { certificate: { file, text: await readFile(file, 'utf8') }, key }

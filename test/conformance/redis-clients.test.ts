@@ -19,17 +19,25 @@ const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())
 const certificate = createTestCertificate('mysite.example')
 const store = await openSqliteStore({
-  ...{ path: ':memory:', bytesMax: 1e8, siteBytesMax: 1e8, now: Date.now },
+  path: ':memory:',
+  bytesMax: 1e8,
+  siteBytesMax: 1e8,
+  now: Date.now,
   onBroken: () => assert.fail('damaged'),
 })
 const values = new ReplicatedValues({
-  ...{ store, self: 'this', edgesOf: () => ['this'], now: Date.now },
+  store,
+  self: 'this',
+  edgesOf: () => ['this'],
+  now: Date.now,
   ask: async () => assert.fail('there is no other edge'),
 })
 const { port, close } = await serveRedis(
   { address: '127.0.0.1', port: 0 },
   {
-    ...{ values, now: Date.now, onCommand() {} },
+    values,
+    now: Date.now,
+    onCommand() {},
     authenticate: (user, password) => (user === 'mysite' && password === 'secret' ? () => true : undefined),
     certificateFor: async name => (name === undefined || name === 'mysite.example' ? certificate : undefined),
     onBug: error => assert.fail(`${error}`),

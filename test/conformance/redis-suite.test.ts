@@ -45,14 +45,13 @@ async function download(folder: string): Promise<string> {
   await mkdir(join(folder, 'lists', 'partial'), { recursive: true })
   await writeFile(join(folder, 'sources'), source)
   const options = [
-    ...[
-      '-qq',
-      '-o',
-      `Dir::Etc::SourceList=${join(folder, 'sources')}`,
-      '-o',
-      'Dir::Etc::SourceParts=/dev/null',
-    ],
-    ...['-o', `Dir::State::Lists=${join(folder, 'lists')}`],
+    '-qq',
+    '-o',
+    `Dir::Etc::SourceList=${join(folder, 'sources')}`,
+    '-o',
+    'Dir::Etc::SourceParts=/dev/null',
+    '-o',
+    `Dir::State::Lists=${join(folder, 'lists')}`,
   ]
   for (const words of [['update'], ['source', 'redis']]) {
     const { status } = spawnSync('apt-get', [...options, ...words], { cwd: folder, stdio: 'ignore' })
@@ -64,12 +63,18 @@ async function download(folder: string): Promise<string> {
 
 async function startServer(stack: AsyncDisposableStack): Promise<number> {
   const store = await openSqliteStore({
-    ...{ path: ':memory:', bytesMax: 2 ** 30, siteBytesMax: 2 ** 29, now: Date.now },
+    path: ':memory:',
+    bytesMax: 2 ** 30,
+    siteBytesMax: 2 ** 29,
+    now: Date.now,
     onBroken() {},
   })
   stack.defer(() => store.close())
   const values = new ReplicatedValues({
-    ...{ store, self: 'this', edgesOf: () => ['this'], now: Date.now },
+    store,
+    self: 'this',
+    edgesOf: () => ['this'],
+    now: Date.now,
     ask: async () => ({}),
   })
   const server = await serveRedis(
@@ -130,9 +135,25 @@ describe('Redis’s own tests', {
       const { stdout } = await ran(
         'tclsh',
         [
-          ...['tests/test_helper.tcl', '--host', '127.0.0.1', '--port', `${port}`, '--singledb'],
-          ...['--ignore-encoding', '--ignore-digest', '--durable', '--tags', tags, '--single', unit],
-          ...['--skiptest', skipped, '--baseport', `${basePort}`, '--portcount', '900'],
+          'tests/test_helper.tcl',
+          '--host',
+          '127.0.0.1',
+          '--port',
+          `${port}`,
+          '--singledb',
+          '--ignore-encoding',
+          '--ignore-digest',
+          '--durable',
+          '--tags',
+          tags,
+          '--single',
+          unit,
+          '--skiptest',
+          skipped,
+          '--baseport',
+          `${basePort}`,
+          '--portcount',
+          '900',
         ],
         { cwd: own },
       )

@@ -99,7 +99,10 @@ const memory = residentMb({ pid: engine.pid()! }).toFixed(0)
 console.log(`memory of the Redis server with 5,000 values of ${valueBytes} bytes: ${memory} MB`)
 
 const values = new ReplicatedValues({
-  ...{ store: file, self: 'this', edgesOf: () => ['this'], now: Date.now },
+  store: file,
+  self: 'this',
+  edgesOf: () => ['this'],
+  now: Date.now,
   ask: async () => ({}),
 })
 const listener = await serveRedis(

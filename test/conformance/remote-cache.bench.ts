@@ -25,7 +25,10 @@ function createChannel(self: string): EdgeChannel {
   const raw = Buffer.from(publicKey.export({ format: 'jwk' }).x!, 'base64url')
   keys.set(self, { publicKey, raw })
   return new EdgeChannel({
-    ...{ self, now: Date.now, isEdge: () => true, serves: () => true },
+    self,
+    now: Date.now,
+    isEdge: () => true,
+    serves: () => true,
     sign: bytes => sign(null, bytes, privateKey),
     verify: (edge, bytes, signature) => verify(null, bytes, keys.get(edge)!.publicKey, signature),
     seal: (to, text, purpose) => sealBox(text, keys.get(to)!.raw, purpose),
@@ -41,7 +44,10 @@ const [near, far] = [createChannel('near'), createChannel('far')]
 const limits = { path: ':memory:', bytesMax: 2 ** 26, siteBytesMax: 2 ** 26, now: Date.now, onBroken() {} }
 const shared = { edgesOf: () => ['far'], now: Date.now }
 const stored = new ReplicatedValues({
-  ...{ ...shared, store: await openSqliteStore(limits), self: 'far', ask: async () => ({}) },
+  ...shared,
+  store: await openSqliteStore(limits),
+  self: 'far',
+  ask: async () => ({}),
 })
 const ingress: Handler = async ({ target, fields, body }) => {
   const bytes = await collect(body, bodyBytesMax)
@@ -65,7 +71,9 @@ const server = await serveHttp({
 })
 const edge = { address: '127.0.0.1', httpPort: server.port }
 const values = new ReplicatedValues({
-  ...{ ...shared, store: await openSqliteStore(limits), self: 'near' },
+  ...shared,
+  store: await openSqliteStore(limits),
+  self: 'near',
   ask: (_, question) =>
     near.ask('far', question, async sealed => {
       const { answer } = await requestEdge<{ answer: string }>(edge, '/values', sealed)

@@ -228,7 +228,11 @@ describe('TLS', () => {
         '0',
         '--warnings=off',
         // Protocols, ciphers, forward secrecy, defaults, vulnerabilities. The rest takes two minutes.
-        ...['-p', '-s', '-f', '-S', '-U'],
+        '-p',
+        '-s',
+        '-f',
+        '-S',
+        '-U',
         `--ip=${address}`,
         `--add-ca=${folder}/local-authority.pem`,
       ]

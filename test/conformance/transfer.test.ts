@@ -30,16 +30,19 @@ describe('zone transfer', { skip: labMissing() }, () => {
   let server: ChildProcess
   const startPrimary = (label: string): Promise<ChildProcess> =>
     namespace.start(label, process.execPath, [
-      ...[join(projectRoot, 'cli', 'inxt.mjs'), 'edge', '--standalone', '--zone', `example.com=${file}`],
-      ...[
-        '--dns',
-        primary,
-        '--tsig-file',
-        join(namespace.folder, 'key'),
-        '--journal',
-        join(namespace.folder, 'journal'),
-      ],
-      ...['--transfer', `example.com=${Object.values(secondaries).join(',')}`],
+      join(projectRoot, 'cli', 'inxt.mjs'),
+      'edge',
+      '--standalone',
+      '--zone',
+      `example.com=${file}`,
+      '--dns',
+      primary,
+      '--tsig-file',
+      join(namespace.folder, 'key'),
+      '--journal',
+      join(namespace.folder, 'journal'),
+      '--transfer',
+      `example.com=${Object.values(secondaries).join(',')}`,
     ])
   before(async () => {
     namespace = await openNamespace([primary, otherAddress, ...Object.values(secondaries)], primary, stack)

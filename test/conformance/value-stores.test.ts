@@ -23,7 +23,10 @@ import { linkRedisServer } from './redis-program.ts'
 
 const siteBytesMax = 100_000
 const value = (text: string, version: number) => ({
-  ...{ value: utf8(text), metadata: undefined, expiresAt: undefined, version },
+  value: utf8(text),
+  metadata: undefined,
+  expiresAt: undefined,
+  version,
 })
 const textIn = async (store: ValueStore, key: string): Promise<string | undefined> => {
   const found = await store.get('site', key)
@@ -42,7 +45,9 @@ describe('stores for values', { skip: toolsMissing('redis-check-rdb') }, () => {
   let engine: LocalRedis
   const openEngine = async (): Promise<ValueStore> => {
     engine = await startLocalRedis({
-      ...{ program, folder: join(folder, 'engine'), bytesMax: 3e7 },
+      program,
+      folder: join(folder, 'engine'),
+      bytesMax: 3e7,
       onExit: reason => exits.push(reason),
     })
     const store = await openLocalRedisStore({ socket: engine.socket, secret, siteBytesMax, now: Date.now })
@@ -52,7 +57,10 @@ describe('stores for values', { skip: toolsMissing('redis-check-rdb') }, () => {
   }
   const openFile = (): Promise<ValueStore> =>
     openSqliteStore({
-      ...{ path: join(folder, 'file', 'values.sqlite'), bytesMax: 3e7, siteBytesMax, now: Date.now },
+      path: join(folder, 'file', 'values.sqlite'),
+      bytesMax: 3e7,
+      siteBytesMax,
+      now: Date.now,
       onBroken: () => assert.fail('damaged'),
     })
   const close = async (store: ValueStore): Promise<void> => {
@@ -130,7 +138,10 @@ describe('stores for values', { skip: toolsMissing('redis-check-rdb') }, () => {
     })
     assert.equal(exits.length, 1)
     const other = await openLocalRedisStore({
-      ...{ socket: engine.socket, secret: createSecretKey(Buffer.alloc(32, 8)), siteBytesMax, now: Date.now },
+      socket: engine.socket,
+      secret: createSecretKey(Buffer.alloc(32, 8)),
+      siteBytesMax,
+      now: Date.now,
     })
     assert.equal(await other.get('site', 'a'), undefined)
     await other.close()
@@ -149,7 +160,7 @@ describe('stores for values', { skip: toolsMissing('redis-check-rdb') }, () => {
       await using edge = new AsyncDisposableStack()
       const settings = settingsFrom([{ source: 'test', values: { 'functions.storage': storage } }])
       const log = { ...silentLog, info: (fields: object) => void texts.push(JSON.stringify(fields)) }
-      const context = { ...{ settings, folder: data, meter: createMeter(), stack: edge }, onReload() {}, log }
+      const context = { settings, folder: data, meter: createMeter(), stack: edge, onReload() {}, log }
       await work(
         await openValueStore(
           context,

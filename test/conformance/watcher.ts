@@ -16,8 +16,14 @@ const claims = JSON.parse(process.argv[2]!) as Claim[]
 const roots = settingDefinitions['domains.roots'].default.split(',')
 const lookUp = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 20_000 })
 const watch = createClaimMonitor({
-  ...{ random: realRandom, countMax: 100, lookupsMax: 8, perMinMax: 6000 },
-  ...{ refreshMinMs: 200, refreshMaxMs: 200, retryMs: 100, graceMs: 600_000 },
+  random: realRandom,
+  countMax: 100,
+  lookupsMax: 8,
+  perMinMax: 6000,
+  refreshMinMs: 200,
+  refreshMaxMs: 200,
+  retryMs: 100,
+  graceMs: 600_000,
 })
 const following = runClaimMonitor({
   monitor: watch,

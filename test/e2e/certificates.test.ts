@@ -167,9 +167,14 @@ describe('certificates of a network', { skip }, () => {
     ]
     assert.equal((await namespace.run('openssl', [...made, ...about])).code, 0)
     const config = {
-      ...{ listenAddress: '127.0.0.1:14000', managementListenAddress: '127.0.0.1:15000' },
-      ...{ certificate: pem, privateKey: key, httpPort: 80, tlsPort: 443 },
-      ...{ externalAccountBindingRequired: false, certificateValidityPeriod: validityS },
+      listenAddress: '127.0.0.1:14000',
+      managementListenAddress: '127.0.0.1:15000',
+      certificate: pem,
+      privateKey: key,
+      httpPort: 80,
+      tlsPort: 443,
+      externalAccountBindingRequired: false,
+      certificateValidityPeriod: validityS,
     }
     const file = await namespace.file('pebble.json', JSON.stringify({ pebble: config }))
     const settings = ['PEBBLE_VA_NOSLEEP=1', 'PEBBLE_WFE_NONCEREJECT=20', 'PEBBLE_AUTHZREUSE=0']

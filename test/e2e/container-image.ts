@@ -64,7 +64,8 @@ export async function writeImage(folder: string): Promise<void> {
   pack(root, join('image', 'layer.tar'))
   const layer = createHash('sha256').update(await readFile(join(image, 'layer.tar')))
   const config = {
-    ...{ architecture: process.arch === 'arm64' ? 'arm64' : 'amd64', os: 'linux' },
+    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    os: 'linux',
     config: { Cmd: ['/bin/httpd', '-f', '-p', '8000', '-h', '/www'] },
     rootfs: { type: 'layers', diff_ids: [`sha256:${layer.digest('hex')}`] },
   }

@@ -175,7 +175,9 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       export default app`
     const { outputFiles } = await build({
       stdin: { contents: app, resolveDir: projectRoot },
-      ...{ bundle: true, format: 'esm', write: false },
+      bundle: true,
+      format: 'esm',
+      write: false,
     })
     const url = await siteOf({
       '_functions.json': '{ "env": { "WORD": "x" } }',
@@ -281,12 +283,13 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const { edges } = await devnet.network()
     const ask = ({ address, httpPort }: NetworkEdge, body?: string, url = 'guestbook.inxt/api/entries') =>
       ran('curl', [
-        ...['-sS', '-m', '10', ...(body === undefined ? [] : ['-d', body])],
-        ...[
-          '-H',
-          `Host: ${url.split('/')[0]}`,
-          `http://${address}:${httpPort}${url.slice(url.indexOf('/'))}`,
-        ],
+        '-sS',
+        '-m',
+        '10',
+        ...(body === undefined ? [] : ['-d', body]),
+        '-H',
+        `Host: ${url.split('/')[0]}`,
+        `http://${address}:${httpPort}${url.slice(url.indexOf('/'))}`,
       ])
     const network = ['--data', join(place.folder, '.inxt')]
     const keyed = await folderOf({

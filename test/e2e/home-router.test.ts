@@ -15,7 +15,11 @@ const [router, home, external] = ['192.168.77.1', '192.168.77.2', '198.51.100.7'
 test('a router with UPnP forwards the ports of an edge', { skip: testbedMissing() }, async t => {
   const names = ['router', 'home'].map(name => `inxt-${name}-${process.pid}`) as [string, string]
   const inside = (name: string, program: string, ...words: string[]): string[] => [
-    ...['netns', 'exec', name, process.execPath, join(projectRoot, 'test', 'e2e', program)],
+    'netns',
+    'exec',
+    name,
+    process.execPath,
+    join(projectRoot, 'test', 'e2e', program),
     ...words,
   ]
   const ip = async (...words: string[]): Promise<void> => {
@@ -27,9 +31,7 @@ test('a router with UPnP forwards the ports of an edge', { skip: testbedMissing(
     for (const name of names) await ran('ip', ['netns', 'del', name])
   })
   for (const name of names) await ip('netns', 'add', name)
-  await ip(
-    ...['-n', names[0], 'link', 'add', 'lan', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', names[1]],
-  )
+  await ip('-n', names[0], 'link', 'add', 'lan', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', names[1])
   for (const [name, device, address] of [
     [names[0], 'lan', router],
     [names[1], 'eth0', home],

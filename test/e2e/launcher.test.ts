@@ -50,14 +50,12 @@ describe('launcher', () => {
   test('a server that an older Node.js started ends when that process is killed', async t => {
     const launcher = spawn(process.execPath, [
       ...asOldNode,
-      ...[
-        join(projectRoot, 'cli', 'inxt.mjs'),
-        'serve',
-        'files',
-        import.meta.dirname,
-        '--http',
-        '127.0.0.1:0',
-      ],
+      join(projectRoot, 'cli', 'inxt.mjs'),
+      'serve',
+      'files',
+      import.meta.dirname,
+      '--http',
+      '127.0.0.1:0',
     ])
     t.after(() => launcher.kill())
     const [ready] = await once(launcher.stdout, 'data', { signal: AbortSignal.timeout(60_000) })

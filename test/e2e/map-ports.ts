@@ -11,5 +11,9 @@ const values = { 'edge.mapPorts': 'on', 'edge.address': address, 'edge.listen': 
 await using stack = new AsyncDisposableStack()
 await openPortMapping({
   settings: settingsFrom([{ source: 'this test', values }]),
-  ...{ folder: '', log: createLog({ name: 'home' }), meter: createMeter(), stack, onReload() {} },
+  folder: '',
+  log: createLog({ name: 'home' }),
+  meter: createMeter(),
+  stack,
+  onReload() {},
 })

@@ -51,13 +51,14 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   const home = (host: number): string => join(folder, `host${host}`)
   const environment = (host: number): NodeJS.ProcessEnv => ({
-    ...{
-      PATH: `${home(host)}/usr/local/bin:${process.env['PATH']}`,
-      HOME: home(host),
-      CURL_HOME: home(host),
-    },
-    ...{ INXT_PASSPHRASE: 'correct horse battery', NODE_EXTRA_CA_CERTS: authority?.certificate },
-    ...{ XDG_CONFIG_HOME: join(home(host), 'config'), XDG_CACHE_HOME: join(folder, 'cache'), NO_COLOR: '1' },
+    PATH: `${home(host)}/usr/local/bin:${process.env['PATH']}`,
+    HOME: home(host),
+    CURL_HOME: home(host),
+    INXT_PASSPHRASE: 'correct horse battery',
+    NODE_EXTRA_CA_CERTS: authority?.certificate,
+    XDG_CONFIG_HOME: join(home(host), 'config'),
+    XDG_CACHE_HOME: join(folder, 'cache'),
+    NO_COLOR: '1',
   })
 
   /** A command of the documentation, as this host has to run it. */
@@ -141,8 +142,12 @@ describe('from the documentation alone', { skip: missing }, () => {
     const options = ['-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2']
     await ran('openssl', ['req', ...options, ...subject, '-keyout', key, '-out', certificate])
     const pebble = {
-      ...{ listenAddress: `${machines.hub}:14000`, managementListenAddress: `${machines.hub}:15000` },
-      ...{ certificate, privateKey: key, httpPort: 80, tlsPort: 443 },
+      listenAddress: `${machines.hub}:14000`,
+      managementListenAddress: `${machines.hub}:15000`,
+      certificate,
+      privateKey: key,
+      httpPort: 80,
+      tlsPort: 443,
     }
     await writeFile(join(folder, 'pebble.json'), JSON.stringify({ pebble }))
     const words = ['-config', join(folder, 'pebble.json'), '-dnsserver', `${machines.address(1)}:53`]

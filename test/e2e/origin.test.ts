@@ -80,7 +80,10 @@ describe('a site with an origin', { skip: toolsMissing('dig', 'curl') }, () => {
   const query = (edge: NetworkEdge, path: string): Promise<Got> => fetchSite(edge, name, path)
   const text = ({ body }: Got): string => body.toString()
   const about = (edge: NetworkEdge, path: string) => ({
-    ...{ host: edge.address, port: edge.httpPort, path, agent: false as const },
+    host: edge.address,
+    port: edge.httpPort,
+    path,
+    agent: false as const,
     headers: { host: `${name}:${edge.httpPort}` },
   })
 

@@ -136,8 +136,19 @@ describe('inxt serve', () => {
     await writeFile(join(site, 'index.html'), 'first')
     const [cert, key] = ['cert.pem', 'key.pem'].map(name => join(folder, name)) as [string, string]
     const made = await ran('openssl', [
-      ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'],
-      ...['-subj', '/CN=localhost', '-keyout', key, '-out', cert],
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:prime256v1',
+      '-nodes',
+      '-subj',
+      '/CN=localhost',
+      '-keyout',
+      key,
+      '-out',
+      cert,
     ])
     assert.equal(made.code, 0, made.stderr)
     const before = await readdir(folder)

@@ -19,8 +19,13 @@ const socket = createSocket({ type: 'udp4', reuseAddr: true })
 socket.on('message', (message, from) => {
   if (!`${message}`.startsWith('M-SEARCH') || !`${message}`.includes(device)) return
   const fields = [
-    ...['HTTP/1.1 200 OK', 'CACHE-CONTROL: max-age=1800', 'EXT:', 'SERVER: test/1 UPnP/1.1 test/1'],
-    ...[`LOCATION: http://${address}:${httpPort}/device.xml`, `ST: ${device}`, `USN: ${name}::${device}`],
+    'HTTP/1.1 200 OK',
+    'CACHE-CONTROL: max-age=1800',
+    'EXT:',
+    'SERVER: test/1 UPnP/1.1 test/1',
+    `LOCATION: http://${address}:${httpPort}/device.xml`,
+    `ST: ${device}`,
+    `USN: ${name}::${device}`,
   ]
   socket.send(`${fields.join('\r\n')}\r\n\r\n`, from.port, from.address)
 })

@@ -201,14 +201,13 @@ function bundle(): Target {
   const signed = (count: number): Uint8Array =>
     encodePresignedAddresses(
       presignAddresses({
-        ...{ owners: [key!.zone, parseName(`www.${key!.zone}`)].slice(0, 1), edges: edges.slice(0, count) },
-        ...{
-          sets: addressSets(count, edge => [(edge + 1) % count]),
-          serial: 7,
-          ttlS: 30,
-          key: key!,
-          validity,
-        },
+        owners: [key!.zone, parseName(`www.${key!.zone}`)].slice(0, 1),
+        edges: edges.slice(0, count),
+        sets: addressSets(count, edge => [(edge + 1) % count]),
+        serial: 7,
+        ttlS: 30,
+        key: key!,
+        validity,
       }),
     )
   return {

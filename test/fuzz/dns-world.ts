@@ -26,7 +26,9 @@ const textOf = (file: string): string => readFileSync(new URL(file, folder), 'la
 export const nowS = 1_800_000_000
 export const zoneTexts: readonly string[] = files.filter(file => file.endsWith('.zone')).map(textOf)
 export const fuzzKey: TsigKey = {
-  ...{ name: parseName('key'), algorithm: parseName('hmac-sha256'), secret: Buffer.alloc(32, 1) },
+  name: parseName('key'),
+  algorithm: parseName('hmac-sha256'),
+  secret: Buffer.alloc(32, 1),
 }
 
 export interface WorldZone extends Zone {

@@ -14,7 +14,8 @@ function cut(target: Target, executionsMax: number, isOurs: (url: string) => boo
   using coverage = openCoverage(isOurs)
   let isFound = false
   return fuzz(target, {
-    ...{ random: seededRandom(1), coverage },
+    random: seededRandom(1),
+    coverage,
     goesOn: executions => !isFound && executions < executionsMax,
     onFinding: () => {
       isFound = true

@@ -26,7 +26,8 @@ function run(name: string, ms: number, seed: number): number {
   let warmHeap: number | undefined
   using coverage = openCoverage(isOurs)
   const { executions, corpus, findings } = fuzz(target, {
-    ...{ random: seededRandom(seed), coverage },
+    random: seededRandom(seed),
+    coverage,
     goesOn: () => {
       const share = (performance.now() - startedAt) / ms
       if (share > 0.1) warmHeap ??= heapBytes()

@@ -74,7 +74,10 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     const peers = machines.map(({ peer }) => peer)
     const isNew = before === undefined || volumesOf(before).length === 0
     const application = {
-      ...{ ...compose, build, services, machines: peers },
+      ...compose,
+      build,
+      services,
+      machines: peers,
       ...(compose.version === 2 && {
         volumeKeys: await sealVolumeKeys(name, network.suffix, peers, isNew),
       }),
@@ -198,8 +201,10 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
   terminal.table(
     ['machine', 'state', 'round trip', ''],
     machines.map(({ edge, state, rttMs, why }) => [
-      ...[edge, state === 'none' ? 'spare' : state],
-      ...[rttMs === null ? 'unknown' : durationText(rttMs), why],
+      edge,
+      state === 'none' ? 'spare' : state,
+      rttMs === null ? 'unknown' : durationText(rttMs),
+      why,
     ]),
   )
   terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)

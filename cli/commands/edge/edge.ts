@@ -35,7 +35,9 @@ export async function edge(options: EdgeOptions): Promise<void> {
     let started: Edge | undefined
     onReloadSignal(() => void reload({ options, edge: started, log, reopen }))
     const node = await startEdge({
-      ...{ settings, folder: data, log },
+      settings,
+      folder: data,
+      log,
       dashboard: dashboardOfEdge(data, settings),
     }).catch(async error => {
       await unlock()

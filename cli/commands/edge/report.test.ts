@@ -76,8 +76,14 @@ test('an edge that signs wrong data loses its stake, and an honest one cannot be
   const gateway = createGateway({ connectMs: 2000, idleMs: 2000, connectionsMax: 1 })
   t.after(() => gateway.close())
   const edge = withPeer({
-    ...{ ...place, httpPort: (server.address() as AddressInfo).port, httpsPort: 0, ipv6: '' },
-    ...{ owner: operator.address, operatorKey: operator.address, stakeWei: 1n, withdrawableAt: 0 },
+    ...place,
+    httpPort: (server.address() as AddressInfo).port,
+    httpsPort: 0,
+    ipv6: '',
+    owner: operator.address,
+    operatorKey: operator.address,
+    stakeWei: 1n,
+    withdrawableAt: 0,
   })
   const files: (string | undefined)[] = []
   const keepEvidence: KeepEvidence = async (...evidence) => {
@@ -85,7 +91,11 @@ test('an edge that signs wrong data loses its stake, and an honest one cannot be
     return files.at(-1)
   }
   const audit = createAuditor({
-    ...{ meter: context.meter, gateway, rttMs: () => 1, keepEvidence, signal: AbortSignal.timeout(20_000) },
+    meter: context.meter,
+    gateway,
+    rttMs: () => 1,
+    keepEvidence,
+    signal: AbortSignal.timeout(20_000),
     reputation: { observe: (_, kind) => assert.equal(kind, 'wrong-data') },
   })
   const statements = [undefined, 'nonsense', signAnything(block), signAnything(wrong)]

@@ -49,7 +49,9 @@ export async function resolverNetwork(
   const stop = startInterval(edgesEveryMs, update, keepEdges)
   const addresses = await addressesOf(network)
   return {
-    ...{ addresses, endpoints, hasLatest: beacon === undefined },
+    addresses,
+    endpoints,
+    hasLatest: beacon === undefined,
     headers:
       beacon === undefined
         ? // As `inxt name show`: people want to know how things stand now, and answers live for seconds.

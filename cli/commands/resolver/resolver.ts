@@ -87,7 +87,10 @@ export async function resolver(options: ResolverOptions): Promise<void> {
       certificate: tlsCert && tlsKey ? { chainFile: tlsCert, keyFile: tlsKey } : undefined,
       allow: options.allow,
       recursion: await recursionFor(options, forwards),
-      ...{ network, lists: { hosts, block, allow: unblock, records }, queryLog: options.queryLog, log },
+      network,
+      lists: { hosts, block, allow: unblock, records },
+      queryLog: options.queryLog,
+      log,
       privateDomains: [...options.privateDomain, ...domainsOf(forwards)].map(domainOf),
       folder: resolverFolder(options),
       gateway: gatewayPlace(options),
@@ -131,7 +134,8 @@ async function recursionFor(
   const roots = settingDefinitions['domains.roots'].default.split(',')
   return {
     roots: rootHints === undefined ? roots : await readRootHints(rootHints),
-    ...{ serverPort, forwards },
+    serverPort,
+    forwards,
     anchors: trustAnchor === undefined ? rootAnchors : await readTrustAnchors(trustAnchor),
     anchorFile: join(resolverFolder(options), 'anchors.json'),
     // Private zones are rarely signed, and the public parent proves that they do not exist.

@@ -38,7 +38,9 @@ export async function carryRequests(
   const all = new Set<TLSSocket>()
   const waiting = new Set<TLSSocket>()
   const channelKeys = {
-    ...{ self: identity.id, sign: identity.sign, now: Date.now },
+    self: identity.id,
+    sign: identity.sign,
+    now: Date.now,
     seal: (to: string, text: Uint8Array, purpose: string) => sealBox(text, publicKeyOf(to), purpose),
   }
   const open = async (): Promise<void> => {

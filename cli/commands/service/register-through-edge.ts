@@ -49,7 +49,10 @@ export async function registerThroughEdge(name: string, options: RegisterOptions
       const host = `${label}.${opened.domain}`
       const [own = 'localhost'] = options.host
       await serve(name, options, opened, ended, {
-        ...{ identity, host, target: { host: own, port: options.port }, progress },
+        identity,
+        host,
+        target: { host: own, port: options.port },
+        progress,
         edge: { peer: answer.edge, address: edge.address, httpPort: edge.httpPort },
       })
       if (opened.network.edges.length === 1) {
@@ -80,10 +83,17 @@ async function serve(
   const { lease: leaseMs = leaseMsDefault } = options
   const place = { domain, type: webType }
   const offer: Offer = {
-    ...{ name, hosts: [edge.address], port: edge.httpPort, weight: options.weight },
-    ...{ subtypes: options.subtype.map(typeLabel), allow: options.allow.map(networkOf) },
+    name,
+    hosts: [edge.address],
+    port: edge.httpPort,
+    weight: options.weight,
+    subtypes: options.subtype.map(typeLabel),
+    allow: options.allow.map(networkOf),
     text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
-    ...{ check: `http:${carriedPath}/${host}`, state: 'passing', edge: edge.peer, isTied: true },
+    check: `http:${carriedPath}/${host}`,
+    state: 'passing',
+    edge: edge.peer,
+    isTied: true,
   }
   const record = await registrar.register(place, offer, leaseMs)
   const lost = new AbortController()

@@ -53,12 +53,17 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
   const { check, note } = await checkFor(options, hosts[0]!, place)
   const script = check.startsWith(scriptPrefix) ? check.slice(scriptPrefix.length) : undefined
   const offer: Offer = {
-    ...{ name, hosts, port: options.port, weight: options.weight, subtypes: options.subtype.map(typeLabel) },
+    name,
+    hosts,
+    port: options.port,
+    weight: options.weight,
+    subtypes: options.subtype.map(typeLabel),
     text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
     check: script === undefined ? check : 'none',
     allow: options.allow.map(networkOf),
     state: options.maintenance ? 'maintenance' : 'passing',
-    ...{ edge: nearest.answer.edge, isTied: false },
+    edge: nearest.answer.edge,
+    isTied: false,
   }
   const startedAt = performance.now()
   const record = await registrar.register(place, offer, leaseMs)

@@ -50,8 +50,11 @@ after(async () => {
 
 const claim = (): Promise<void> =>
   walletClaim({
-    ...{ rpc: anvil.url, addresses: join(folder, 'addresses.json'), wallet: join(folder, 'wallet.json') },
-    ...{ yes: true, json: true },
+    rpc: anvil.url,
+    addresses: join(folder, 'addresses.json'),
+    wallet: join(folder, 'wallet.json'),
+    yes: true,
+    json: true,
   })
 const buy = (ether: bigint): Promise<unknown> => {
   const value = `0x${(ether * one).toString(16)}`

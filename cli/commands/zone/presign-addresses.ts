@@ -173,7 +173,11 @@ export function withAddresses(
     ({ name, type }) => !(owners.includes(foldCase(name)) && addressTypes.some(own => own === type)),
   )
   const record = (name: Name, type: number) => (data: RecordData) => ({
-    ...{ name, type, class: classes.IN, ttlS: addressTtlS, data },
+    name,
+    type,
+    class: classes.IN,
+    ttlS: addressTtlS,
+    data,
   })
   const zone = createZone(own, apex)
   const links = owners.flatMap(owner => (owner.startsWith('\x01*') ? [] : (linkName(zone, owner) ?? [])))

@@ -243,8 +243,14 @@ describe('inxt zone', () => {
     writeFileSync(edges, JSON.stringify([{ ipv4: '192.0.2.1', ipv6: '2001:db8::1' }, { ipv4: '192.0.2.2' }]))
     const out = at('places.signed')
     const { ring, ds } = await sign({
-      ...{ keys: at('split'), nsec3: true, split: true, algorithm: 'ed25519' },
-      ...{ edges, site: ['www', '@'], out, bundle: at('places') },
+      keys: at('split'),
+      nsec3: true,
+      split: true,
+      algorithm: 'ed25519',
+      edges,
+      site: ['www', '@'],
+      out,
+      bundle: at('places'),
     })
     assert.deepEqual(
       ring.keys.map(({ role }) => role),
@@ -295,7 +301,12 @@ describe('inxt zone', () => {
     for (const [list, more, found, missing] of rows) {
       writeFileSync(edges, list)
       await signFile(own, {
-        ...{ ...usual, keys: at('tls'), edges, site: ['www', '@'], out, bundle: at('tls.places') },
+        ...usual,
+        keys: at('tls'),
+        edges,
+        site: ['www', '@'],
+        out,
+        bundle: at('tls.places'),
         ...more,
       })
       assert.deepEqual(findings(out), [])

@@ -156,7 +156,8 @@ function registrarFor(
   }
   domainPrefix(domain)
   return {
-    ...{ domain, allow },
+    domain,
+    allow,
     async register(type, offer, leaseMs) {
       const registration = { ...offer, admission }
       const key = registrationKey(domain, type, registration)
@@ -172,7 +173,12 @@ function registrarFor(
 function publisherFor({ edge, isTied, log }: ProxyOptions, registrar: DomainRegistrar): LinkPublisher {
   const { domain, allow, register, withdraw } = registrar
   return createLinkPublisher({
-    ...{ edge, isTied, allow, register, withdraw, now: realClock.now },
+    edge,
+    isTied,
+    allow,
+    register,
+    withdraw,
+    now: realClock.now,
     onRefused: (name, what) =>
       log.warn({ domain, name, what }, 'a service of the local network is not registered'),
   })

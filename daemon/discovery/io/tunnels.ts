@@ -143,8 +143,10 @@ function openClient(
   waiting: TunnelConnections<Connection>,
 ): Client {
   return createOrigin({
-    ...{ url: `http://${host}`, connectMs: waitMs },
-    ...{ headMs: settings['origin.headMs'], idleMs: settings['origin.idleMs'] },
+    url: `http://${host}`,
+    connectMs: waitMs,
+    headMs: settings['origin.headMs'],
+    idleMs: settings['origin.idleMs'],
     async connect() {
       const connection = await waiting.take(host, waitMs)
       if (connection !== undefined) return connection

@@ -60,7 +60,9 @@ export async function openEdgeFunctions(
     edgesOf(site).filter(({ peer }) => peer !== network.overlay.peer)
   const others = createOtherEdges({
     edgesOf: site => network.nearest(othersOf(site), edgesMax),
-    ...{ now: Date.now, connectMs: answerMs, headMs: settings['functions.answerMs'] },
+    now: Date.now,
+    connectMs: answerMs,
+    headMs: settings['functions.answerMs'],
     idleMs: settings['origin.idleMs'],
   })
   stack.defer(async () => others.close())
@@ -75,7 +77,10 @@ export async function openEdgeFunctions(
   sources.onPublished(followPublications({ clock: realClock, files, rootOf, schedules, onBug }))
   const sent = new LRUCache<string, number>({ max: sitesMax })
   const functions = openFunctions({
-    ...{ ...context, files, rootOf, schedules },
+    ...context,
+    files,
+    rootOf,
+    schedules,
     ownerOf: label => network.name(label)?.owner ?? label,
     secretsOf: secrets.of,
     keysOf: label => keysOf(values, label),
@@ -86,14 +91,14 @@ export async function openEdgeFunctions(
     onLog: (site, line) => logs.add(site, { at: Date.now(), ...line }),
   })
   const checked = withResultCheck(context, functions, {
-    ...{
-      edgesOf: othersOf,
-      sentBy: label => sent.get(label) ?? 0,
-      onWrong: ({ peer }) => sources.reputation.observe(peer, 'wrong-data'),
-    },
+    edgesOf: othersOf,
+    sentBy: label => sent.get(label) ?? 0,
+    onWrong: ({ peer }) => sources.reputation.observe(peer, 'wrong-data'),
   })
   return {
-    ...{ functions: checked, routes, log: (site, after) => logs.read(site, after) },
+    functions: checked,
+    routes,
+    log: (site, after) => logs.read(site, after),
     secrets: secretsFor(network, opened),
   }
 }

@@ -94,9 +94,13 @@ export async function openEdgeValues(
   )
   const values = new ReplicatedValues({
     formerHomes: { restored: formerHomes.restored, onChange: formerHomes.write },
-    ...{ store, self: overlay.peer, now: Date.now },
+    store,
+    self: overlay.peer,
+    now: Date.now,
     edgesOf: site => edgesOf(site).map(({ peer }) => peer),
-    ...{ rttMs: peer => overlay.rttMs(peer), onReplaced: () => copySoon(), ask: askerOver(network, channel) },
+    rttMs: peer => overlay.rttMs(peer),
+    onReplaced: () => copySoon(),
+    ask: askerOver(network, channel),
   })
   context.stack.defer(() => formerHomes.close())
   const copySoon = copyWhenEdgesChange(context, network, values, admission.zones)
@@ -155,8 +159,12 @@ function askerOver(
 function createChannel({ overlay, liveEdges }: Network, serves: ChannelOptions['serves']): EdgeChannel {
   const verify = createVerify()
   return new EdgeChannel({
-    ...{ self: overlay.peer, sign: overlay.sign, seal: overlay.seal, open: overlay.openSealed },
-    ...{ serves, now: Date.now },
+    self: overlay.peer,
+    sign: overlay.sign,
+    seal: overlay.seal,
+    open: overlay.openSealed,
+    serves,
+    now: Date.now,
     isEdge: peer => liveEdges().some(edge => edge.peer === peer),
     verify(peer, bytes, signature) {
       try {

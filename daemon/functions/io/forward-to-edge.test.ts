@@ -22,12 +22,21 @@ test('the nearest edge that runs functions answers, and is told not to pass the 
   }
   const edges = [await edge('near', false), await edge('far', true)]
   const others = createOtherEdges({
-    ...{ edgesOf: () => edges, now: () => 0, connectMs: 5000, headMs: 20_000, idleMs: 20_000 },
+    edgesOf: () => edges,
+    now: () => 0,
+    connectMs: 5000,
+    headMs: 20_000,
+    idleMs: 20_000,
   })
   stack.defer(() => others.close())
   const request: OriginRequest = {
-    ...{ method: 'GET', path: '/', fields: [['Host', 'a.inxt']], body: undefined, upgrade: undefined },
-    ...{ client: '', signal: new AbortController().signal },
+    method: 'GET',
+    path: '/',
+    fields: [['Host', 'a.inxt']],
+    body: undefined,
+    upgrade: undefined,
+    client: '',
+    signal: new AbortController().signal,
   }
   for (let i = 0; i < 2; i++) {
     const answer = await others.request('a', request)

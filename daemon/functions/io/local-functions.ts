@@ -37,7 +37,10 @@ export async function openLocalFunctions(
   const store = await openSqliteStore({ ...file, siteBytesMax, now: Date.now })
   stack.defer(() => store.close())
   const values = new ReplicatedValues({
-    ...{ store, self, now: Date.now, edgesOf: () => [self] },
+    store,
+    self,
+    now: Date.now,
+    edgesOf: () => [self],
     ask: async () => ({}),
   })
   return openFunctions({

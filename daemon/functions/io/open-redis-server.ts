@@ -26,7 +26,8 @@ export async function openRedis(
       const server = await serveRedis(
         { address, port },
         {
-          ...{ values, now: Date.now },
+          values,
+          now: Date.now,
           certificateFor: async name => certificates?.find(name),
           onCommand: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
           authenticate(site, password) {

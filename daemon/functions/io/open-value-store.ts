@@ -31,7 +31,9 @@ export async function openValueStore(
   const limits: Limits = {
     siteBytesMax: settings['functions.storeBytesMax'],
     shareOf: createOwnerShares({
-      ...{ ownerOf, bytesMax: settings['functions.diskBytesMax'], now: Date.now },
+      ownerOf,
+      bytesMax: settings['functions.diskBytesMax'],
+      now: Date.now,
       sites: () => store?.sites() ?? [],
     }),
     now: Date.now,

@@ -37,7 +37,8 @@ export function withResultCheck(
   stack.defer(async () => client.close())
   const hostOf = (label: string): string => `${label}.${settings['edge.suffix']}`
   const check = createResultCheck<LiveEdge>({
-    ...{ clock: realClock, sentBy },
+    clock: realClock,
+    sentBy,
     isSampled: () => integerBelow(realRandom, sampleOf) === 0,
     otherEdges(label) {
       const edges = edgesOf(label)
@@ -47,8 +48,15 @@ export function withResultCheck(
     async runHere(label, path, client) {
       const signal = AbortSignal.timeout(answerMs)
       const { status, fields, body } = await handler!({
-        ...{ method: 'GET', target: path, version: '1.1', secure: false, client, signal },
-        ...{ fields: [['Host', hostOf(label)]], body: noBody, receivedAt: realClock.now() },
+        method: 'GET',
+        target: path,
+        version: '1.1',
+        secure: false,
+        client,
+        signal,
+        fields: [['Host', hostOf(label)]],
+        body: noBody,
+        receivedAt: realClock.now(),
       })
       try {
         const bytes = body === undefined || body instanceof Uint8Array ? body : await collect(body, bytesMax)

@@ -108,7 +108,8 @@ export function openFunctions(sources: FunctionSources): SiteFunctions {
   const pipeline: Pipeline = { handler: undefined }
   const sandbox = sandboxOf(sources)
   const pool = openPool(sources, {
-    ...{ pipeline, sandbox },
+    pipeline,
+    sandbox,
     programOf: async root => (await tableOf(root, new AbortController()))?.program,
   })
   stack.defer(() => pool.close())
@@ -117,7 +118,10 @@ export function openFunctions(sources: FunctionSources): SiteFunctions {
     if (table?.program?.options.crons.length) await schedules.register(label)
   }
   const stop = runSchedules({
-    ...{ clock: realClock, date: Date.now, sites: schedules.sites, claim: schedules.claim },
+    clock: realClock,
+    date: Date.now,
+    sites: schedules.sites,
+    claim: schedules.claim,
     async cronsOf(label) {
       const root = sources.rootOf(label)
       const program = root && (await tableOf(root, new AbortController()))?.program
@@ -221,8 +225,13 @@ async function runScheduled(
     pool,
     { label, root },
     {
-      ...{ method: 'GET', path: '/', body: undefined, upgrade: undefined, client: '127.0.0.1' },
-      ...{ fields, signal: new AbortController().signal },
+      method: 'GET',
+      path: '/',
+      body: undefined,
+      upgrade: undefined,
+      client: '127.0.0.1',
+      fields,
+      signal: new AbortController().signal,
     },
     [[routeField, JSON.stringify({ schedule })]],
   )
@@ -344,12 +353,10 @@ function openPool(
       return counted(keyValueBinding(name === undefined ? keys : keysBelow(keys, `${name}:`), Date.now))
     }
     const process = await startProcess({
-      ...{
-        program: withSecretValues(program, label, secrets),
-        sandbox: jail,
-        startProcessorMs,
-        heapMb: Math.round(heapBytes / 1024 ** 2),
-      },
+      program: withSecretValues(program, label, secrets),
+      sandbox: jail,
+      startProcessorMs,
+      heapMb: Math.round(heapBytes / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         kv: keysFor(),
@@ -383,7 +390,8 @@ function openPool(
       processesMax: settings['functions.processesMax'],
       requestsMax: settings['functions.requestsMax'],
       idleMs: settings['functions.idleMs'],
-      ...{ memoryBytesMax: heapBytes, runtimeBytes },
+      memoryBytesMax: heapBytes,
+      runtimeBytes,
       requestMs: settings['functions.processorMs'],
       reserveMs: reserveRequests * settings['functions.processorMs'],
     },

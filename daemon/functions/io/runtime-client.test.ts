@@ -47,8 +47,13 @@ after(async () => {
 })
 
 const request = (answer: string, more: Partial<OriginRequest> = {}): OriginRequest => ({
-  ...{ method: 'GET', path: `/${encodeURIComponent(answer)}`, fields: [['Host', 'mysite']] },
-  ...{ body: undefined, upgrade: undefined, client: '', signal: new AbortController().signal },
+  method: 'GET',
+  path: `/${encodeURIComponent(answer)}`,
+  fields: [['Host', 'mysite']],
+  body: undefined,
+  upgrade: undefined,
+  client: '',
+  signal: new AbortController().signal,
   ...more,
 })
 

@@ -23,8 +23,13 @@ after(async () => {
 })
 
 const request: OriginRequest = {
-  ...{ method: 'GET', path: '/a?b', fields: [], body: undefined, upgrade: undefined },
-  ...{ client: '192.0.2.1', signal: new AbortController().signal },
+  method: 'GET',
+  path: '/a?b',
+  fields: [],
+  body: undefined,
+  upgrade: undefined,
+  client: '192.0.2.1',
+  signal: new AbortController().signal,
 }
 
 test('requests go to the nearest machine that runs the application, and to the next one if it has left', async () => {

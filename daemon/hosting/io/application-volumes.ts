@@ -32,7 +32,9 @@ export function openAppVolumes(
   podman: Podman,
 ): Promise<Volumes> {
   return openVolumes({
-    ...{ podman, folder: join(folder, 'volumes'), date: Date.now },
+    podman,
+    folder: join(folder, 'volumes'),
+    date: Date.now,
     bytesMax: settings['hosting.volumeBytesMax'],
     keyOf: (name, { volumeKeys = {} }) =>
       openSealed(Buffer.from(volumeKeys[self] ?? '', 'base64url'), volumePurpose(name)),

@@ -68,7 +68,9 @@ export async function openHosting(
   const states = createInstanceStates(network, name => host?.answer(name) ?? notHere)
   if (settings['hosting.run'] === 'on') {
     host = await openOwnHost(context, network, blocks, {
-      ...{ find, self: overlay.peer, folder: join(folder, 'hosting') },
+      find,
+      self: overlay.peer,
+      folder: join(folder, 'hosting'),
       states: () => states,
       isUnpaid(name) {
         const entry = network.name(name)
@@ -94,7 +96,9 @@ export async function openHosting(
       ...appRoutes(() => host, keys),
       ...applicationRoute(network, find, states),
       ...commandRoute({
-        ...{ self: overlay.peer, date: Date.now, now },
+        self: overlay.peer,
+        date: Date.now,
+        now,
         publishersOf(name) {
           const entry = network.name(name)
           return entry && [entry.owner, entry.delegate]
@@ -107,7 +111,11 @@ export async function openHosting(
     },
     origin: name =>
       createAppOrigin(name, {
-        ...{ settings, network, find, states, keys },
+        settings,
+        network,
+        find,
+        states,
+        keys,
         socketOf: one => host?.socketOf(one),
         onRequest(site, machine) {
           usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })
@@ -142,7 +150,12 @@ async function openOwnHost(
     log.warn({ err }, 'the offer of this machine could not be published'),
   )
   const host = await openHost({
-    ...{ ...own, settings, log, stack, openSealed, internet: internetOf(context, network) },
+    ...own,
+    settings,
+    log,
+    stack,
+    openSealed,
+    internet: internetOf(context, network),
     onFree: free => offer.publish({ ...termsOf(settings), ...free }),
     exportImages: (root, to, bytesMax) =>
       exportFolder(cid => blocks.get(cid, { root: parseCid(root) }), root, 'images', to, {
@@ -189,13 +202,11 @@ function keysOf(network: Network): ChannelKeys {
   const { overlay } = network
   const verify = createVerify()
   return {
-    ...{
-      self: overlay.peer,
-      sign: overlay.sign,
-      seal: overlay.seal,
-      open: overlay.openSealed,
-      now: Date.now,
-    },
+    self: overlay.peer,
+    sign: overlay.sign,
+    seal: overlay.seal,
+    open: overlay.openSealed,
+    now: Date.now,
     verify(peer, bytes, signature) {
       const isAlive = network.members().some(edge => edge.peer === peer)
       return isAlive && verify(publicKeyOf(peer), bytes, signature)

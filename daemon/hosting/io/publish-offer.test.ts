@@ -11,8 +11,14 @@ const folder = await mkdtemp(join(tmpdir(), 'inxt-offer-'))
 after(() => rm(folder, { recursive: true }))
 
 const offer = {
-  ...{ processors: 2, memoryBytes: 2 ** 30, cpuHourInxt: 0.01, gbMonthInxt: 0.1 },
-  ...{ diskBytes: 2 ** 30, bytesPerS: 12_500_000, architecture: 'amd64', country: 'DE' },
+  processors: 2,
+  memoryBytes: 2 ** 30,
+  cpuHourInxt: 0.01,
+  gbMonthInxt: 0.1,
+  diskBytes: 2 ** 30,
+  bytesPerS: 12_500_000,
+  architecture: 'amd64',
+  country: 'DE',
 }
 const busy = { ...offer, processors: 0.5 }
 

@@ -72,9 +72,12 @@ export function termsOf(settings: Settings): Omit<Offer, 'processors' | 'memoryB
   const prices = parsePrices(settings['payments.prices'])
   const inxt = (name: PriceName): number => Number(amountText(prices[name] ?? 0n))
   return {
-    ...{ cpuHourInxt: inxt('cpu-hour'), gbMonthInxt: inxt('gb-month') },
-    ...{ diskBytes: settings['hosting.volumeBytesMax'], bytesPerS: settings['hosting.bytesPerSMax'] },
-    ...{ architecture: imageArchitecture(process.arch), country: settings['edge.country'] },
+    cpuHourInxt: inxt('cpu-hour'),
+    gbMonthInxt: inxt('gb-month'),
+    diskBytes: settings['hosting.volumeBytesMax'],
+    bytesPerS: settings['hosting.bytesPerSMax'],
+    architecture: imageArchitecture(process.arch),
+    country: settings['edge.country'],
   }
 }
 

@@ -73,8 +73,15 @@ interface Hosted {
 }
 
 const nothing: Hosted = {
-  ...{ running: undefined, starting: undefined, root: '', why: '' },
-  ...{ retryAt: 0, lookAt: 0, undecidedUntil: 0, isBusy: false, isKept: false },
+  running: undefined,
+  starting: undefined,
+  root: '',
+  why: '',
+  retryAt: 0,
+  lookAt: 0,
+  undecidedUntil: 0,
+  isBusy: false,
+  isKept: false,
   growth: undefined,
 }
 const intervalMs = 1000
@@ -151,7 +158,8 @@ export async function openHost(options: HostOptions): Promise<Host> {
     if (await isUsed()) await podman.close()
   })
   return {
-    ...{ free, readVolume: volumes.read },
+    free,
+    readVolume: volumes.read,
     execute: (name, service, command) => execute(podman, name, hosted.get(name)?.running, service, command),
     visited: (name, edge) => visitors.add(name, edge, realClock.now()),
     socketOf: name => hosted.get(name)?.running?.instance.socket,
@@ -332,14 +340,16 @@ async function start(
   try {
     await exportImages(found.root, images, bytesMax)
     const instance = await startInstance({
-      ...{ podman, pod, application: found.application, folder: images, imageBytesMax: bytesMax },
-      ...{
-        stateFolder: join(folder, 'sockets'),
-        now: realClock.now,
-        volumePrefix: `${name}.`,
-        internet,
-        bytesPerSMax,
-      },
+      podman,
+      pod,
+      application: found.application,
+      folder: images,
+      imageBytesMax: bytesMax,
+      stateFolder: join(folder, 'sockets'),
+      now: realClock.now,
+      volumePrefix: `${name}.`,
+      internet,
+      bytesPerSMax,
       prepare: pid => volumes.prepare(name, found.application, pid),
       onLine: (service, stream, text) => onLine(name, stream, `${service}: ${text}`),
     })

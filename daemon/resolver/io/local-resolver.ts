@@ -123,9 +123,14 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
   const status = (): ResolverStatus => {
     responder.repeated?.countSent()
     return {
-      ...{ addresses, startedAt, statistics: responder.statistics.read(), cache: opened.store.usage() },
-      ...{ upstreams: serversIn(opened.times.read()), network: names?.status() ?? null },
-      ...{ lists: responder.lists(), logIn: logIn.read() },
+      addresses,
+      startedAt,
+      statistics: responder.statistics.read(),
+      cache: opened.store.usage(),
+      upstreams: serversIn(opened.times.read()),
+      network: names?.status() ?? null,
+      lists: responder.lists(),
+      logIn: logIn.read(),
       problem: logIn.read() === null ? responder.problem() : null,
     }
   }
@@ -140,7 +145,10 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
   )
   const running = stack.move()
   return {
-    ...{ addresses, page, gateway: names?.gateway, lists: responder.lists() },
+    addresses,
+    page,
+    gateway: names?.gateway,
+    lists: responder.lists(),
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   }
 }
@@ -182,13 +190,20 @@ function openLogInMode(
   onChange: () => void,
 ): CaptivePortal {
   return createCaptivePortal({
-    ...{ usual, clock: realClock, wallNow: Date.now, findServers: networkServers },
+    usual,
+    clock: realClock,
+    wallNow: Date.now,
+    findServers: networkServers,
     open(servers) {
       const forwarders = servers.map(address => (isIPv6(address) ? `udp://[${address}]` : address))
       return openRecursor({
-        ...{ roots: recursion.roots, serverPort: recursion.serverPort, anchors: recursion.anchors },
-        ...{ forwards: [{ domain: rootName, forwarders }], negativeAnchors: [rootName] },
-        ...{ cacheBytesMax: 1024 * 1024, staleMaxS: 0 },
+        roots: recursion.roots,
+        serverPort: recursion.serverPort,
+        anchors: recursion.anchors,
+        forwards: [{ domain: rootName, forwarders }],
+        negativeAnchors: [rootName],
+        cacheBytesMax: 1024 * 1024,
+        staleMaxS: 0,
       })
     },
     onChange(state) {
@@ -212,7 +227,9 @@ async function openResponder(
   let clear = (): void => {}
   const names = await openBlockLists(lists, join(folder, 'lists'), log, () => clear())
   const local = createLocalAnswers({
-    ...{ rules: names.rules, records: names.records, privateDomains },
+    rules: names.rules,
+    records: names.records,
+    privateDomains,
     blocksPrivateAddresses: !privateDomains.includes(rootName),
   })
   // The networks that may ask are known to the responder only.
@@ -227,7 +244,9 @@ async function openResponder(
     readLogIn() === null ? problems.explain(local.inspect(name, resolution)) : resolution
   const responder = createLocalResponder({
     repeated,
-    ...{ recursor, isAllowed: clientFilter(allow), now: oncePerTurn(realClock.now) },
+    recursor,
+    isAllowed: clientFilter(allow),
+    now: oncePerTurn(realClock.now),
     // Answers that are ready are not logged.
     readyMax: queryLog === 'off' ? readyMax : 0,
     local: followAliases(
@@ -243,7 +262,11 @@ async function openResponder(
   })
   clear = responder.clear
   return {
-    ...{ ...responder, statistics, repeated, lists: names.files, problem: problems.read },
+    ...responder,
+    statistics,
+    repeated,
+    lists: names.files,
+    problem: problems.read,
     [Symbol.dispose]: () => names[Symbol.dispose](),
   }
 }

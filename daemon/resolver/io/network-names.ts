@@ -99,8 +99,12 @@ export async function openNetworkNames(
   // The first proof loads much code and opens the connections, so nobody should wait for it.
   void prove(headers.newest(Date.now()), { registry: registry.address, node: suffixNode }).catch(withoutFault)
   const names = createRegistryNames({
-    ...{ suffix, suffixNode, registry, headers },
-    ...{ clock: realClock, wallNow: Date.now },
+    suffix,
+    suffixNode,
+    registry,
+    headers,
+    clock: realClock,
+    wallNow: Date.now,
     async prove(header, target) {
       const { record } = await prove(header, target)
       return { record, source: `endpoint ${endpoints[0]!.host}` }
@@ -145,14 +149,19 @@ export async function openNetworkNames(
   const { answer } = createRegistryAnswers({
     services: loadedWhenAsked(site => readRegistrations(near(), site)),
     zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
-    ...{ suffix, names, meter, awaitEdges: times.refresh, isGateway: gateway !== undefined },
+    suffix,
+    names,
+    meter,
+    awaitEdges: times.refresh,
+    isGateway: gateway !== undefined,
     near: () =>
       gateway === undefined
         ? near().map(({ edge: { address, httpsPort } }) => addressed(address, httpsPort))
         : [addressed(place!.http.address, gateway.httpsPort)],
   })
   return {
-    ...{ answer, gateway },
+    answer,
+    gateway,
     status: () => statusOf(suffix, names, times),
   }
 }
@@ -169,8 +178,12 @@ function statusOf(
   return {
     suffix,
     names: names.recent(namesShown).map(([label, { site, record, source, provedAt }]) => ({
-      ...{ name: `${label}.${suffix}`, isRegistered: site !== undefined, block: record.block.number },
-      ...{ source, provedAt: dateOf(provedAt), edge: site?.contentCid === undefined ? null : edge },
+      name: `${label}.${suffix}`,
+      isRegistered: site !== undefined,
+      block: record.block.number,
+      source,
+      provedAt: dateOf(provedAt),
+      edge: site?.contentCid === undefined ? null : edge,
     })),
     edges: measured.slice(0, edgesShown).map(({ edge: { address }, rttMs = null }) => {
       return { address, rttMs, isLiar: liars.has(address) }

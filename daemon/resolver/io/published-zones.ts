@@ -44,7 +44,12 @@ export async function openPublishedZones(
       withSite: zone => zone,
       retain() {},
       save() {},
-      ...{ clock: realClock, wallNow: Date.now, zonesMax, bytesMax: 4 * zoneBytesMax, log, meter },
+      clock: realClock,
+      wallNow: Date.now,
+      zonesMax,
+      bytesMax: 4 * zoneBytesMax,
+      log,
+      meter,
     },
     [],
   )

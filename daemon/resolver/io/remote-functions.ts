@@ -36,7 +36,10 @@ export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFuncti
       near()
         .slice(0, edgesMax)
         .map(({ edge }) => encryptedTo(edge, `${site}.${suffix}`)),
-    ...{ now: Date.now, connectMs, headMs, idleMs },
+    now: Date.now,
+    connectMs,
+    headMs,
+    idleMs,
   })
   const tables = new LRUCache<string, { table: ProgramTable | undefined }>({ max: sitesMax })
   const load = async (root: string, signal: AbortSignal): Promise<ProgramTable | undefined> => {
@@ -82,7 +85,10 @@ function encryptedTo({ address, httpPort, httpsPort }: MeasuredEdge, host: strin
   const open = () =>
     new Promise<ReturnType<typeof connect>>((resolve, reject) => {
       const socket = connect({
-        ...{ host: address, port: httpsPort, servername: host, rejectUnauthorized: false },
+        host: address,
+        port: httpsPort,
+        servername: host,
+        rejectUnauthorized: false,
         ALPNProtocols: ['http/1.1'],
         timeout: connectMs,
       })

@@ -38,7 +38,10 @@ export async function openNeighbours(
   { share, multicastPort, meter, log }: NeighboursOptions,
 ): Promise<Neighbours> {
   const ingress = createIngress({
-    ...{ suffixes: ['invalid'], ownHosts: [share.address], sites: { find: () => 'unknown' }, meter },
+    suffixes: ['invalid'],
+    ownHosts: [share.address],
+    sites: { find: () => 'unknown' },
+    meter,
     content: {
       resolve: async () => ({ kind: 'missing' }),
       async *read() {},
@@ -58,7 +61,8 @@ export async function openNeighbours(
   const server = await serveHttp({ ...share, ingress, meter, log })
   const place = { ...share, port: server.port }
   const discovery: Discovery | undefined = await discoverServices({
-    ...{ service, ...place },
+    service,
+    ...place,
     ...(multicastPort !== undefined && { multicastPort }),
   }).catch(error => {
     log.warn({ what: (error as Error).message }, 'the local network has no multicast: sites are not shared')

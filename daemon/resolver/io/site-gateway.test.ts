@@ -51,7 +51,10 @@ const functions: SiteFunctions = {
 async function startEdge(address: string, isLiar: boolean) {
   const content = contentOver(store, 1 << 20)
   const ingress = createIngress({
-    ...{ suffixes: ['inxt'], ownHosts: [address], meter, functions },
+    suffixes: ['inxt'],
+    ownHosts: [address],
+    meter,
+    functions,
     sites: { find: label => (label === 'app' ? { root, sequence: 1 } : 'unknown') },
     content: {
       ...content,
@@ -113,8 +116,15 @@ test('a site is checked by its hash, an edge that changes it is caught, and it c
   const liars = new Set<string>()
   let near = edges
   const gateway = await openSiteGateway({
-    ...{ http: { address: '127.0.0.1', port: 0 }, https: undefined, folder, bytesMax: 1 << 28 },
-    ...{ suffix: 'inxt', names: registry, near: () => near, meter, log: silentLog },
+    http: { address: '127.0.0.1', port: 0 },
+    https: undefined,
+    folder,
+    bytesMax: 1 << 28,
+    suffix: 'inxt',
+    names: registry,
+    near: () => near,
+    meter,
+    log: silentLog,
     onMismatch: edge => liars.add(edge),
   })
   stack.use(gateway)
@@ -146,8 +156,14 @@ test('the zone of an owner is read by its hash and validated', async () => {
   const edge = await startEdge('127.0.0.2', false)
   const zones = await openPublishedZones(
     {
-      ...{ folder: join(folder, 'zones'), bytesMax: 1 << 26, suffix: 'inxt', names, near: () => [edge] },
-      ...{ onMismatch: () => assert.fail('the edge is honest'), meter, log: silentLog },
+      folder: join(folder, 'zones'),
+      bytesMax: 1 << 26,
+      suffix: 'inxt',
+      names,
+      near: () => [edge],
+      onMismatch: () => assert.fail('the edge is honest'),
+      meter,
+      log: silentLog,
     },
     stack,
   )

@@ -73,7 +73,11 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
   if (options.share !== undefined)
     neighbours = stack.use(await openNeighbours(blocks, { share: options.share, meter, log }))
   const functions = openRemoteFunctions({
-    ...{ blocks, suffix, near, headMs: settings['functions.answerMs'], idleMs: settings['origin.idleMs'] },
+    blocks,
+    suffix,
+    near,
+    headMs: settings['functions.answerMs'],
+    idleMs: settings['origin.idleMs'],
   })
   stack.defer(async () => functions.close())
   const ingress = createIngress({
@@ -100,7 +104,8 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
       { meter, settings },
       { blocks, isResponsible: () => false, replication: { siteRequested() {} } },
     ),
-    ...{ routes: {}, meter },
+    routes: {},
+    meter,
   })
   const handler = withProvenName(ingress, suffix, names)
   const open = async (at: ListenAddress, secure: object): Promise<ListenAddress> => {
@@ -112,7 +117,10 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
   const authority =
     options.https &&
     (await openLocalAuthority({
-      ...{ folder: join(folder, 'authority'), suffixes: [suffix], ownNames: ['localhost'], clock: realClock },
+      folder: join(folder, 'authority'),
+      suffixes: [suffix],
+      ownNames: ['localhost'],
+      clock: realClock,
       serves: name => names.latest(labelOf(name, suffix) ?? '')?.site !== undefined,
     }))
   const https = authority && (await open(options.https!, { secure: { certificates: authority } }))
@@ -140,24 +148,24 @@ export async function openContent(
   })
   stack.defer(async () => gateway.close())
   return createBlocks({
-    ...{ store, gateway, meter, clock: realClock, memoryBytesMax: 32 * 1024 * 1024 },
+    store,
+    gateway,
+    meter,
+    clock: realClock,
+    memoryBytesMax: 32 * 1024 * 1024,
     providers: {
       find: async root => (await Promise.all([neighbours(root), holdersOf(root, near())])).flat(),
       responsible: () => providersOf(near()),
     },
-    ...{
-      timeoutMs: settings['content.fetchTimeoutMs'],
-      hedgeMs: settings['content.hedgeMs'],
-      requestsMax: 3,
-    },
-    ...{
-      requestsPerProviderMax: 8,
-      cacheTtlMs: 10_000,
-      banMs: 600_000,
-      coldBelow: 1,
-      roundsMax: 3,
-      pauseMs: 200,
-    },
+    timeoutMs: settings['content.fetchTimeoutMs'],
+    hedgeMs: settings['content.hedgeMs'],
+    requestsMax: 3,
+    requestsPerProviderMax: 8,
+    cacheTtlMs: 10_000,
+    banMs: 600_000,
+    coldBelow: 1,
+    roundsMax: 3,
+    pauseMs: 200,
     onMismatch: ({ provider, cid }) => onMismatch(provider, cid),
   })
 }

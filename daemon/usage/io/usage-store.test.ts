@@ -55,8 +55,10 @@ test('deletes the oldest days, by their number and when the file is full', async
   const folder = await folderOf(t)
   let now = firstDay
   const store = await openUsageStore({
-    ...{ ...optionsIn(folder), now: () => now },
-    ...{ daysMax: 3, bytesMax: 256 * 1024 },
+    ...optionsIn(folder),
+    now: () => now,
+    daysMax: 3,
+    bytesMax: 256 * 1024,
   })
   t.after(() => store.close())
   for (let day = 0; day < 5; day++, now += dayMs) {

@@ -71,10 +71,25 @@ async function open(port: number) {
 
 /** With every field that has a meaning for the pipeline or the connection. */
 const fieldLines = [
-  ...['Accept-Encoding: gzip, br', 'accept-encoding: gzip', 'Accept-Encoding:', 'If-None-Match: "a"'],
-  ...['If-None-Match: *', 'if-none-match: W/"b"\t', 'Range: bytes=0-1', 'If-Range: "a"', 'If-Match: "a"'],
-  ...['Connection: keep-alive', 'connection: Keep-Alive', 'Content-Length: 0', 'Accept: a/b', 'X-Range: a'],
-  ...['Cookie: a=b', 'User-Agent: \xe4', 'TE: trailers', 'Hosts: c', 'Upgrade: h2c'],
+  'Accept-Encoding: gzip, br',
+  'accept-encoding: gzip',
+  'Accept-Encoding:',
+  'If-None-Match: "a"',
+  'If-None-Match: *',
+  'if-none-match: W/"b"\t',
+  'Range: bytes=0-1',
+  'If-Range: "a"',
+  'If-Match: "a"',
+  'Connection: keep-alive',
+  'connection: Keep-Alive',
+  'Content-Length: 0',
+  'Accept: a/b',
+  'X-Range: a',
+  'Cookie: a=b',
+  'User-Agent: \xe4',
+  'TE: trailers',
+  'Hosts: c',
+  'Upgrade: h2c',
 ]
 
 const request = (target = '/', more = ''): string => `GET ${target} HTTP/1.1\r\nHost: a.inxt\r\n${more}\r\n`
@@ -167,8 +182,18 @@ suite('ready responses', { skip: nativeHttp() === undefined }, () => {
   test('are not sent for an invalid request', async () => {
     const { port } = await serve('one')
     const invalid = [
-      ...['Host: b.inxt', 'X : a', 'X y: a', 'X', ': a', 'X: a\x01', 'X: a\n', 'X: a\r', ' X: a'],
-      ...['Content-Length: x', 'Transfer-Encoding: x', 'Connection: host'],
+      'Host: b.inxt',
+      'X : a',
+      'X y: a',
+      'X',
+      ': a',
+      'X: a\x01',
+      'X: a\n',
+      'X: a\r',
+      ' X: a',
+      'Content-Length: x',
+      'Transfer-Encoding: x',
+      'Connection: host',
     ]
     for (const line of invalid) {
       const { ask } = await open(port)

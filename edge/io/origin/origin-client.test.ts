@@ -57,14 +57,18 @@ async function proxyTo(
   const origin = createOrigin({ url: `http://${address}:${originPort}`, ...bounds })
   const meter = createMeter()
   const ingress = createProxy({
-    ...{ name: 'inxt', origin, meter, ...realClock, store: createStore(8 << 20) },
-    ...{ bodyBytesMax: 1 << 20, arriving: new FairShare(4 << 20).shareOf(''), staleOnErrorMs: 60_000 },
+    name: 'inxt',
+    origin,
+    meter,
+    ...realClock,
+    store: createStore(8 << 20),
+    bodyBytesMax: 1 << 20,
+    arriving: new FairShare(4 << 20).shareOf(''),
+    staleOnErrorMs: 60_000,
     sharesCookies: false,
-    ...{
-      heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
-      backoffMs: limits.restMs ?? 0,
-      backoffMaxMs: 1000,
-    },
+    heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
+    backoffMs: limits.restMs ?? 0,
+    backoffMaxMs: 1000,
     onBug: error => assert.fail(String(error)),
   })
   const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter })
@@ -138,13 +142,14 @@ describe('an origin behind the edge', () => {
     assert.equal(status, 200)
     assert.equal(seen!.url, '/a%2Fb?c=%20')
     const wanted = {
-      ...{ 'x-forwarded-for': address, 'x-forwarded-host': 'site.example', 'x-forwarded-proto': 'http' },
-      ...{
-        forwarded: `for=${address};host="site.example";proto=http`,
-        via: '1.0 before, 1.1 inxt',
-        'cdn-loop': 'inxt',
-      },
-      ...{ 'x-own': undefined, 'x-real-ip': undefined },
+      'x-forwarded-for': address,
+      'x-forwarded-host': 'site.example',
+      'x-forwarded-proto': 'http',
+      forwarded: `for=${address};host="site.example";proto=http`,
+      via: '1.0 before, 1.1 inxt',
+      'cdn-loop': 'inxt',
+      'x-own': undefined,
+      'x-real-ip': undefined,
     }
     for (const [name, value] of Object.entries(wanted)) assert.equal(seen!.headers[name], value, name)
     assert.match(seen!.headers.host!, /^127\.0\.0\.1:\d+$/)
@@ -210,7 +215,9 @@ describe('an origin behind the edge', () => {
     })
     const { port } = await proxyTo(await listening(origin))
     const requested = request({
-      ...{ host: address, port, agent: false },
+      host: address,
+      port,
+      agent: false,
       headers: { Connection: 'Upgrade', Upgrade: 'websocket', 'Sec-WebSocket-Key': 'key' },
     })
     requested.end()

@@ -87,7 +87,12 @@ async function listen(request: ListenRequest): Promise<void> {
   const { requestsPerClientPerS, requestsPerClientBurst } = limits
   try {
     const opened = await serveHttp({
-      ...{ address, port, limits, clock, isSharedPort: true, meter: report.meter },
+      address,
+      port,
+      limits,
+      clock,
+      isSharedPort: true,
+      meter: report.meter,
       version: new Int32Array(version),
       log: log as unknown as Log,
       ingress: remote.handlerOf(report.reused),

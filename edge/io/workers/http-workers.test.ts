@@ -17,7 +17,11 @@ const [address, count] = ['127.0.0.1', 2]
 const meter = createMeter()
 let root = 'cid-root'
 const pipeline = createIngress({
-  ...{ suffixes: ['inxt'], ownHosts: [address], content, routes, meter },
+  suffixes: ['inxt'],
+  ownHosts: [address],
+  content,
+  routes,
+  meter,
   sites: { find: () => ({ root, sequence: 1 }) },
 })
 
@@ -40,7 +44,9 @@ const [reached, left] = [Promise.withResolvers<void>(), Promise.withResolvers<vo
 
 let bytesOfSite = 0
 const workers = createHttpWorkers(count, {
-  ...{ ingress, meter, log: silentLog },
+  ingress,
+  meter,
+  log: silentLog,
   onResponse(_host, _response, bytes) {
     bytesOfSite += bytes
   },
@@ -86,8 +92,12 @@ describe('an HTTP server with two threads', () => {
 
   test('speaks TLS with the certificates of the main thread', async () => {
     const asked = getSecure({
-      ...{ host: address, port: secure!.port, path: '/letters.txt', headers },
-      ...{ servername: 'welcome.inxt', rejectUnauthorized: false },
+      host: address,
+      port: secure!.port,
+      path: '/letters.txt',
+      headers,
+      servername: 'welcome.inxt',
+      rejectUnauthorized: false,
     })
     const [response] = await once(asked, 'response')
     assert.equal(`${Buffer.concat(await response.toArray())}`, 'abcdefghijklmnopqrstuvwxyz')

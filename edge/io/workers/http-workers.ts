@@ -90,7 +90,11 @@ export function createHttpWorkers(count: number, options: HttpWorkersOptions): H
       }
       let limits = { ...defaultLimits, ...changed }
       const request = (): ListenRequest => ({
-        ...{ server, address, port: free, rates, isSecure: secure !== undefined },
+        server,
+        address,
+        port: free,
+        rates,
+        isSecure: secure !== undefined,
         limits: divided(limits, count),
       })
       servers.set(server, { request: request(), secure })

@@ -83,7 +83,8 @@ export class RemoteHandler {
     const { method, target, version, secure, fields, client, receivedAt, signal } = request
     this.#bodies.offer(id, request.body, { trailers: request.trailers })
     this.#post({
-      ...{ kind: 'request', id },
+      kind: 'request',
+      id,
       request: { method, target, version, secure, fields, client, receivedAt },
     })
     signal.addEventListener('abort', () =>
@@ -99,7 +100,11 @@ export class RemoteHandler {
     const { status, fields, sizeBytes, isRelayed = false, isReusable = false, bytes, isStreamed } = sent
     const body = isStreamed ? this.#bodies.read(id) : undefined
     const response: IngressResponse = {
-      ...{ status, fields, sizeBytes, isRelayed, isReusable },
+      status,
+      fields,
+      sizeBytes,
+      isRelayed,
+      isReusable,
       body: body?.stream ?? bytes,
       ...(body && { trailers: () => body.trailers() }),
       ...(sent.hasTunnel && {

@@ -16,7 +16,12 @@ const shownMax = 100
 
 /** Files in which other hosts look for rules. */
 const otherRuleFiles = [
-  ...['netlify.toml', 'vercel.json', 'now.json', 'firebase.json', 'staticwebapp.config.json', 'web.config'],
+  'netlify.toml',
+  'vercel.json',
+  'now.json',
+  'firebase.json',
+  'staticwebapp.config.json',
+  'web.config',
   '_routes.json',
 ]
 

@@ -160,7 +160,10 @@ export function newestOf(records: readonly SignedRecord[]): SignedRecord[] {
 export function foundEvent(id: number, { outcome, records, hops }: Result, date: number): QueryEffect {
   const valid = newestOf(records).filter(({ value, expiresAt }) => value.length > 0 && expiresAt > date)
   return emit({
-    ...{ kind: 'found', id, records: valid, hops },
+    kind: 'found',
+    id,
+    records: valid,
+    hops,
     outcome: outcome === 'ok' && valid.length === 0 ? 'missing' : outcome,
   })
 }
@@ -172,8 +175,15 @@ export function answerOf(
   heldMs: number,
 ): Answer {
   return {
-    ...{ kind: 'answer', id, hops: 0, records: [], storedBy: [], next: '', partitions: 0, isComplete: true },
+    kind: 'answer',
+    id,
+    records: [],
+    storedBy: [],
+    next: '',
+    partitions: 0,
+    isComplete: true,
     ...result,
-    ...{ hops: Math.min(result.hops ?? 0, 255), heldMs: Math.min(0xffff, Math.max(0, Math.floor(heldMs))) },
+    hops: Math.min(result.hops ?? 0, 255),
+    heldMs: Math.min(0xffff, Math.max(0, Math.floor(heldMs))),
   }
 }

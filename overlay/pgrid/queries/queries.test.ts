@@ -8,7 +8,12 @@ const tuning = { ...wideQueries, compareIntervalMs: 5000 }
 
 function grow(peers: number, depth: number, more: Partial<TrieOptions> = {}) {
   const trie = new Trie({
-    ...{ seed: 7, paths: evenPaths(peers, depth), tuning, gridKeyOf: hashedGridKey, isCoded: true, ...more },
+    seed: 7,
+    paths: evenPaths(peers, depth),
+    tuning,
+    gridKeyOf: hashedGridKey,
+    isCoded: true,
+    ...more,
   })
   const targets: QueryEvent[] = []
   trie.onEvent = (_, event) => void targets.push(event)

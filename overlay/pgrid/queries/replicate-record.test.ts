@@ -7,14 +7,12 @@ const still = { ...wideQueries, compareIntervalMs: 1e12, newReplicasMax: 0, popu
 
 function group(count: number, lossShare = 0, tuning = still) {
   const trie = new Trie({
-    ...{
-      seed: 2,
-      paths: evenPaths(count, 0),
-      tuning,
-      gridKeyOf: hashedGridKey,
-      lossShare,
-      isCoded: true,
-    },
+    seed: 2,
+    paths: evenPaths(count, 0),
+    tuning,
+    gridKeyOf: hashedGridKey,
+    lossShare,
+    isCoded: true,
   })
   const written = new Map<number, number>()
   trie.onSent = (_, to, { kind }) => {

@@ -51,7 +51,9 @@ export function eagerSplit(share: number): Partition {
 export function coin(share: number): Partition {
   const toZero = Math.min(1, Math.max(0, share))
   return {
-    ...{ both: 2 * Math.min(toZero, 1 - toZero), toZero, toOne: 1 - toZero },
+    both: 2 * Math.min(toZero, 1 - toZero),
+    toZero,
+    toOne: 1 - toZero,
     alike: toZero < 0.5 ? '1' : '0',
   }
 }

@@ -31,9 +31,13 @@ const records = fc.array(record, { maxLength: 5 })
 const head = { call: uint(32), self: reference }
 const cursor = { from: bits(128), skip: uint(16) }
 const exchange = {
-  ...{ ...head, zeros: uint(32), ones: uint(32), peers: fc.integer({ min: 2e5, max: 2 ** 32 - 1 }) },
+  ...head,
+  zeros: uint(32),
+  ones: uint(32),
+  peers: fc.integer({ min: 2e5, max: 2 ** 32 - 1 }),
   below: fc.tuple(uint(16), uint(16)),
-  ...{ isNew: fc.boolean(), known: fc.array(reference, { maxLength: 6 }) },
+  isNew: fc.boolean(),
+  known: fc.array(reference, { maxLength: 6 }),
 }
 const kind = <Kind extends StructureMessage['kind']>(name: Kind) => fc.constant(name)
 const message: fc.Arbitrary<StructureMessage> = fc.oneof(
@@ -90,18 +94,16 @@ test('rejects oversized frames, a zero count and port 0', () => {
     path: '01',
   }
   const meet: StructureMessage = {
-    ...{
-      kind: 'exchange',
-      call: 1,
-      self,
-      chance: 0,
-      zeros: 0,
-      ones: 0,
-      peers: 1,
-      below: [0, 0] as const,
-      isNew: false,
-      known: [],
-    },
+    kind: 'exchange',
+    call: 1,
+    self,
+    chance: 0,
+    zeros: 0,
+    ones: 0,
+    peers: 1,
+    below: [0, 0] as const,
+    isNew: false,
+    known: [],
   }
   const bytes = Uint8Array.from(encodeStructure(meet))
   const rows: [string, Uint8Array][] = [

@@ -186,8 +186,11 @@ function readBody(kind: Body['kind'], reader: Reader): Body {
 
 function readExchange(reader: Reader): Exchange {
   const counts = {
-    ...{ zeros: reader.uint(4), ones: reader.uint(4), peers: reader.uint(4) },
-    ...{ below: [reader.uint(2), reader.uint(2)] as const, isNew: reader.flag() },
+    zeros: reader.uint(4),
+    ones: reader.uint(4),
+    peers: reader.uint(4),
+    below: [reader.uint(2), reader.uint(2)] as const,
+    isNew: reader.flag(),
   }
   const count = reader.uint(2)
   if (counts.peers <= counts.below[0] + counts.below[1])

@@ -235,7 +235,14 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     const [call, chance] = [integerBelow(random, 2 ** 32), integerBelow(random, 2 ** 32)]
     const mine = this.#state()
     this.#exchange = {
-      ...{ call, peer, mine, chance, beganAt: now, wantsPlace: false, isRandom: false, steps: 0 },
+      call,
+      peer,
+      mine,
+      chance,
+      beganAt: now,
+      wantsPlace: false,
+      isRandom: false,
+      steps: 0,
       ...how,
     }
     const { wantsPlace: isNew } = this.#exchange
@@ -253,8 +260,13 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     const mine = this.#state()
     const isBusy = this.#exchange !== undefined || this.#copy.isUnderWay || !this.#isPlaced
     const answer = this.#send(message.self.peer, {
-      ...{ kind: 'exchange-answer', call: message.call, isBusy, crowded: this.#balance.crowded() },
-      ...{ ...counts(mine), isNew: !this.#isPlaced, known: this.#table.some(knownMax, this.#options.random) },
+      kind: 'exchange-answer',
+      call: message.call,
+      isBusy,
+      crowded: this.#balance.crowded(),
+      ...counts(mine),
+      isNew: !this.#isPlaced,
+      known: this.#table.some(knownMax, this.#options.random),
     })
     if (isBusy || message.isNew) return [answer]
     const theirs = stateOf(message)

@@ -69,10 +69,22 @@ async function main(): Promise<number> {
   const counted = await run(
     forge,
     [
-      ...['coverage', '--root', root, '--no-match-contract', 'Invariants', '--no-match-coverage', 'test/'],
+      'coverage',
+      '--root',
+      root,
+      '--no-match-contract',
+      'Invariants',
+      '--no-match-coverage',
+      'test/',
       // It hashes the block in Solidity, which takes longer than all others.
-      ...['--no-match-test', 'block_of_256_KiB'],
-      ...['--report', 'summary', '--report', 'lcov', '--report-file', lcovFile],
+      '--no-match-test',
+      'block_of_256_KiB',
+      '--report',
+      'summary',
+      '--report',
+      'lcov',
+      '--report-file',
+      lcovFile,
     ],
     // Random values count for the coverage no more than the invariants do.
     { FOUNDRY_FUZZ_RUNS: '8' },

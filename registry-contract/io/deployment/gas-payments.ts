@@ -41,11 +41,18 @@ export async function measurePayments(chain: Devchain, send: Send, keep: Keep): 
       .slice(0, count)
       .map(({ address }) => ({ payer: address, amount: 10n ** 15n + 1n }))
     const voucher: Voucher = {
-      ...{ entry, payee: payers[0]!.address, start: from + turn, end: from + turn + 1, bills },
+      entry,
+      payee: payers[0]!.address,
+      start: from + turn,
+      end: from + turn + 1,
+      bills,
     }
     const { chainId } = chain.addresses
     const domain = {
-      ...{ name: 'INXT EdgePayments', version: '1', chainId, verifyingContract: EdgePayments!.address },
+      name: 'INXT EdgePayments',
+      version: '1',
+      chainId,
+      verifyingContract: EdgePayments!.address,
     }
     const signed = { domain, types: voucherTypes, message: { ...voucher } }
     const signatures = await Promise.all(signers.slice(0, 2).map(signer => signer.signTyped(signed)))

@@ -35,7 +35,11 @@ export async function startProofTestChain(): Promise<ProofTestChain> {
   const wallet = new NonceManager(HDNodeWallet.fromPhrase(devnetMnemonic).connect(provider))
   const owner = (await wallet.getAddress()).toLowerCase()
   const deployed: BaseContract = await new ContractFactory([...abi], bytecode, wallet).deploy(
-    ...[0, owner, owner, owner, nodeOf('inxt')],
+    0,
+    owner,
+    owner,
+    owner,
+    nodeOf('inxt'),
   )
   await deployed.waitForDeployment()
   const contract = new Contract(deployed, [...abi], wallet)

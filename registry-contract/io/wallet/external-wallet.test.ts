@@ -15,7 +15,10 @@ type Answers = Readonly<Record<string, (params: readonly unknown[]) => unknown>>
 /** A wallet on chain 5 that answers as given; others of its methods do not exist. */
 function walletWith(answers: Answers, asked: string[] = []): Wallet {
   return createExternalWallet({
-    ...{ rpc, chainId: 5, address: key.address, chain },
+    rpc,
+    chainId: 5,
+    address: key.address,
+    chain,
     async request(method, params) {
       asked.push(method)
       const answer = answers[method]

@@ -30,7 +30,10 @@ describe('a chain that takes its time', () => {
   })
   const open = (options: Partial<WalletOptions> = {}): Promise<Wallet> =>
     createWallet({
-      ...{ rpc, chainId: 31_337, key: { mnemonic: devnetMnemonic, account: 3 }, sentFolder: folder },
+      rpc,
+      chainId: 31_337,
+      key: { mnemonic: devnetMnemonic, account: 3 },
+      sentFolder: folder,
       ...options,
     })
   const mine = (): Promise<unknown> => rpc.call('evm_mine', [])

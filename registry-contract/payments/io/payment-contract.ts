@@ -159,9 +159,14 @@ export async function paymentsOn(rpc: Rpc, addresses: Addresses): Promise<Paymen
       continue
     }
     found.push({
-      ...{ entry: Number(args.entry), payee: String(args.payee).toLowerCase(), approversId: args.approvers },
-      ...{ start: Number(args.start), end: Number(args.end), amount: args.amount },
-      ...{ charges, blockNumber: log.blockNumber },
+      entry: Number(args.entry),
+      payee: String(args.payee).toLowerCase(),
+      approversId: args.approvers,
+      start: Number(args.start),
+      end: Number(args.end),
+      amount: args.amount,
+      charges,
+      blockNumber: log.blockNumber,
     })
     charges = []
   }

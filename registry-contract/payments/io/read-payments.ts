@@ -54,8 +54,11 @@ export async function readFunds(rpc: Caller, accounts: string, payer: string): P
   const words = await read(rpc, accounts, 'account(address)', [payer], 11)
   const number = (i: number): bigint => BigInt(`0x${words[i]}`)
   return {
-    ...{ balance: number(0), dailyMax: number(4), approversFrom: Number(number(8)) },
-    ...{ leaving: number(5), withdrawableAt: Number(number(6)) },
+    balance: number(0),
+    dailyMax: number(4),
+    approversFrom: Number(number(8)),
+    leaving: number(5),
+    withdrawableAt: Number(number(6)),
   }
 }
 

@@ -24,7 +24,12 @@ const answer = (query: Message, changes: Partial<Message> = {}): Message => ({
 })
 
 const emptyQuery: Message = {
-  ...{ id: 1, flags: 0, questions: [], answers: [], authorities: [], additionals: [] },
+  id: 1,
+  flags: 0,
+  questions: [],
+  answers: [],
+  authorities: [],
+  additionals: [],
 }
 
 /** A server that answers datagrams with `udp` and messages over TCP with `tcp`, and records the questions. */

@@ -186,7 +186,10 @@ function createUdpExchange(port: number, signal: AbortSignal | undefined) {
       if (sent === undefined) return resolve(undefined)
       const repeatMs = timeoutMs / sendsMax
       const one: Waiting = {
-        ...{ sent, repeatMs, repeatsAt: realClock.now() + repeatMs, sends: 1 },
+        sent,
+        repeatMs,
+        repeatsAt: realClock.now() + repeatMs,
+        sends: 1,
         finish(found) {
           if (!waiting.delete(one)) return
           sent.end()

@@ -17,16 +17,15 @@ function answer(octet: number): StoredAnswer {
   const name = parseName('www.example')
   const data = [{ kind: 'address', bytes: Uint8Array.of(192, 0, 2, octet) } as const]
   return {
-    ...{
-      kind: 'answer',
-      authorities: [],
-      zone: parseName('example'),
-      security: 'insecure',
-      source: 'a server',
-    },
+    kind: 'answer',
+    authorities: [],
+    zone: parseName('example'),
+    security: 'insecure',
+    source: 'a server',
     sets: [{ name, type: 1, ttlS: 300, data, signatures: [] }],
     reason: { code: 27, text: 'too many iterations' },
-    ...{ storedAt: realClock.now(), endsAt: realClock.now() + 300_000 },
+    storedAt: realClock.now(),
+    endsAt: realClock.now() + 300_000,
   }
 }
 

@@ -28,8 +28,14 @@ before(async () => {
   const clock = createTestClock(worldAt)
   const { respond } = createLocalResponder({
     recursor: testRecursor([rootServer], world.answer, clock, { anchors: world.anchors }),
-    ...{ isAllowed: () => true, local: () => undefined, inspect: (_, resolution) => resolution },
-    ...{ now: clock.now, readyMax: 100, onAnswer() {}, onReady() {}, later() {} },
+    isAllowed: () => true,
+    local: () => undefined,
+    inspect: (_, resolution) => resolution,
+    now: clock.now,
+    readyMax: 100,
+    onAnswer() {},
+    onReady() {},
+    later() {},
     onBug: error => assert.fail(error as Error),
   })
   const serving = { address, respond, meter: createMeter(), log: silentLog }
@@ -134,8 +140,15 @@ describe('forwarders', () => {
 
 test('a client of another network is refused', async () => {
   const { respond } = createLocalResponder({
-    ...{ isAllowed: () => false, local: () => undefined, inspect: (_, resolution) => resolution },
-    ...{ now: () => 0, readyMax: 0, onAnswer() {}, onReady() {}, onBug() {}, later() {} },
+    isAllowed: () => false,
+    local: () => undefined,
+    inspect: (_, resolution) => resolution,
+    now: () => 0,
+    readyMax: 0,
+    onAnswer() {},
+    onReady() {},
+    onBug() {},
+    later() {},
     recursor: { refusal: () => undefined, resolve: () => assert.fail('nothing is looked up') },
   })
   const packet = Buffer.from('000101000001000000000000037777770474657374000001 0001'.replace(' ', ''), 'hex')

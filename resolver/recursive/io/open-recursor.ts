@@ -92,9 +92,17 @@ export function openRecursor(options: OpenRecursorOptions): OpenRecursor {
   const upstreamFor = (name: Name): Upstream =>
     rules.find(({ domain }) => isWithin(name, domain))?.upstream ?? recursion
   const recursor = createRecursor({
-    ...{ store, denials: createDenialCache(), upstreamFor, hints, negativeAnchors, staleMaxS },
-    ...{ anchors: followed.anchors, onKeys },
-    ...{ clock: realClock, wallNow: Date.now, later: setImmediate },
+    store,
+    denials: createDenialCache(),
+    upstreamFor,
+    hints,
+    negativeAnchors,
+    staleMaxS,
+    anchors: followed.anchors,
+    onKeys,
+    clock: realClock,
+    wallNow: Date.now,
+    later: setImmediate,
   })
   return {
     recursor,

@@ -17,7 +17,10 @@ const address = '127.0.0.1'
 const name = parseName('example')
 const times = { refreshS: 1, retryS: 1, expireS: 1, negativeS: 1 }
 const soa: ResourceRecord = {
-  ...{ name, type: types.SOA, class: 1, ttlS: 60 },
+  name,
+  type: types.SOA,
+  class: 1,
+  ttlS: 60,
   data: { kind: 'authority', primary: name, mailbox: name, serial: 7, ...times },
 }
 const key: TsigKey = {

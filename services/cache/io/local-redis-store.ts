@@ -123,7 +123,11 @@ class EngineStore implements ValueStore {
     const start = isBehind ? `(${after}` : prefix === '' ? '-' : `[${prefix}`
     const rows = await this.#run<[Buffer, number, ...HeadTexts][]>(
       listScript,
-      ...[site, noKey, start, prefix, `${countMax}`],
+      site,
+      noKey,
+      start,
+      prefix,
+      `${countMax}`,
     )
     return rows.flatMap(([bytes, hasValue, ...texts]) => {
       const key = bytes.toString()

@@ -31,18 +31,26 @@ async function send(socket: Socket, text: string, wanted: string): Promise<void>
 
 test('clients that read a lot get each value as it is at that moment', async t => {
   const store = await openSqliteStore({
-    ...{ path: ':memory:', bytesMax: 1e8, siteBytesMax: 1e8, now: Date.now },
+    path: ':memory:',
+    bytesMax: 1e8,
+    siteBytesMax: 1e8,
+    now: Date.now,
     onBroken: () => assert.fail('damaged'),
   })
   const values = new ReplicatedValues({
-    ...{ store, self: 'this', edgesOf: () => ['this'], now: Date.now },
+    store,
+    self: 'this',
+    edgesOf: () => ['this'],
+    now: Date.now,
     ask: async () => assert.fail('there is no other edge'),
   })
   const counts: number[] = []
   const server = await serveRedis(
     { address: '127.0.0.1', port: 0 },
     {
-      ...{ values, now: Date.now, onBug: error => assert.fail(`${error}`) },
+      values,
+      now: Date.now,
+      onBug: error => assert.fail(`${error}`),
       onCommand: (_, count) => void counts.push(count),
       authenticate: () => () => true,
     },
@@ -114,7 +122,8 @@ test('the same without an error of memory in the add-on', { skip: isChild }, t =
   const library = execFileSync('g++', ['-print-file-name=libasan.so'], { encoding: 'utf8' }).trim()
   const env = { ...process.env, LD_PRELOAD: library, ASAN_OPTIONS: 'detect_leaks=0', INXT_NATIVE: file }
   const { status, stdout, stderr } = spawnSync(process.execPath, [import.meta.filename], {
-    ...{ encoding: 'utf8', timeout: 120_000 },
+    encoding: 'utf8',
+    timeout: 120_000,
     env: { ...env, NODE_TEST_CONTEXT: '' },
   })
   assert.equal(status, 0, stdout + stderr)

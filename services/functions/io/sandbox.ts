@@ -27,8 +27,19 @@ export interface Sandbox {
 }
 
 const isolation = [
-  ...['--unshare-all', '--die-with-parent', '--new-session', '--as-pid-1'],
-  ...['--cap-drop', 'ALL', '--uid', '65534', '--gid', '65534', '--clearenv', '--chdir', '/'],
+  '--unshare-all',
+  '--die-with-parent',
+  '--new-session',
+  '--as-pid-1',
+  '--cap-drop',
+  'ALL',
+  '--uid',
+  '65534',
+  '--gid',
+  '65534',
+  '--clearenv',
+  '--chdir',
+  '/',
 ]
 /**
  * The memory allocator of workerd has a cache for each processor, which takes a fifth less processor time for a request
@@ -60,13 +71,24 @@ export async function openSandbox(): Promise<Sandbox> {
     systemCalls,
     arguments: (codeFolder, socketFolder, words) => [
       ...isolation,
-      ...['--seccomp', '5'],
+      '--seccomp',
+      '5',
       ...files,
       ...urandom,
       ...allocator,
-      ...['--ro-bind', codeFolder, '/code', '--bind', socketFolder, '/run', '--file', '6', '/config.capnp'],
-      ...['--remount-ro', '/'],
-      ...['/workerd', ...words],
+      '--ro-bind',
+      codeFolder,
+      '/code',
+      '--bind',
+      socketFolder,
+      '/run',
+      '--file',
+      '6',
+      '/config.capnp',
+      '--remount-ro',
+      '/',
+      '/workerd',
+      ...words,
     ],
   }
 }

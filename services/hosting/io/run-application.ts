@@ -105,7 +105,9 @@ export async function startInstance(options: InstanceOptions): Promise<Instance>
   }
   const { end: endWatch, ...status } = watchState(socket, pid, application, now)
   return {
-    ...{ socket, pid, ...status },
+    socket,
+    pid,
+    ...status,
     detach() {
       endWatch()
       endForwarder()

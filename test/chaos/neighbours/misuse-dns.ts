@@ -16,7 +16,11 @@ export async function floodQueries({ target, address, signal, count }: Misuse): 
   const socket = await openUdpClient(address)
   const template = Buffer.from(
     encodeMessage({
-      ...{ id: 1, flags: 0, answers: [], authorities: [], additionals: [] },
+      id: 1,
+      flags: 0,
+      answers: [],
+      authorities: [],
+      additionals: [],
       questions: [{ name: parseName(`${'0'.repeat(digits)}.${siteHost}`), type: types.A, class: 1 }],
     }),
   )

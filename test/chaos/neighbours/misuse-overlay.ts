@@ -29,7 +29,11 @@ export async function sendJunkFrames({ target, address, signal, count }: Misuse)
   const frames = target.network.edges.map(edge =>
     encodeFrame(
       {
-        ...{ kind: 'ping', sequence: 1, stamp: Date.now(), updates: [], accusations: [] },
+        kind: 'ping',
+        sequence: 1,
+        stamp: Date.now(),
+        updates: [],
+        accusations: [],
         coordinate: new Uint8Array(0),
         sender: { id: testKey(99).id, ...from, incarnation: 1, status: 'alive', signature: falseSignature },
         to: { host: edge.address, port: edge.overlayPort },
@@ -77,10 +81,21 @@ export async function publishFalseNames({ target, address, signal, count }: Misu
 function futureProof(blockNumber: number): Uint8Array {
   const word = `0x${'01'.repeat(32)}`
   const header = encodeHeader({
-    ...{ parentHash: word, sha3Uncles: word, miner: `0x${'00'.repeat(20)}`, stateRoot: word },
-    ...{ transactionsRoot: word, receiptsRoot: word, logsBloom: `0x${'00'.repeat(256)}` },
-    ...{ difficulty: '0x0', number: `0x${blockNumber.toString(16)}`, gasLimit: '0x1', gasUsed: '0x0' },
-    ...{ extraData: '0x', timestamp: '0x1', mixHash: word, nonce: '0x0000000000000000' },
+    parentHash: word,
+    sha3Uncles: word,
+    miner: `0x${'00'.repeat(20)}`,
+    stateRoot: word,
+    transactionsRoot: word,
+    receiptsRoot: word,
+    logsBloom: `0x${'00'.repeat(256)}`,
+    difficulty: '0x0',
+    number: `0x${blockNumber.toString(16)}`,
+    gasLimit: '0x1',
+    gasUsed: '0x0',
+    extraData: '0x',
+    timestamp: '0x1',
+    mixHash: word,
+    nonce: '0x0000000000000000',
   })
   return encodeProof({ header, account: [], storage: [] })
 }

@@ -186,7 +186,11 @@ async function openResolver(localAddress: string, { address, dnsPort }: NetworkE
   const packets = questions.map(({ name, type }) =>
     Buffer.from(
       encodeMessage({
-        ...{ id: 0, flags: 0x0100, answers: [], authorities: [], additionals: [] },
+        id: 0,
+        flags: 0x0100,
+        answers: [],
+        authorities: [],
+        additionals: [],
         questions: [{ name: parseName(name), type, class: 1 }],
       }),
     ),

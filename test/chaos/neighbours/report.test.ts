@@ -13,7 +13,8 @@ function reportOf(
   const phase = (ms: number) => ({
     pages: { ...noFigures(), count: 1, ms: [ms] },
     names: { ...noFigures(), count: 1, ms: [1] },
-    ...{ cores: 1, waitingShare: 0.1 },
+    cores: 1,
+    waitingShare: 0.1,
     samples: new Map([[1, samples]]),
   })
   return {
