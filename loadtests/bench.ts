@@ -1,17 +1,13 @@
-// Runs the micro-benchmarks: every `*.bench.ts`, or those whose path contains the argument, each in its own process,
+// Runs the benchmarks: every `*.bench.ts`, or those that the argument names, each in its own process,
 // one after the other. They print figures and ratios to a peer of the same run. No figure fails a build.
 
 import { spawnSync } from 'node:child_process'
-import { globSync } from 'node:fs'
 import { join } from 'node:path'
+import { findBenchmarks } from './find-benchmarks.ts'
 
 const root = join(import.meta.dirname, '..')
 const [wanted = '', ...rest] = process.argv.slice(2)
-const files = globSync('{cli,resolver,edge,content,overlay,registry-contract,loadtests,test}/**/*.bench.ts', {
-  cwd: root,
-})
-  .filter(file => file.includes(wanted))
-  .sort()
+const files = findBenchmarks(wanted)
 if (files.length === 0) console.log(`no benchmark has "${wanted}" in its path`)
 for (const file of files) {
   if (!rest.includes('--json')) console.log(`\n${file}`)

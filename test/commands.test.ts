@@ -4,20 +4,20 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
 import { program } from '../cli/program.ts'
+import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }
 import { dnsTargets } from './fuzz/dns-targets.ts'
 
 const root = join(import.meta.dirname, '..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const benches = globSync('**/*.bench.ts', { cwd: root, exclude: ['node_modules/**'] })
 const runners: Readonly<Record<string, (words: readonly string[]) => Promise<string | undefined>>> = {
   async bench(words) {
-    const [wanted, ...others] = benches.filter(path => path.includes(words[0] ?? ''))
+    const [wanted, ...others] = findBenchmarks(words[0] ?? '')
     if (words.length === 0) return undefined
     if (wanted === undefined || others.length > 0) return `${1 + others.length} benchmarks, or none`
     return unknownOption(words, read(wanted))

@@ -42,7 +42,6 @@ const mayImport: Record<string, readonly string[]> = {
   daemon: parts,
   client: ['base', 'config', 'content', 'edge/sites', 'registry-contract', 'resolver'],
   cli: [...parts, 'daemon', 'client'],
-  loadtests: ['base'],
   dashboard: ['base', 'client'],
 }
 const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
@@ -114,6 +113,10 @@ describe('rules of the source', () => {
         tests,
       ),
     ])
+  })
+
+  test('benchmarks are in loadtests/', () => {
+    expectNone(tracked.filter(path => path.endsWith('.bench.ts') && !path.startsWith('loadtests/')))
   })
 
   test('file names say what a file contains', () => {

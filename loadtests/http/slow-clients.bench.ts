@@ -13,8 +13,8 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
-import { delay, realClock } from '../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from './devnet.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
 
 const clients = 1000
 const names = ['first', 'second']

@@ -18,9 +18,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { isInstalled } from './server-process.ts'
+import { isInstalled } from '../server-process.ts'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '../..')
 const code = 'export default { fetch: () => new Response("hello") }'
 const [rounds, sequential, connections, loadS] = [5, 100, 50, 2]
 /** The edge prepares the sandbox while the visitor reads. */

@@ -6,12 +6,16 @@
 // Times depend on the machine, so no build fails on them.
 
 import { createMeter } from '../../base/meter.ts'
-import { types } from '../wire/codes.ts'
-import { optRecord } from '../wire/edns.ts'
-import { encodeMessage } from '../wire/message.ts'
-import { parseName } from '../wire/name.ts'
-import type { EdnsOption } from '../wire/rdata.ts'
-import { createResponder, type Respond, type ResponderOptions } from './responder.ts'
+import {
+  createResponder,
+  type Respond,
+  type ResponderOptions,
+} from '../../resolver/authoritative/responder.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { optRecord } from '../../resolver/wire/edns.ts'
+import { encodeMessage } from '../../resolver/wire/message.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import type { EdnsOption } from '../../resolver/wire/rdata.ts'
 
 const answersPerRound = 100_000
 const rounds = 5

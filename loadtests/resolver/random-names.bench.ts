@@ -13,7 +13,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { delay } from '../base/io/clock.ts'
+import { delay } from '../../base/io/clock.ts'
 import {
   isInstalled,
   residentMb,
@@ -21,7 +21,7 @@ import {
   startOn,
   stop,
   whenAnswering,
-} from './server-process.ts'
+} from '../server-process.ts'
 
 const floodPerS = 10_000
 const floodS = 15
@@ -30,7 +30,7 @@ const everyMs = 100
 const timeoutMs = 5000
 const address = '127.0.95.1'
 const [silentPort, upstreamPort, oursPort, unboundPort] = [5420, 5421, 5422, 5423]
-const inxtPath = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
+const inxtPath = join(import.meta.dirname, '../../cli/inxt.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'inxt-random-names-'))
 /** An A query for a.example.com with RD. */
 const probe = Buffer.from('000101000001000000000000016107' + '6578616d706c6503636f6d0000010001', 'hex')

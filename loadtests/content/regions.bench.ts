@@ -14,13 +14,13 @@ import { createInterface } from 'node:readline'
 import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { until } from '../e2e/devnet.ts'
-import { edgeView } from '../e2e/reader.ts'
-import { publishSites } from './distant-sites.ts'
-import { testbedRtts } from './matrix.ts'
-import { openTestbedNetwork } from './network.ts'
-import type { PageLoad, ReaderTask } from './reader-process.ts'
-import { openTestbed } from './testbed.ts'
+import { publishSites } from '../../test/bed/distant-sites.ts'
+import { testbedRtts } from '../../test/bed/matrix.ts'
+import { openTestbedNetwork } from '../../test/bed/network.ts'
+import type { PageLoad, ReaderTask } from '../../test/bed/reader-process.ts'
+import { openTestbed } from '../../test/bed/testbed.ts'
+import { until } from '../../test/e2e/devnet.ts'
+import { edgeView } from '../../test/e2e/reader.ts'
 
 const size = 12
 const everyMs = 250
@@ -64,7 +64,11 @@ const rttMs = (city: number, address: string): number => rtts[city - 1]![numberO
 function startReader(city: number, everyMs: number): ChildProcess {
   const near = edges.toSorted((a, b) => rttMs(city, a.address) - rttMs(city, b.address))
   const task: ReaderTask = { servers: near.slice(0, 3).map(({ address }) => address), everyMs, sites: pages }
-  const inside = [...machines.inside(city), process.execPath, join(import.meta.dirname, 'reader-process.ts')]
+  const inside = [
+    ...machines.inside(city),
+    process.execPath,
+    join(import.meta.dirname, '../../test/bed/reader-process.ts'),
+  ]
   const [program, ...words] = [...inside, JSON.stringify(task)]
   const reader = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })
   createInterface({ input: reader.stdout }).on('line', line => {
@@ -122,7 +126,7 @@ process.kill(dying.pid, 'SIGKILL')
 await loaded(pagesEach)
 report('an edge is killed', startedAt, { namedForS: namedForS(dying.address, startedAt) })
 
-const relayWords = [join(import.meta.dirname, 'lying-relay.ts'), lying.address, `${liesEvery}`]
+const relayWords = [join(import.meta.dirname, '../../test/bed/lying-relay.ts'), lying.address, `${liesEvery}`]
 const [program, ...words] = [...machines.inside(lying.number), process.execPath, ...relayWords]
 const relay = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })
 await once(relay.stdout!, 'data')

@@ -6,13 +6,13 @@
 // row ("from the response cache") is answered by that cache. Bodies are not read: their cost belongs to the server and
 // the block store. Times depend on the machine, so no build fails on them.
 
-import { delay, realClock } from '../base/io/clock.ts'
-import { createMeter } from '../base/meter.ts'
-import type { Content } from './dependencies.ts'
-import { createIngress } from './ingress.ts'
-import type { Field, IngressRequest, IngressResponse } from './semantics/message.ts'
-import { compressSync } from './sites/compress.ts'
-import { createVariantMemory, createVariants } from './sites/compressed-variants.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { createMeter } from '../../base/meter.ts'
+import type { Content } from '../../edge/dependencies.ts'
+import { createIngress } from '../../edge/ingress.ts'
+import type { Field, IngressRequest, IngressResponse } from '../../edge/semantics/message.ts'
+import { compressSync } from '../../edge/sites/compress.ts'
+import { createVariantMemory, createVariants } from '../../edge/sites/compressed-variants.ts'
 
 const text = new TextEncoder().encode('All the world is a stage. '.repeat(400))
 const redirects = [

@@ -8,8 +8,8 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
-import { networkOf } from './client-subnet.ts'
-import { PrefixMap } from './prefix-map.ts'
+import { networkOf } from '../../resolver/selection/client-subnet.ts'
+import { PrefixMap } from '../../resolver/selection/prefix-map.ts'
 
 const prefixes = 600_000
 const rounds = 100

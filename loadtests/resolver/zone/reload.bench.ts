@@ -11,10 +11,10 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { realClock } from '../../base/io/clock.ts'
-import { types } from '../wire/codes.ts'
-import { decodeMessage, encodeMessage } from '../wire/message.ts'
-import { parseName } from '../wire/name.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { types } from '../../../resolver/wire/codes.ts'
+import { decodeMessage, encodeMessage } from '../../../resolver/wire/message.ts'
+import { parseName } from '../../../resolver/wire/name.ts'
 
 const names = Number(process.argv.find(word => /^[0-9]+$/.test(word)) ?? 1_000_000)
 const address = '127.0.93.2'
@@ -80,7 +80,7 @@ const words = [
   `${address}:${port}`,
   ...open,
 ]
-const inxtPath = join(import.meta.dirname, '..', '..', 'cli', 'inxt.mjs')
+const inxtPath = join(import.meta.dirname, '../../../cli/inxt.mjs')
 const child = spawn(process.execPath, [inxtPath, ...words], { stdio: ['ignore', 'pipe', 'ignore'] })
 try {
   for await (const chunk of child.stdout) if (/^ready/m.test(String(chunk))) break

@@ -8,14 +8,14 @@
 import { realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
-import { createResponder, type Respond } from '../authoritative/responder.ts'
-import { types } from '../wire/codes.ts'
-import { optionCodes, optRecord } from '../wire/edns.ts'
-import { encodeMessage } from '../wire/message.ts'
-import { parseName } from '../wire/name.ts'
-import type { EdgeAddress } from '../zone/edge-name-servers.ts'
-import { ClientLocationCache } from './client-location-cache.ts'
-import { type Bands, bandsOf, inProportion } from './distance-bands.ts'
+import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
+import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
+import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { optionCodes, optRecord } from '../../resolver/wire/edns.ts'
+import { encodeMessage } from '../../resolver/wire/message.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 
 const networks = 8192
 const rounds = 5

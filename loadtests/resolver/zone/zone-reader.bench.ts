@@ -1,18 +1,18 @@
 // The load on the serving thread while another thread reads a zone of a million records.
 //
-//   npm run bench -- daemon/zones/zone-reader [names]
+//   npm run bench -- zone-reader [names]
 //
 // Measures the longest turn of the event loop in CPU time, including garbage collection, so other processes do not
-// count. The baseline is the same loop with nothing to read. resolver/zone/reload.bench.ts measures what queries wait
+// count. The baseline is the same loop with nothing to read. reload.bench.ts measures what queries wait
 // in total.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { realClock } from '../../base/io/clock.ts'
-import { parseName } from '../../resolver/wire/name.ts'
-import { createZoneReader } from './zone-reader.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { createZoneReader } from '../../../daemon/zones/zone-reader.ts'
+import { parseName } from '../../../resolver/wire/name.ts'
 
 const names = Number(process.argv.find(word => /^[0-9]+$/.test(word)) ?? 1_000_000)
 const restMs = 5000

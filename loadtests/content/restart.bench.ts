@@ -16,9 +16,9 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Interface } from 'ethers'
 import { CID } from 'multiformats/cid'
-import { delay } from '../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from './devnet.ts'
-import { stop } from './server-process.ts'
+import { delay } from '../../base/io/clock.ts'
+import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { stop } from '../server-process.ts'
 
 const { values } = parseArgs({
   options: { names: { type: 'string', default: '100000' }, gb: { type: 'string', default: '10' } },

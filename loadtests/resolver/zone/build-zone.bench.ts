@@ -1,25 +1,25 @@
 // A zone of a million names: time to read, memory, and ns per look-up and per answer.
 //
-//   node --expose-gc resolver/zone/build-zone.bench.ts [names]
+//   npm run bench -- build-zone [names]
 //
 // Names are queried in an order that defeats CPU caches, and one name repeatedly as `hot`. `whole` is a complete
 // answer without the answer cache, `ready` with it, for each kind of query; rate limit and cookies are on. Times are
 // CPU times, so other processes do not count; no build fails on them.
 
-import { realClock } from '../../base/io/clock.ts'
-import { createMeter } from '../../base/meter.ts'
-import type { Transport } from '../authoritative/read-query.ts'
-import { createResponder, type Respond } from '../authoritative/responder.ts'
-import { types } from '../wire/codes.ts'
-import { optionCodes, optRecord } from '../wire/edns.ts'
-import { encodeMessage } from '../wire/message.ts'
-import { parseName } from '../wire/name.ts'
-import type { Question } from '../wire/question.ts'
-import type { EdnsOption } from '../wire/rdata.ts'
-import { createZone } from './build-zone.ts'
-import { createZoneLookup } from './look-up-name.ts'
-import { readZone } from './parse-zone-file.ts'
-import type { Zone } from './zone.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { createMeter } from '../../../base/meter.ts'
+import type { Transport } from '../../../resolver/authoritative/read-query.ts'
+import { createResponder, type Respond } from '../../../resolver/authoritative/responder.ts'
+import { types } from '../../../resolver/wire/codes.ts'
+import { optionCodes, optRecord } from '../../../resolver/wire/edns.ts'
+import { encodeMessage } from '../../../resolver/wire/message.ts'
+import { parseName } from '../../../resolver/wire/name.ts'
+import type { Question } from '../../../resolver/wire/question.ts'
+import type { EdnsOption } from '../../../resolver/wire/rdata.ts'
+import { createZone } from '../../../resolver/zone/build-zone.ts'
+import { createZoneLookup } from '../../../resolver/zone/look-up-name.ts'
+import { readZone } from '../../../resolver/zone/parse-zone-file.ts'
+import type { Zone } from '../../../resolver/zone/zone.ts'
 
 const names = Number(process.argv.find(word => /^[0-9]+$/.test(word)) ?? 1_000_000)
 const apex = parseName('example.com')

@@ -13,8 +13,8 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { delay } from '../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from './devnet.ts'
+import { delay } from '../../base/io/clock.ts'
+import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
 
 const { values } = parseArgs({
   options: { files: { type: 'string', default: '5000' }, json: { type: 'boolean', default: false } },

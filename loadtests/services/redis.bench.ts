@@ -10,15 +10,15 @@ import { createSecretKey } from 'node:crypto'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { processorUs, residentMb } from '../../loadtests/server-process.ts'
 import { startLocalRedis } from '../../services/cache/io/local-redis-process.ts'
 import { openLocalRedisStore } from '../../services/cache/io/local-redis-store.ts'
 import { serveRedis } from '../../services/cache/io/redis-server.ts'
 import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
 import type { ValueStore } from '../../services/cache/value-store.ts'
-import { removeFolder } from '../remove-folder.ts'
-import { linkRedisServer } from './redis-program.ts'
+import { linkRedisServer } from '../../test/conformance/redis-program.ts'
+import { removeFolder } from '../../test/remove-folder.ts'
+import { processorUs, residentMb } from '../server-process.ts'
 
 const valueBytes = 100
 const limits = { bytesMax: 2 ** 30, siteBytesMax: 2 ** 29, now: Date.now }

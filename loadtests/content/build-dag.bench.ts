@@ -1,4 +1,4 @@
-// Import speed, ours and the ecosystem's in one run: `node content/dag/build-dag.bench.ts`.
+// Import speed, ours and the ecosystem's in one run: `npm run bench -- build-dag`.
 //
 // Both import the same stream of 256 KiB pieces into nothing, three times in turn; the best run of each counts.
 
@@ -7,8 +7,8 @@ import { importer } from 'ipfs-unixfs-importer'
 import { fixedSize } from 'ipfs-unixfs-importer/chunker'
 import { balanced } from 'ipfs-unixfs-importer/layout'
 import { realClock } from '../../base/io/clock.ts'
-import { buildFile, chunkBytes } from './build-dag.ts'
-import { noise } from './testing-dags.ts'
+import { buildFile, chunkBytes } from '../../content/dag/build-dag.ts'
+import { noise } from '../../content/dag/testing-dags.ts'
 
 const mebibytes = 200
 const rounds = 3

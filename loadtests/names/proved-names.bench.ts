@@ -14,20 +14,20 @@ import { createInterface } from 'node:readline'
 import { realClock } from '../../base/io/clock.ts'
 import { publicProfile } from '../../client/network-profile.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
-import { ran, until } from '../e2e/devnet.ts'
-import { edgeView } from '../e2e/reader.ts'
-import { removeFolder } from '../remove-folder.ts'
-import { publishSites } from './distant-sites.ts'
-import { testbedRtts } from './matrix.ts'
-import { openTestbedNetwork } from './network.ts'
-import { openTestbed } from './testbed.ts'
+import { publishSites } from '../../test/bed/distant-sites.ts'
+import { testbedRtts } from '../../test/bed/matrix.ts'
+import { openTestbedNetwork } from '../../test/bed/network.ts'
+import { openTestbed } from '../../test/bed/testbed.ts'
+import { ran, until } from '../../test/e2e/devnet.ts'
+import { edgeView } from '../../test/e2e/reader.ts'
+import { removeFolder } from '../../test/remove-folder.ts'
 
 const size = 12
 const chainCity = 1
 const readerCities = [2, 5, 8, 11]
 const chainPort = 8545
 const deadlineMs = 240_000
-const inxt = join(import.meta.dirname, '..', '..', 'cli', 'inxt.mjs')
+const inxt = join(import.meta.dirname, '../../cli/inxt.mjs')
 const { rtts } = testbedRtts(size)
 
 await using stack = new AsyncDisposableStack()
@@ -64,7 +64,7 @@ const folder = await mkdtemp(join(tmpdir(), 'inxt-names-'))
 stack.defer(() => removeFolder(folder))
 const { hostname, port } = new URL(network.rpc)
 const chainAddress = machines.address(chainCity)
-const relay = join(import.meta.dirname, 'chain-relay.ts')
+const relay = join(import.meta.dirname, '../../test/bed/chain-relay.ts')
 await started(chainCity, [relay, chainAddress, `${chainPort}`, hostname, port], /ready/)
 const addresses = (await readAddresses(network.addressesFile))!
 const profile = publicProfile({ ...network, addresses, rpc: `http://${chainAddress}:${chainPort}` })

@@ -11,10 +11,10 @@ import { createHash } from 'node:crypto'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
-import type { Log } from './decode-events.ts'
-import { eventsOf } from './event-signatures.ts'
-import { createRegistry, type Registry } from './registry.ts'
-import { blockHash, contracts } from './testing-events.ts'
+import type { Log } from '../../registry-contract/names/decode-events.ts'
+import { eventsOf } from '../../registry-contract/names/event-signatures.ts'
+import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
+import { blockHash, contracts } from '../../registry-contract/names/testing-events.ts'
 
 const json = process.argv.includes('--json')
 const names = 1_000_000

@@ -11,12 +11,12 @@ import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { until } from '../e2e/devnet.ts'
-import { edgeView } from '../e2e/reader.ts'
-import { type DistantSite, publishSites } from './distant-sites.ts'
-import { testbedRtts } from './matrix.ts'
-import { openTestbedNetwork } from './network.ts'
-import { openTestbed } from './testbed.ts'
+import { type DistantSite, publishSites } from '../../test/bed/distant-sites.ts'
+import { testbedRtts } from '../../test/bed/matrix.ts'
+import { openTestbedNetwork } from '../../test/bed/network.ts'
+import { openTestbed } from '../../test/bed/testbed.ts'
+import { until } from '../../test/e2e/devnet.ts'
+import { edgeView } from '../../test/e2e/reader.ts'
 
 const size = 6
 const pageBytes = { small: 10_000, middle: 100_000, block: 256 * 1024, large: 3_000_000 }

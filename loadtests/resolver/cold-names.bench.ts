@@ -6,10 +6,17 @@
 // than all later ones, so they have a line of their own.
 
 import { join } from 'node:path'
-import { type Lab, openLab, peerAddresses, resolverAddresses, startNsd, startResolvers } from './lab.ts'
-import { inxt, ownerAddresses, ownerZone } from './lab-zones.ts'
-import { answers } from './namespace.ts'
-import { labMissing } from './tools.ts'
+import {
+  type Lab,
+  openLab,
+  peerAddresses,
+  resolverAddresses,
+  startNsd,
+  startResolvers,
+} from '../../test/conformance/lab.ts'
+import { inxt, ownerAddresses, ownerZone } from '../../test/conformance/lab-zones.ts'
+import { answers } from '../../test/conformance/namespace.ts'
+import { labMissing } from '../../test/conformance/tools.ts'
 
 const rounds = 10
 const namesPerRound = 50
@@ -61,7 +68,11 @@ ${names.map(name => `${name} A 192.0.2.1\n`).join('')}`
   const { code, stderr } = await namespace.run(process.execPath, [inxt, ...sign])
   if (code !== 0) throw new Error(stderr)
   await startNsd(namespace, 'nsd', [peerAddresses.nsd], new Map([[ownerZone, `${zone}.signed`]]))
-  const words = [join(import.meta.dirname, 'late-relay.ts'), peerAddresses.nsd, `${roundTripMs}`]
+  const words = [
+    join(import.meta.dirname, '../../test/conformance/late-relay.ts'),
+    peerAddresses.nsd,
+    `${roundTripMs}`,
+  ]
   await namespace.start('late', process.execPath, [...words, ...ownerAddresses])
   await answers(namespace, 'late', ownerAddresses[0], ownerZone)
 }

@@ -19,13 +19,13 @@ import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { bytesResponse } from '../semantics/message.ts'
-import { serveHttp } from './server.ts'
+import { serveHttp } from '../../edge/io/server.ts'
+import { bytesResponse } from '../../edge/semantics/message.ts'
 
 const address = '127.0.93.2'
 const [turns, spanS] = [3, 3]
 const body = Buffer.from('0123456789abcde\n'.repeat(640))
-const program = join(import.meta.dirname, '..', '..', 'cli', 'inxt.mjs')
+const program = join(import.meta.dirname, '../../cli/inxt.mjs')
 
 const handlers: Record<string, (port: number) => void> = {
   bare(port) {
