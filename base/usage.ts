@@ -21,14 +21,14 @@ export const usageUnits = {
   storage: { 'byte-hours': 'bytes stored, times hours' },
   functions: {
     requests: 'calls',
-    'cpu-ms': 'processor time',
+    'cpu-ms': 'CPU time',
     'byte-hours': 'memory, times hours',
     errors: 'calls that failed',
   },
   cache: { requests: 'reads and writes', 'byte-hours': 'bytes stored, times hours' },
   hosting: {
     requests: 'requests that were forwarded to the program',
-    'cpu-ms': 'processor time',
+    'cpu-ms': 'CPU time',
     'byte-hours': 'memory and disk, times hours',
   },
 } as const satisfies Record<string, Record<string, string>>

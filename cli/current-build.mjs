@@ -1,4 +1,4 @@
-// Whether `dist/` was built from the present sources. A checkout starts from it then, which takes half the processor
+// Whether `dist/` was built from the present sources. A checkout starts from it then, which takes half the CPU
 // time of loading 2,000 single modules. In plain JavaScript, because loading TypeScript would take longer than the
 // check.
 //

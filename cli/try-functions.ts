@@ -18,7 +18,7 @@ import {
   loadProgram,
   type Program,
   type SiteFiles,
-  startProcessorMs,
+  startCpuMs,
 } from '../services/functions/load-program.ts'
 import { optionsFile } from '../services/functions/options-file.ts'
 import { durationText, type Terminal } from './terminal.ts'
@@ -57,9 +57,9 @@ export async function tryFunctions(
     ['functions', 'here', 'limit at edges'],
     [
       ['start', durationText(startMs), ''],
-      ['processor time of the start', durationText(usage?.processorMs ?? 0), durationText(startProcessorMs)],
+      ['CPU time of the start', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
       ['code', sizeText(codeBytes), sizeText(codeLimits.bytesMax)],
-      ['processor time of a request', '', `${durationText(limit('functions.processorMs'))} on average`],
+      ['CPU time of a request', '', `${durationText(limit('functions.processorMs'))} on average`],
       ['time until a response begins', '', durationText(limit('functions.answerMs'))],
       ['memory', '', `${limit('functions.memoryBytesMax') / mib} MB`],
     ],
@@ -73,7 +73,7 @@ async function start(program: Program): Promise<FunctionProcess | undefined> {
     return await startProcess({
       program,
       sandbox: await openSandbox(),
-      startProcessorMs,
+      startCpuMs,
       heapMb: settingDefinitions['functions.memoryBytesMax'].default / mib,
       bindings: { kv: none, cache: none, assets: none, internet: none },
       onLog() {},

@@ -22,8 +22,7 @@ export const functionSettings = {
     unit: 'ms',
     min: 1,
     max: 30_000,
-    description:
-      'Average processor time of a request. A site that uses twenty times as much at once is stopped.',
+    description: 'Average CPU time of a request. A site that uses twenty times as much at once is stopped.',
     advice: 'Raise it for functions with long computations.',
   },
   'functions.memoryBytesMax': {

@@ -10,7 +10,7 @@ export const paymentSettings = {
     unit: 'list',
     pattern: new RegExp(`^$|^${price}(,${price})*$`),
     expected: 'prices in INXT such as gb=0.01,gb-month=0.02,million-requests=0.3,cpu-hour=0.05, or empty',
-    description: 'Prices that sites pay for sent and stored data, requests, and processor time.',
+    description: 'Prices that sites pay for sent and stored data, requests, and CPU time.',
     advice: 'Empty means free. Sites of the owner of the edge are always free (docs/payments.md).',
   },
   'payments.credit': {

@@ -3,7 +3,7 @@
 // installation from git.
 //
 // Node.js does not strip types from files under node_modules, so a package cannot contain TypeScript only. Loading
-// the joined files of an edge takes a quarter of the processor time that its 1,250 single modules take.
+// the joined files of an edge takes a quarter of the CPU time that its 1,250 single modules take.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -62,7 +62,7 @@ export interface IngressOptions {
   readonly pull?: OriginPull | undefined
   /** Without it the files of functions are served as any other. */
   readonly functions?: SiteFunctions | undefined
-  readonly findCarried?: FindTunnelledService
+  readonly findTunnelled?: FindTunnelledService
   readonly meter: Meter
   /** Responses to ACME HTTP-01 challenges. */
   readonly challenges?: AcmeChallenges
@@ -101,7 +101,7 @@ export function createIngress(options: IngressOptions): Handler {
       acmeChallenge(options.challenges ?? (async () => undefined)),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
-      tunnelledService(options.findCarried),
+      tunnelledService(options.findTunnelled),
       cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes)),
       rulesAndSecurityHeaders(content, ruleCache, options.hstsS ?? 0),
       functions(options.functions, isByHash),

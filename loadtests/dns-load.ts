@@ -63,7 +63,7 @@ interface Result {
   readonly p99Ms: number
   readonly memoryMb: number
   readonly lost: number
-  /** Answers a second, and processor time for an answer, divided by those of the best other server. */
+  /** Answers a second, and CPU time for an answer, divided by those of the best other server. */
   readonly ratio: number | undefined
   readonly cpuRatio: number | undefined
 }

@@ -4,7 +4,7 @@ import { type ChildProcess, execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
-import { processorUs } from './server-process.ts'
+import { cpuTimeUs } from './server-process.ts'
 
 export interface DnsTarget {
   readonly name: string
@@ -14,7 +14,7 @@ export interface DnsTarget {
 
 export interface DnsRun {
   readonly answersPerS: number
-  /** Processor time of the server for one answer. */
+  /** CPU time of the server for one answer. */
   readonly cpuUs: number
   readonly lost: number
 }
@@ -36,9 +36,9 @@ export async function drive(
   file: string,
   words: readonly string[],
 ): Promise<DnsRun> {
-  const before = processorUs(server)
+  const before = cpuTimeUs(server)
   const report = await dnsperf(target, ['-d', file, ...words])
-  const usedUs = processorUs(server) - before
+  const usedUs = cpuTimeUs(server) - before
   if (!/Response codes:\s+NOERROR \d+ \(100\.00%\)/.test(report))
     throw new Error(`${target.name} answers otherwise:\n${report}`)
   const number = (pattern: RegExp): number => Number(pattern.exec(report)?.[1])

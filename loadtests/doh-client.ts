@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { DnsRun, DnsTarget } from './dnsperf.ts'
 import { runH2load } from './http-clients.ts'
-import { processorUs } from './server-process.ts'
+import { cpuTimeUs } from './server-process.ts'
 
 const clients = ['-c8', '-m25']
 
@@ -16,12 +16,12 @@ export async function driveDoh(
   file: string,
   seconds: number,
 ): Promise<DnsRun> {
-  const before = processorUs(server)
+  const before = cpuTimeUs(server)
   const words = [...clients, `-D${seconds}`, ...urlsOf(target, file)]
   const { requests, failed } = await runH2load(words, `${file}.log`)
   return {
     answersPerS: requests / seconds,
-    cpuUs: (processorUs(server) - before) / requests,
+    cpuUs: (cpuTimeUs(server) - before) / requests,
     lost: failed,
   }
 }

@@ -1,4 +1,4 @@
-// `npm run load -- http`: requests a second and processor time beside nginx, Caddy and Varnish, with the same files.
+// `npm run load -- http`: requests a second and CPU time beside nginx, Caddy and Varnish, with the same files.
 //
 //   npm run load -- http [--json] [--rounds 3] [--seconds 3] [--connections 5000] [--case 10kB] [--server inxt]
 //
@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
 import { curl, type HttpClient, type HttpRun, h2load, wrk, wrkVaried } from './http-clients.ts'
 import { cachingServers, type HttpServer, httpServers, originServer } from './http-servers.ts'
-import { isInstalled, processorUs, residentMb, startOn, stop } from './server-process.ts'
+import { cpuTimeUs, isInstalled, residentMb, startOn, stop } from './server-process.ts'
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -95,10 +95,10 @@ type Round = HttpRun & { readonly cpuUs: number }
 
 async function runOnce({ server, child }: Running, one: Case, scratch: string): Promise<Round> {
   const port = one.isSecure ? server.tlsPort : server.port
-  const before = processorUs(child)
+  const before = cpuTimeUs(child)
   const url = `${one.isSecure ? 'https' : 'http'}://${address}:${port}/${one.file}`
   const run = await one.client(url, one.isCold ? 0 : Number(flags.seconds), scratch)
-  return { ...run, cpuUs: (processorUs(child) - before) / Math.max(1, run.requests) }
+  return { ...run, cpuUs: (cpuTimeUs(child) - before) / Math.max(1, run.requests) }
 }
 
 async function measure(all: readonly Running[], name: string, scratch: string): Promise<Measured[]> {
@@ -133,7 +133,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1]!
 }
 
-/** Ratios to the best other server: of the rate, and of the processor time for a request. */
+/** Ratios to the best other server: of the rate, and of the CPU time for a request. */
 function withRatios(found: readonly Measured[]): (Measured & { ratio: number; cpuRatio: number })[] {
   return found.map(one => {
     const others = found.filter(({ server }) => server !== one.server)

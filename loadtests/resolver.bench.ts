@@ -2,7 +2,7 @@
 // `npm run bench -- loadtests/resolver`; servers that are not installed are named and left out.
 //
 // All three forward to the same name server on loopback and run on one core each, one after the other, while dnsperf
-// has another one. Figures are answers per second of processor time of the server, which other load on the machine
+// has another one. Figures are answers per second of CPU time of the server, which other load on the machine
 // changes little. Compare the ratios within a run.
 
 import type { ChildProcess } from 'node:child_process'
@@ -31,7 +31,7 @@ interface Server extends ServerCommand {
   readonly port: number
 }
 
-/** Answers per second of processor time. */
+/** Answers per second of CPU time. */
 interface Figures {
   readonly hotPerS: number
   readonly coldPerS: number
@@ -123,7 +123,7 @@ async function start(server: Server, core: number): Promise<ChildProcess> {
   return child
 }
 
-/** Answers per second of the processor time of `child`. */
+/** Answers per second of the CPU time of `child`. */
 async function ask(
   server: Server,
   child: ChildProcess,

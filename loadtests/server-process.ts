@@ -52,9 +52,9 @@ export async function whenAnswering(
 }
 
 /**
- * Processor time that the server has used so far, in µs (proc(5): fields 14 and 15, in hundredths of a second).
+ * CPU time that the server has used so far, in µs (proc(5): fields 14 and 15, in hundredths of a second).
  */
-export function processorUs({ pid }: ChildProcess): number {
+export function cpuTimeUs({ pid }: ChildProcess): number {
   return treeOf(pid!).reduce((sum, id) => {
     const fields = readFileSync(`/proc/${id}/stat`, 'utf8')
       .replace(/^.*\) /, '')

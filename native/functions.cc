@@ -1,4 +1,4 @@
-// Unix sockets to the processes of functions. Node's own sockets take a third of the processor time that the edge needs
+// Unix sockets to the processes of functions. Node's own sockets take a third of the CPU time that the edge needs
 // for a function.
 //
 // One descriptor of epoll waits for all, and JavaScript gets what arrived at them in a turn of the event loop by one

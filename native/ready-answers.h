@@ -73,7 +73,7 @@ struct Details {
   uint8_t client[16];
 };
 
-/** What a reader needs of a usual answer is in three lines of the processor's cache. */
+/** What a reader needs of a usual answer is in three lines of the CPU cache. */
 struct alignas(64) Entry {
   std::atomic<uint32_t> version;
   std::atomic<uint32_t> generation;

@@ -19,7 +19,7 @@
 namespace {
 
 constexpr unsigned kSlots = 64;
-/** Larger datagrams are cut. The next slot begins in another set of the processor's cache. */
+/** Larger datagrams are cut. The next slot begins in another set of the CPU cache. */
 constexpr size_t kSlotBytes = 4096 + 64;
 /** Batches before timers and other sockets have their turn. */
 constexpr int kBatchesPerTurn = 4;

@@ -1,7 +1,7 @@
-// Upstream to other servers. Each has a socket of its own, so that its port is as hard to guess as the system makes it
+// Queries to upstream servers. Each query has its own socket, so that its port is as hard to guess as the kernel allows
 // (RFC 5452 §9.2). One descriptor of epoll waits for all, and JavaScript gets their answers together.
 //
-// Node's own sockets take about five times as much processor time for a query. Opening and closing a socket takes as
+// Node's own sockets take about five times as much CPU time for a query. Opening and closing a socket takes as
 // long as sending the query, so some are kept. Between two queries they have neither a server nor a port, and the
 // system chooses a new port for the next one.
 

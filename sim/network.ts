@@ -23,7 +23,7 @@ export type Weather = {
 }
 
 /** A calm local network like the Ethernet of the SWIM paper. */
-export const isCalm: Weather = { latencyMs: 1, jitterMs: 0.5, lossShare: 0, duplicateShare: 0 }
+export const calmWeather: Weather = { latencyMs: 1, jitterMs: 0.5, lossShare: 0, duplicateShare: 0 }
 
 export type Cut = (from: number, to: number) => boolean
 

@@ -20,7 +20,7 @@ import type { MembershipTuning } from '../overlay/membership/membership-options.
 import { peerIdOf } from '../overlay/peer-id.ts'
 import type { Sign } from '../overlay/signature.ts'
 import { checkReplies, checkView, checkWake } from './checks.ts'
-import { isCalm, Network, type Weather } from './network.ts'
+import { calmWeather, Network, type Weather } from './network.ts'
 
 export type Peer = {
   readonly index: number
@@ -92,7 +92,7 @@ export class Swarm {
     this.#isLight = options.isLight ?? false
     const stream = (i: number): Random =>
       seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(i + 1, 0x85ebca77))
-    this.network = new Network(stream(-2), options.weather ?? isCalm)
+    this.network = new Network(stream(-2), options.weather ?? calmWeather)
     this.peers = Array.from({ length: size }, (_, index) => this.#createPeer(index, stream(index)))
     this.#byHost = new Map(this.peers.map(peer => [peer.host, peer]))
     this.#byId = new Map(this.peers.map(peer => [peer.id, peer]))

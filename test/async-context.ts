@@ -1,5 +1,5 @@
 // node:test follows every promise and other resource with async_hooks, to know which test an uncaught error belongs to.
-// In a process with hundreds of files this took a third of the processor time. Here, one test runs after the other, so
+// In a process with hundreds of files this took a third of the CPU time. Here, one test runs after the other, so
 // an error belongs to the test that runs.
 //
 // The runner finds the test of a resource by its number (`executionAsyncId`). While files are imported, it needs the

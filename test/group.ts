@@ -17,7 +17,7 @@ output?.setBlocking?.(true)
 
 // A failed test can leave a devnet or a server running. No process may outlive its group.
 process.once('exit', () => {
-  console.log(`  ${processorSeconds()} s of processor time: ${filesText}`)
+  console.log(`  ${cpuSeconds()} s of CPU time: ${filesText}`)
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
   for (const pid of children.trim().split(' ').filter(Boolean)) {
     try {
@@ -29,7 +29,7 @@ process.once('exit', () => {
 })
 
 /** Of this process and of all that it started and that have ended. */
-function processorSeconds(): number {
+function cpuSeconds(): number {
   // The name in the second field can contain spaces. The fields are counted in hundredths of a second (proc(5)).
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)

@@ -48,7 +48,7 @@ const unitGroups = [
   /./,
 ]
 
-/** Takes minutes and little processor time, so it runs beside the others from the beginning. */
+/** Takes minutes and little CPU time, so it runs beside the others from the beginning. */
 export const soakFile = e2eFile('neighbours')
 
 function e2eFile(name: string): string {

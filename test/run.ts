@@ -71,7 +71,7 @@ async function runGroups(): Promise<number> {
   let tools = Promise.resolve()
   if (files.some(file => kindOf(file) === 'e2e')) {
     tools = installTools()
-    // The program as it is installed: an edge starts with three quarters of the processor time.
+    // The program as it is installed: an edge starts with three quarters of the CPU time.
     if (!isBuildCurrent(commitOf(root)))
       execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })
     process.env['INXT_BUILT'] = 'on'
@@ -129,7 +129,7 @@ async function runProcess(files: readonly string[], report: Report, signal: Abor
   const events = run({
     files: [join(import.meta.dirname, 'group.ts')],
     argv: [...files],
-    // Hundreds of files in one process: a larger young generation saves a sixth of the processor time. Both cores are
+    // Hundreds of files in one process: a larger young generation saves a sixth of the CPU time. Both cores are
     // busy, so helper threads for it only take time from other tests.
     execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=64', '--single-threaded-gc'],
     cwd: root,

@@ -201,7 +201,7 @@ function settingsOf(plan: DevnetPlan, address: string): object {
 
 /**
  * The accounts of the test mnemonic have no value, but the file is private like any wallet. It contains the derived
- * key, because each command would need 140 ms of processor time to derive it again.
+ * key, because each command would need 140 ms of CPU time to derive it again.
  */
 async function writeWallet(file: string, account: number): Promise<void> {
   const privateKey = `0x${toHex(await privateKeyOf({ mnemonic: devnetMnemonic, account }))}`

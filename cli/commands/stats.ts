@@ -81,7 +81,7 @@ function countriesText({ requests, countries }: SiteStatistics['days'][number]):
 /** The unit and the amount for people. */
 function amountText(unit: string, amount: number): [unit: string, amount: string] {
   if (unit === 'byte-hours') return ['size × hours', sizeText(Math.round(amount))]
-  return [unit === 'cpu-ms' ? 'processor time in ms' : unit, numberText(amount)]
+  return [unit === 'cpu-ms' ? 'CPU time in ms' : unit, numberText(amount)]
 }
 
 function numberText(value: number): string {

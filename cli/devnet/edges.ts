@@ -27,7 +27,7 @@ const entryPoint = join(import.meta.dirname, '..', 'inxt.mjs')
  * edge needs a quarter less memory (`npm run bench -- loadtests/edge`) and 6 % more CPU time per request; with 2 MiB it
  * would be 15 %.
  *
- * Small heaps are collected by the main thread alone: an idle edge takes a tenth less processor time than with four
+ * Small heaps are collected by the main thread alone: an idle edge takes a tenth less CPU time than with four
  * helper threads, which wake up for each collection.
  */
 const idleFlags = ['--max-semi-space-size=4', '--single-threaded-gc']

@@ -1,5 +1,5 @@
 // Registers the new edges of a devnet before they start. Each of them would otherwise start a process of its own for
-// that, which takes a quarter of the processor time of its start.
+// that, which takes a quarter of the CPU time of its start.
 
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -51,7 +51,7 @@ function createSetup(
     blocksMax: 100,
     bytesMax: siteBytesMax,
   })
-  const replicator: ReplicationController = createReplicationController({
+  const replication: ReplicationController = createReplicationController({
     pinnedSites: keptSites,
     store,
     named,
@@ -68,10 +68,10 @@ function createSetup(
     meter,
   })
   const turn = async (now: number): Promise<void> => {
-    replicator.reconcile(now)
-    await replicator.idle()
+    replication.reconcile(now)
+    await replication.idle()
   }
-  return { store, named, duties, log: lines, keptSites, replication: replicator, turn, meter }
+  return { store, named, duties, log: lines, keptSites, replication, turn, meter }
 }
 
 describe('the replication controller', () => {

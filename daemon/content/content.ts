@@ -294,7 +294,7 @@ type ContentSource = Pick<ContentPart, 'blocks' | 'isResponsible'> & {
 /** The content that the HTTP pipeline serves. */
 export function contentFor(
   { meter, settings }: Pick<EdgeContext, 'meter' | 'settings'>,
-  { blocks, replication: replicator, isResponsible: relays }: ContentSource,
+  { blocks, replication, isResponsible }: ContentSource,
 ): Content {
   const fetchForPeer = createPeerFetch({
     blocks,
@@ -317,7 +317,7 @@ export function contentFor(
       yield* readParts({ get, fileOf: findFile, cid: parseCid(cid), start, end, signal, now: realClock.now })
     } finally {
       // The rest of the site is fetched after the reader has been served.
-      replicator.siteRequested(root)
+      replication.siteRequested(root)
     }
   }
   return {
@@ -349,7 +349,7 @@ export function contentFor(
     readParts: (...request) => readFrom(request, blocks.file),
     async block(cid, site, asker) {
       const wanted = parseCid(cid)
-      const isOurs = site !== undefined && asker !== undefined && relays(site)
+      const isOurs = site !== undefined && asker !== undefined && isResponsible(site)
       const bytes = await (isOurs ? fetchForPeer(wanted, parseCid(site), asker) : blocks.local(wanted))
       if (bytes !== undefined) meter.count('blocks.served')
       return bytes

@@ -124,7 +124,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     sites,
     pull: openOrigins(context, origins, sources.hosting.origin),
     functions: functions.functions,
-    findCarried: carried.find,
+    findTunnelled: carried.find,
     content: contentFor(context, content),
     routes: {
       ...routes,

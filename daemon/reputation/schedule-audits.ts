@@ -2,7 +2,7 @@
 //
 // The requests are those with which edges fetch content for readers, so an edge cannot serve auditors well and readers
 // badly. Every ten seconds one edge is asked for small blocks, one after the other: forty requests in a row take less
-// processor time than forty apart. An accused edge is asked for many signed ones, until one is wrong. DNS answers are
+// CPU time than forty apart. An accused edge is asked for many signed ones, until one is wrong. DNS answers are
 // checked as well (`check-dns-answers.ts`).
 
 import { isFault } from '../../base/fault.ts'

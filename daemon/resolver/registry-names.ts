@@ -75,7 +75,7 @@ const freshMs = 5_000
 const keptMs = 7 * 86_400_000
 const dayMs = 86_400_000
 /**
- * Proofs a second. Each costs some milliseconds of processor time and a request to an endpoint with a limit of its own,
+ * Proofs a second. Each costs some milliseconds of CPU time and a request to an endpoint with a limit of its own,
  * so a program that asks for random names must not get one for each.
  */
 const limits = { unknown: { perS: 50, burst: 200 }, existing: { perS: 200, burst: 400 } }

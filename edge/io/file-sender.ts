@@ -1,6 +1,6 @@
 // Sends files of the block store over a connection with HTTP/1.
 //
-// Over a plain connection the kernel does it, by an add-on (native/tcp.ts): a gigabyte takes a tenth of the processor
+// Over a plain connection the kernel does it, by an add-on (native/tcp.ts): a gigabyte takes a tenth of the CPU
 // time that reading and writing it takes. The add-on sends while the client reads. When the client pauses, the caller
 // continues by ordinary writes, which wait without a thread and count as unsent bytes.
 

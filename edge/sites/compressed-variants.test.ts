@@ -83,7 +83,7 @@ describe('background compression', () => {
     assert.equal(variants.get('a', 'gzip'), undefined)
   })
 
-  test('makes one at a time, with pauses for the processor share', async () => {
+  test('makes one at a time, with pauses for the CPU share', async () => {
     const { variants, original, rest } = world({ share: 0.25 })
     variants.schedule(original('a', text), 'br')
     variants.schedule(original('b', text), 'br')

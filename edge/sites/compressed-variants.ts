@@ -1,7 +1,7 @@
 // Compressed variants of files, made once for each CID and cached within a memory limit.
 //
 // The first client gets the uncompressed file while the variant is made in the background, one at a time, with pauses
-// that limit the processor share. Variants depend only on verified bytes, so no request can influence what another
+// that limit the CPU share. Variants depend only on verified bytes, so no request can influence what another
 // client gets.
 //
 // The ETag consists of CID, coding and a hash of the compressed bytes. Without the hash, edges with different zlib

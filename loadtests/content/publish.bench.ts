@@ -4,7 +4,7 @@
 //
 // A devnet of five edges on this machine, so they and the chain use the same cores. The name is registered before,
 // because that waits for blocks of the chain. The files are in folders of 100, and all in one; another site has 100
-// files of 100 kB. Other load makes everything slower, so the processor time of the command and of all edges is
+// files of 100 kB. Other load makes everything slower, so the CPU time of the command and of all edges is
 // measured as well (on Linux).
 
 import { spawn } from 'node:child_process'
@@ -31,8 +31,8 @@ interface Figures {
   readonly edgesCpuS: number
 }
 
-/** Processor time of a process in seconds, or of its children that have ended. 0 where there is no `/proc`. */
-function processorS(pid: number | 'self', whose: 'own' | 'children'): number {
+/** CPU time of a process in seconds, or of its children that have ended. 0 where there is no `/proc`. */
+function cpuTimeS(pid: number | 'self', whose: 'own' | 'children'): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ').map(Number)
     const [user, system] = whose === 'own' ? fields.slice(11, 13) : fields.slice(13, 15)
@@ -67,12 +67,8 @@ async function publish(
   name: string,
   step: string,
 ): Promise<Figures> {
-  const edgesS = (): number => edges.reduce((sum, { pid }) => sum + processorS(pid, 'own'), 0)
-  const [startedAt, commandBefore, edgesBefore] = [
-    performance.now(),
-    processorS('self', 'children'),
-    edgesS(),
-  ]
+  const edgesS = (): number => edges.reduce((sum, { pid }) => sum + cpuTimeS(pid, 'own'), 0)
+  const [startedAt, commandBefore, edgesBefore] = [performance.now(), cpuTimeS('self', 'children'), edgesS()]
   const child = spawn(process.execPath, [inxtPath, 'publish', site, name, '--data', folder, '--json'], {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { ...process.env, XDG_CACHE_HOME: join(folder, 'cache'), XDG_CONFIG_HOME: join(folder, 'config') },
@@ -83,7 +79,7 @@ async function publish(
   return {
     step: `${name}: ${step}`,
     s: rounded((performance.now() - startedAt) / 1000),
-    commandCpuS: rounded(processorS('self', 'children') - commandBefore),
+    commandCpuS: rounded(cpuTimeS('self', 'children') - commandBefore),
     edgesCpuS: rounded(edgesS() - edgesBefore),
   }
 }

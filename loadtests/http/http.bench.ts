@@ -103,7 +103,7 @@ interface Figures {
 }
 
 /** Fields 14 and 15 of proc_pid_stat(5), in USER_HZ, which is 100 on Linux. */
-function processorUs(pid: number): number {
+function cpuTimeUs(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')
   return (Number(fields[11]) + Number(fields[12])) * 10_000
 }
@@ -138,12 +138,12 @@ const clients: readonly Client[] = [
 ]
 
 async function turn(client: Client, server: Server, pid: number): Promise<Figures> {
-  const before = processorUs(pid)
+  const before = cpuTimeUs(pid)
   const words = [...client.words, `http://${address}:${client.portOf(server)}/file.txt`]
   const { stdout } = await promisify(execFile)(client.command, words)
   if (client.failed.test(stdout)) throw new Error(`${server.name} does not answer all:\n${stdout}`)
   const { count, perS } = client.counts.exec(stdout)!.groups!
-  return { perS: Number(perS), answerUs: (processorUs(pid) - before) / Number(count) }
+  return { perS: Number(perS), answerUs: (cpuTimeUs(pid) - before) / Number(count) }
 }
 
 function isInstalled(command: string): boolean {

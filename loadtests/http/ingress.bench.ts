@@ -1,4 +1,4 @@
-// Processor time (µs, best of five rounds) and heap (kB) of one request through the pipeline, without sockets.
+// CPU time (µs, best of five rounds) and heap (kB) of one request through the pipeline, without sockets.
 //
 //   npm run bench -- ingress
 //

@@ -4,7 +4,7 @@
 // npm run bench -- names/registry [--json]
 //
 // The logs are generated block by block outside the measured time; each registration has the two events that the
-// contract emits. Look-ups use random labels, so that the processor's cache does not help, and read the content hash.
+// contract emits. Look-ups use random labels, so that the CPU cache does not help, and read the content hash.
 // Times depend on the machine, so no build fails on them.
 
 import { createHash } from 'node:crypto'

@@ -1,4 +1,4 @@
-// Processor time per answer without sockets: ns, best of five rounds, with rate limit and cookies. `long` is a first
+// CPU time per answer without sockets: ns, best of five rounds, with rate limit and cookies. `long` is a first
 // question, `short` a cached one.
 //
 //   npm run bench -- responder

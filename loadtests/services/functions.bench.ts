@@ -6,7 +6,7 @@
 // shows the requests per second of fifty connections. They ask the function for one URL, and then for another URL each
 // time. The servers take turns, and the median of each counts. The first request for a function starts the process of
 // the site, after a page of the site was read. The client shares the cores with the servers, so only the ratios within
-// one run count. On a busy machine, only the processor time of the edge does.
+// one run count. On a busy machine, only the CPU time of the edge does.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -54,7 +54,7 @@ function request(url: string, agent: Agent): Promise<void> {
 }
 
 /** Of a process without its children, in ms (man 5 proc_pid_stat). */
-async function processorMs(pid: number): Promise<number> {
+async function cpuTimeMs(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'latin1')
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return 10 * (Number(fields[11]) + Number(fields[12]))
@@ -96,9 +96,9 @@ async function measure(server: Server): Promise<Measurement> {
     times.push(performance.now() - startedAt)
   }
   one.destroy()
-  const usedMs = await processorMs(pid)
+  const usedMs = await cpuTimeMs(pid)
   const perS = await requestsPerS(server)
-  const cpuMs = ((await processorMs(pid)) - usedMs) / (perS * loadS)
+  const cpuMs = ((await cpuTimeMs(pid)) - usedMs) / (perS * loadS)
   return { medianMs: medianOf(times), perS, cpuMs }
 }
 
@@ -154,7 +154,7 @@ try {
   for (const { name } of servers) {
     const rate = `${median(name, 'medianMs').toFixed(2).padStart(6)} ms ${median(name, 'perS').toFixed(0).padStart(7)}`
     const cpu = median(name, 'cpuMs').toFixed(3).padStart(7)
-    console.log(`${name.padEnd(14)} ${rate} requests/s ${cpu} ms of processor time`)
+    console.log(`${name.padEnd(14)} ${rate} requests/s ${cpu} ms of CPU time`)
   }
   const alonePerS = measured.get('workerd alone')!
   for (const name of ['function', 'other URLs']) {

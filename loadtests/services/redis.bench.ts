@@ -3,7 +3,7 @@
 //   npm run bench -- redis
 //
 // The load program shares the cores with the servers, so only the ratios within one run count. On a busy machine, look
-// at the processor time of the server. Needs Debian's redis-tools.
+// at the CPU time of the server. Needs Debian's redis-tools.
 
 import { spawn } from 'node:child_process'
 import { createSecretKey } from 'node:crypto'
@@ -18,13 +18,13 @@ import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
 import type { ValueStore } from '../../services/cache/value-store.ts'
 import { linkRedisServer } from '../../test/conformance/redis-program.ts'
 import { removeFolder } from '../../test/remove-folder.ts'
-import { processorUs, residentMb } from '../server-process.ts'
+import { cpuTimeUs, residentMb } from '../server-process.ts'
 
 const valueBytes = 100
 const limits = { bytesMax: 2 ** 30, siteBytesMax: 2 ** 29, now: Date.now }
 const password = 'benchmark'
 
-function processorMs(): number {
+function cpuTimeMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
 }
@@ -65,11 +65,11 @@ async function compareStores(stores: Readonly<Record<string, ValueStore>>): Prom
   const value = { value: new Uint8Array(valueBytes), metadata: undefined, expiresAt: undefined }
   for (const [name, store] of Object.entries(stores)) {
     const measure = async (what: string, work: (i: number) => unknown): Promise<void> => {
-      const [startedAt, usedMs] = [performance.now(), processorMs()]
+      const [startedAt, usedMs] = [performance.now(), cpuTimeMs()]
       for (let i = 0; i < count; i += 20) await Promise.all(Array.from({ length: 20 }, (_, j) => work(i + j)))
       const us = (ms: number): string => ((1000 * ms) / count).toFixed(1).padStart(7)
-      const [wall, used] = [performance.now() - startedAt, processorMs() - usedMs]
-      console.log(`${name.padEnd(13)} ${what} ${us(wall)} µs, ${us(used)} µs of processor time of the edge`)
+      const [wall, used] = [performance.now() - startedAt, cpuTimeMs() - usedMs]
+      console.log(`${name.padEnd(13)} ${what} ${us(wall)} µs, ${us(used)} µs of CPU time of the edge`)
     }
     await measure('put', i => store.put('site', `key:${i}`, { ...value, version: i + 1 }))
     await measure('get', i => store.get('site', `key:${i}`))
@@ -136,13 +136,13 @@ for (const [command, pipeline, count] of [
 ] as const) {
   // Node.js compiles code after some thousand calls.
   await load(ours, command, pipeline, count)
-  const aloneBeforeUs = processorUs(bare)
+  const aloneBeforeUs = cpuTimeUs(bare)
   const alone = await load(['-h', '127.0.0.1', '-p', `${barePort}`], command, pipeline, count)
-  const aloneMs = (processorUs(bare) - aloneBeforeUs) / 1000
-  const usedMs = processorMs()
+  const aloneMs = (cpuTimeUs(bare) - aloneBeforeUs) / 1000
+  const usedMs = cpuTimeMs()
   const own = await load(ours, command, pipeline, count)
   const us = (usedMs: number): string => `${((1000 * usedMs) / count).toFixed(1)} µs`
-  const used = `${us(processorMs() - usedMs)} of processor time, bare Redis ${us(aloneMs)}`
+  const used = `${us(cpuTimeMs() - usedMs)} of CPU time, bare Redis ${us(aloneMs)}`
   const rates = `${own.toFixed(0)}/s, bare Redis ${alone.toFixed(0)}/s, ratio ${(own / alone).toFixed(2)}`
   console.log(`${command} with pipelines of ${pipeline}: ${rates}; ${used}`)
 }

@@ -1,4 +1,4 @@
-// The price list of an edge: what sites pay for traffic, storage, calls and processor time.
+// The price list of an edge: what sites pay for traffic, storage, calls and CPU time.
 //
 // Amounts of the meter (base/usage.ts) are small units; prices are for the quantities that people compare.
 

@@ -82,9 +82,9 @@ export type Respond = (
 
 /** Throws Fault `name/invalid` for an invalid suffix. */
 export function createResponder(options: ResponderOptions): Respond {
-  const { version, cacheMax: readyMax = 16_384, meter } = options
-  const mayCache = readyMax > 0 && (options.suffixes.length === 0 || version !== undefined)
-  const cache = mayCache ? createAnswerCache(readyMax) : undefined
+  const { version, cacheMax = 16_384, meter } = options
+  const mayCache = cacheMax > 0 && (options.suffixes.length === 0 || version !== undefined)
+  const cache = mayCache ? createAnswerCache(cacheMax) : undefined
   const context = contextOf(options)
   const { authority, counters, opt } = context
   const limiter = options.limit && createLimiter(options.limit)

@@ -1,7 +1,7 @@
 // The add-on of native/udp.cc, which receives and sends datagrams in batches.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, servers use `node:dgram`: the
-// same answers for more processor time. `INXT_NATIVE` can also be the path of another build.
+// same answers for more CPU time. `INXT_NATIVE` can also be the path of another build.
 
 import type { Log } from '../../base/io/log.ts'
 import { loadAddOn } from '../../base/io/native-addon.ts'
@@ -105,9 +105,7 @@ export function nativeUdp(log?: Log): NativeUdp | undefined {
   if (loaded === 'untried') loaded = loadAddOn<NativeUdp>('udp', wanted)
   if (loaded === undefined && log !== undefined && !isLogged) {
     isLogged = true
-    log.info(
-      'dns: without a current add-on for UDP, answers take more processor time; `npm install` compiles it',
-    )
+    log.info('dns: without a current add-on for UDP, answers take more CPU time; `npm install` compiles it')
   }
   return loaded
 }

@@ -1,7 +1,7 @@
 // One query to another server over UDP. It has a socket of its own, so that its port is random (RFC 5452 §9.2), and
 // only that server reaches the socket.
 //
-// The add-on opens and reads the sockets where it exists, which takes a fifth of the processor time of `node:dgram`.
+// The add-on opens and reads the sockets where it exists, which takes a fifth of the CPU time of `node:dgram`.
 
 import { createSocket } from 'node:dgram'
 import { isIPv6 } from 'node:net'

@@ -52,7 +52,7 @@ export interface Program extends RouteTable {
 /** The name that Cloudflare Pages, and frameworks that build for it, give to a program for the whole site. */
 const workerName = '_worker.js'
 /** Until the code is loaded. */
-export const startProcessorMs = 2000
+export const startCpuMs = 2000
 export const codeLimits = { bytesMax: 10 * 1024 * 1024, filesMax: 500 }
 
 /**

@@ -21,12 +21,12 @@ function pool(limits: Partial<PoolLimits> = {}) {
   const started: string[] = []
   const ended: string[] = []
   const priorities: string[] = []
-  const usage = { processorMs: 0, memoryBytes: 1 }
+  const usage = { cpuMs: 0, memoryBytes: 1 }
   const used: number[] = []
   const processes = new ProcessPool({
     clock,
     limits: { ...usual, ...limits },
-    onUsage: (_, { processorMs }) => void used.push(processorMs),
+    onUsage: (_, { cpuMs }) => void used.push(cpuMs),
     async start({ label, root }) {
       started.push(`${label} ${root}`)
       const end = Promise.withResolvers<string>()
@@ -72,9 +72,9 @@ test('a process over its limit ends, the request learns why, and the site pauses
   for (const pauseMs of [1000, 2000, 4000]) {
     const lease = await acquire(site('a'))
     await clock.pass(100)
-    usage.processorMs += 250
+    usage.cpuMs += 250
     await clock.pass(200)
-    assert.match((await lease.failure()).message, /a used more than 200 ms of processor time at once/)
+    assert.match((await lease.failure()).message, /a used more than 200 ms of CPU time at once/)
     lease.release()
     await assert.rejects(acquire(site('a')), { code: 'function/limited' })
     ;(await acquire(site('b'))).release()
@@ -83,9 +83,9 @@ test('a process over its limit ends, the request learns why, and the site pauses
     await clock.pass(600)
   }
   assert(used.includes(250))
-  usage.processorMs += 250
+  usage.cpuMs += 250
   const last = await acquire(site('a'))
-  usage.processorMs += 250
+  usage.cpuMs += 250
   await clock.pass(200)
   last.release()
   ;(await acquire(site('a', 'a', 'corrected'))).release()
@@ -100,7 +100,7 @@ test('a busy process gives way to others, soon after the request that makes it b
   ;(await acquire(site('a'))).release()
   await clock.pass(1100)
   const lease = await acquire(site('a'))
-  usage.processorMs += 90
+  usage.cpuMs += 90
   await clock.pass(150)
   assert.deepEqual(priorities, ['low'])
   lease.release()
@@ -112,17 +112,17 @@ test('many short requests use a core without giving way', async () => {
   const { clock, usage, priorities, acquire } = pool()
   for (let i = 0; i < 5; i++) {
     for (let request = 0; request < 200; request++) (await acquire(site('a'))).release()
-    usage.processorMs += 95
+    usage.cpuMs += 95
     await clock.pass(100)
   }
   assert.deepEqual(priorities, [])
 })
 
-test('processor time that requests brought with them is no excess', async () => {
+test('CPU time that requests brought with them is no excess', async () => {
   const { clock, usage, ended, acquire } = pool()
   for (let i = 0; i < 100; i++) {
     ;(await acquire(site('a'))).release()
-    usage.processorMs += 9
+    usage.cpuMs += 9
     await clock.pass(1000)
   }
   assert.deepEqual(ended, [])

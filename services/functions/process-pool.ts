@@ -6,14 +6,14 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
+import { CpuBudget, type CpuLimits } from './cpu-time-limit.ts'
 import { endedForMemory, exceededMemory, type MemoryLimits } from './memory-limit.ts'
 import type { SecretValues } from './options-file.ts'
-import { ProcessorBudget, type ProcessorLimits } from './processor-time-limit.ts'
 import { RequestQueue } from './request-queue.ts'
 
 export interface PooledProcess {
-  usage(): { readonly processorMs: number; readonly memoryBytes: number } | undefined
-  /** Whether it uses much processor time at the moment, so that others come first. */
+  usage(): { readonly cpuMs: number; readonly memoryBytes: number } | undefined
+  /** Whether it uses much CPU time at the moment, so that others come first. */
   setBusy(isBusy: boolean): void
   /** Resolves when it has ended, to its last error. */
   readonly ended: Promise<string>
@@ -27,7 +27,7 @@ export interface FunctionSite {
   readonly secrets: SecretValues
 }
 
-export interface PoolLimits extends ProcessorLimits, MemoryLimits {
+export interface PoolLimits extends CpuLimits, MemoryLimits {
   readonly processesMax: number
   /** Concurrent requests of a site. */
   readonly requestsMax: number
@@ -39,10 +39,7 @@ export interface PoolOptions<Process extends PooledProcess> {
   readonly limits: PoolLimits
   readonly clock: Clock
   /** What a site used since the last call. */
-  readonly onUsage: (
-    site: string,
-    usage: { readonly processorMs: number; readonly byteHours: number },
-  ) => void
+  readonly onUsage: (site: string, usage: { readonly cpuMs: number; readonly byteHours: number }) => void
   /** A site has exceeded a limit. */
   readonly onLimit?: (site: string, fault: Fault) => void
 }
@@ -69,7 +66,7 @@ interface Entry<Process> {
   /** When the process is measured next, and a function that does it soon. */
   sampleAt: number
   measureSoon: () => void
-  budget: ProcessorBudget | undefined
+  budget: CpuBudget | undefined
   /** Set when it is over a limit. */
   fault: Fault | undefined
 }
@@ -86,7 +83,7 @@ const activeSampleMs = 100
 const idleSampleMs = 1000
 /** Share of a core. An endless loop takes all of it. */
 const busyShare = 0.8
-/** Processor time of a request. Many requests that take less may use a core without giving way. */
+/** CPU time of a request. Many requests that take less may use a core without giving way. */
 const shortMs = 1
 const pauseMs = 1000
 const pauseMsMax = 60_000
@@ -229,7 +226,7 @@ export class ProcessPool<Process extends PooledProcess> {
     })
     const first = running.usage()
     // What the start took is not charged to the first request.
-    entry.budget = new ProcessorBudget(limits, first?.processorMs ?? 0)
+    entry.budget = new CpuBudget(limits, first?.cpuMs ?? 0)
     let measuredAt = clock.now()
     let wasBusy = false
     while (!hasEnded) {
@@ -237,8 +234,8 @@ export class ProcessPool<Process extends PooledProcess> {
       const usage = running.usage()
       if (usage === undefined) return
       const now = clock.now()
-      const { newMs, isExceeded } = entry.budget.update(usage.processorMs, now - measuredAt)
-      onUsage(label, { processorMs: newMs, byteHours: (usage.memoryBytes * (now - measuredAt)) / 3_600_000 })
+      const { newMs, isExceeded } = entry.budget.update(usage.cpuMs, now - measuredAt)
+      onUsage(label, { cpuMs: newMs, byteHours: (usage.memoryBytes * (now - measuredAt)) / 3_600_000 })
       const isBusy = newMs > Math.max(busyShare * (now - measuredAt), shortMs * entry.answered)
       entry.answered = 0
       if (isBusy !== wasBusy) running.setBusy(isBusy)
@@ -248,7 +245,7 @@ export class ProcessPool<Process extends PooledProcess> {
       const isIdle = entry.active === 0 && (!isCurrent || now - entry.usedAt > limits.idleMs)
       if (isExceeded) {
         const { requestMs, reserveMs } = limits
-        const used = `used more than ${reserveMs} ms of processor time at once`
+        const used = `used more than ${reserveMs} ms of CPU time at once`
         entry.fault = limited(`${label} ${used}; the limit for a request is ${requestMs} ms on average`)
       } else entry.fault ??= exceededMemory(label, usage.memoryBytes, limits)
       if (entry.fault === undefined && !isIdle) continue

@@ -6,7 +6,7 @@
 // comparable.
 
 import { type MembershipTuning, wideTuning } from '../../overlay/membership/membership-options.ts'
-import { isCalm } from '../network.ts'
+import { calmWeather } from '../network.ts'
 import type { Scenario } from '../scenario.ts'
 import { Swarm } from '../swarm.ts'
 
@@ -21,7 +21,7 @@ function stableGroup(seed: number, suspicionAlpha: number): { stable: number; ha
     tuning: { ...tuning, suspicionAlpha, isExtended: suspicionAlpha > 0 },
   })
   swarm.assemble()
-  swarm.network.weather = { ...isCalm, lossShare: 0.1 }
+  swarm.network.weather = { ...calmWeather, lossShare: 0.1 }
   const declaredDead = new Set<string>()
   swarm.onEvent = ({ event }) => {
     if (event.kind === 'failed') declaredDead.add(event.member.id)

@@ -59,8 +59,8 @@ export function watchEdges(edges: readonly WatchedEdge[], signal: AbortSignal): 
   }
 }
 
-/** Processor time of a process so far; 0 if it has ended. */
-export async function processorSecondsOf(pid: number): Promise<number> {
+/** CPU time of a process so far; 0 if it has ended. */
+export async function cpuSecondsOf(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '')
   const [user = 0, system = 0] = stat
     .slice(stat.lastIndexOf(')') + 2)

@@ -98,7 +98,7 @@ async function startServer(stack: AsyncDisposableStack): Promise<number> {
 }
 
 /**
- * A value has at most 1 MB, and a larger one ends the connection of the suite. The others take seconds of processor
+ * A value has at most 1 MB, and a larger one ends the connection of the suite. The others take seconds of CPU
  * time for what shorter tests cover.
  */
 const skipped = '/(Very big payload|512 fields|(BIT|RANGE) fuzzing|Stress test the hash|big hash)'

@@ -20,7 +20,7 @@ printf 'Content-Type: text/plain\\r\\nCache-Control: no-store\\r\\n\\r\\n'
 redis-cli -h db incr visits
 `
 
-/** Some 40 ms of processor time. */
+/** Some 40 ms of CPU time. */
 const work = `#!/bin/sh
 i=0; while [ $i -lt 20000 ]; do i=$((i+1)); done
 printf 'Content-Type: text/plain\\r\\nCache-Control: no-store\\r\\n\\r\\ndone'

@@ -211,9 +211,9 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.match(await textAt(`${url}/nothing`), /^500 [\s\S]*returned undefined, not a Response/)
     const isFine = async (): Promise<true | undefined> =>
       (await textAt(`${url}/fine`)) === '200 fine' || undefined
-    assert.match(await textAt(`${url}/loop`), /^503 [\s\S]*400 ms of processor time/)
+    assert.match(await textAt(`${url}/loop`), /^503 [\s\S]*400 ms of CPU time/)
     await until('a new process', 60_000, isFine)
-    assert.match(await textAt(`${url}/memory`), /^503 [\s\S]*(memory|processor time)/)
+    assert.match(await textAt(`${url}/memory`), /^503 [\s\S]*(memory|CPU time)/)
     await until('a new process', 60_000, isFine)
   })
 

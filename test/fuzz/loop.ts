@@ -15,7 +15,7 @@ export interface Target {
   readonly name: string
   readonly seeds: readonly Uint8Array[]
   readonly mutators: readonly Mutator[]
-  /** May throw a Fault. Any other exception, or more processor time than `runMsMax`, is a finding. */
+  /** May throw a Fault. Any other exception, or more CPU time than `runMsMax`, is a finding. */
   readonly run: (bytes: Uint8Array) => void
 }
 
@@ -105,7 +105,7 @@ function problemOf(target: Target, input: Uint8Array): string | undefined {
   return `took longer than ${runMsMax} ms`
 }
 
-/** Processor time of this thread, which a busy machine does not change. */
+/** CPU time of this thread, which a busy machine does not change. */
 function workedMs(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000

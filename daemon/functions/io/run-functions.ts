@@ -26,7 +26,7 @@ import {
   loadProgram,
   ProgramTable,
   type SiteFiles,
-  startProcessorMs,
+  startCpuMs,
   withSecretValues,
 } from '../../../services/functions/load-program.ts'
 import type { SecretValues } from '../../../services/functions/options-file.ts'
@@ -82,7 +82,7 @@ const sitesMax = 20_000
 const cachedBytesMax = 32 * 1024 * 1024
 /** Between the end of a connection and that of its process. */
 const endedMs = 1000
-/** Processor time that a site can use at once, in requests. */
+/** CPU time that a site can use at once, in requests. */
 const reserveRequests = 20
 /** Resident memory of workerd without any code: 61 MB. */
 const runtimeBytes = 96 * 1024 * 1024
@@ -355,7 +355,7 @@ function openPool(
     const process = await startProcess({
       program: withSecretValues(program, label, secrets),
       sandbox: jail,
-      startProcessorMs,
+      startCpuMs,
       heapMb: Math.round(heapBytes / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
@@ -396,8 +396,8 @@ function openPool(
       reserveMs: reserveRequests * settings['functions.processorMs'],
     },
     onLimit: (site, { message }) => onLog(site, { level: 'error', text: message }),
-    onUsage(site, { processorMs, byteHours }) {
-      use({ site, unit: 'cpu-ms', amount: processorMs })
+    onUsage(site, { cpuMs, byteHours }) {
+      use({ site, unit: 'cpu-ms', amount: cpuMs })
       use({ site, unit: 'byte-hours', amount: byteHours })
     },
   })

@@ -1,7 +1,7 @@
 // The HTTP client for the processes of functions, over their Unix sockets.
 //
 // It sends requests without a body, which most are, and reads small responses as a whole. undici takes twice as much
-// processor time for these, a fifth of all that an edge needs for a function (`npm run bench -- functions`). Everything
+// CPU time for these, a fifth of all that an edge needs for a function (`npm run bench -- functions`). Everything
 // else goes through undici. Each process belongs to one site, so a wrong response harms that site only.
 
 import { Fault } from '../../../base/fault.ts'

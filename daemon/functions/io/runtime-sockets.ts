@@ -1,5 +1,5 @@
 // Unix sockets to the processes of functions: those of the add-on native/functions.cc, or those of Node.js where there
-// is none, for more processor time.
+// is none, for more CPU time.
 
 import { connect } from 'node:net'
 import { getSystemErrorMessage } from 'node:util'

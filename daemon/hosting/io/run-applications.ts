@@ -390,11 +390,11 @@ function measureUsage({ podman, volumes, onUsage }: Context, hosted: ReadonlyMap
     measuredAt = now
     await volumes.clean(new Set(hosted.keys()))
     const next = new Map<string, number>()
-    for (const { container, processorMs, memoryBytes } of pods.size === 0 ? [] : await podman.usage()) {
+    for (const { container, cpuMs, memoryBytes } of pods.size === 0 ? [] : await podman.usage()) {
       const name = pods.get(container.slice(0, container.lastIndexOf('.')))
       if (name === undefined) continue
-      next.set(container, processorMs)
-      onUsage(name, 'cpu-ms', Math.max(0, processorMs - (counted.get(container) ?? 0)))
+      next.set(container, cpuMs)
+      onUsage(name, 'cpu-ms', Math.max(0, cpuMs - (counted.get(container) ?? 0)))
       onUsage(name, 'byte-hours', memoryBytes * hours)
     }
     counted = next

@@ -1,6 +1,6 @@
 // The connection of a client as HTTP/1 uses it.
 //
-// A plain one begins in the add-on of native/http.cc, where it takes little memory and processor time. It becomes a
+// A plain one begins in the add-on of native/http.cc, where it takes little memory and CPU time. It becomes a
 // stream of Node.js once the kernel does not take all bytes at once or reading must pause, and returns when it is idle.
 // Over TLS and without the add-on it is always a stream.
 

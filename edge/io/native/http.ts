@@ -1,5 +1,5 @@
 // The add-on of native/http.cc, which has the plain connections of HTTP/1. Without it, or with `INXT_NATIVE=off`, they
-// are streams of Node.js, and take more memory and processor time.
+// are streams of Node.js, and take more memory and CPU time.
 
 import { loadAddOn } from '../../../base/io/native-addon.ts'
 

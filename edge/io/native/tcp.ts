@@ -1,7 +1,7 @@
 // The add-on of native/tcp.cc, which sends over TCP without the streams of Node.js.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, the same bytes are sent for more
-// processor time.
+// CPU time.
 
 import type { FilePart } from '../../../base/file-part.ts'
 import { loadAddOn } from '../../../base/io/native-addon.ts'

@@ -71,11 +71,11 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   const zones = [zone]
   const ladder = createZoneLookup(zones)
   const rate = { answersPerS: 1e9, prefixAnswersPerS: 1e9, slip: 2, buckets: 65_536, seed: 1, now: () => 1 }
-  const responderOf = (readyMax: number): Respond =>
+  const responderOf = (cacheMax: number): Respond =>
     createResponder({
       suffixes: [],
       zones: () => zones,
-      cacheMax: readyMax,
+      cacheMax,
       meter: createMeter(),
       names: { site: () => undefined, serial: () => 1 },
       edges: { near: () => [], servers: () => [] },

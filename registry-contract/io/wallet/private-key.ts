@@ -23,7 +23,7 @@ export async function privateKeyOf(key: WalletKey): Promise<Uint8Array> {
 }
 
 /**
- * Only a wallet of a devnet has a mnemonic, which is no secret. A derivation takes up to 140 ms of processor time, and
+ * Only a wallet of a devnet has a mnemonic, which is no secret. A derivation takes up to 140 ms of CPU time, and
  * a devnet needs many accounts.
  */
 export async function devnetAccount({ mnemonic, account }: DevnetKey): Promise<HDNodeWallet> {

@@ -5,7 +5,7 @@
 //   answer:          encrypted with the same key as its question, and bound to it
 //
 // So nobody in between reads or changes a value. A repeated question changes nothing, because values have versions. The
-// first question takes over a millisecond of processor time, a later one some hundredths of that.
+// first question takes over a millisecond of CPU time, a later one some hundredths of that.
 
 import {
   createCipheriv,

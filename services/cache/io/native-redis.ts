@@ -1,5 +1,5 @@
 // The add-on of native/redis.cc, which answers GETs of values in memory. Without it, or with `INXT_NATIVE=off`, they
-// take more processor time.
+// take more CPU time.
 
 import { wantedAddOn } from '../../../base/io/environment-variables.ts'
 import { loadAddOn } from '../../../base/io/native-addon.ts'

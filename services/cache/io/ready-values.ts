@@ -1,5 +1,5 @@
 // Redis clients that read values which are in the memory of this edge: the add-on receives their commands, and answers
-// such GETs by itself (native/redis.cc). That takes a fifth of the processor time.
+// such GETs by itself (native/redis.cc). That takes a fifth of the CPU time.
 //
 // The add-on forgets a value before it changes, and every second. Then, and for all other commands, the connection gets
 // what arrived, as from its socket.

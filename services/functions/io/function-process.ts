@@ -39,15 +39,15 @@ export interface ProcessOptions {
   readonly program: Program
   readonly bindings: Bindings
   readonly heapMb: number
-  /** Processor time until it listens. A busy machine may take much longer for that. */
-  readonly startProcessorMs: number
+  /** CPU time until it listens. A busy machine may take much longer for that. */
+  readonly startCpuMs: number
   readonly onLog: (line: LogLine) => void
   readonly onBug: (error: unknown) => void
 }
 
 const filterFile = 'system-calls'
 const folderStart = 'inxt-function-'
-/** Niceness of a process that uses much processor time, compared with the edge (man 7 sched). */
+/** Niceness of a process that uses much CPU time, compared with the edge (man 7 sched). */
 const busyNiceness = 15
 const startMsMax = 60_000
 const checkMs = 100
@@ -89,7 +89,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     await rm(folder, { recursive: true, force: true })
     return errors.join(' ')
   })
-  const pid = await whenListening(child, options.startProcessorMs, note, ended)
+  const pid = await whenListening(child, options.startCpuMs, note, ended)
   setRelativePriority(pid, 0)
   return {
     socket: join(sockets, 'site'),
@@ -134,7 +134,7 @@ async function writeCode(sandbox: Sandbox, files: ReadonlyMap<string, Uint8Array
 /** Returns the process id of workerd. */
 async function whenListening(
   child: ChildProcess,
-  startProcessorMs: number,
+  startCpuMs: number,
   note: (line: LogLine) => void,
   ended: Promise<string>,
 ): Promise<number> {
@@ -148,7 +148,7 @@ async function whenListening(
   )
   const listening = firstMatch(child.stdio[3] as Readable, /"event":"listen"/)
   const done = new AbortController()
-  const late = awaitLimit(pid, startProcessorMs, done.signal)
+  const late = awaitLimit(pid, startCpuMs, done.signal)
   const failure = await Promise.race([listening.then(() => undefined), late, ended])
   done.abort()
   if (failure !== undefined) {
@@ -162,15 +162,14 @@ async function whenListening(
 }
 
 /** Resolves with the reason when a start takes too long. */
-async function awaitLimit(pid: Promise<number>, processorMs: number, done: AbortSignal): Promise<string> {
+async function awaitLimit(pid: Promise<number>, cpuMs: number, done: AbortSignal): Promise<string> {
   const startedAt = realClock.now()
   while (!done.aborted) {
     await delay(checkMs, done)
     const isLate = realClock.now() - startedAt > startMsMax
     const usage = isLate ? undefined : usageOf(await pid)
     if (isLate) return `it did not start within ${startMsMax} ms`
-    if (usage !== undefined && usage.processorMs > processorMs)
-      return `its start took more than ${processorMs} ms of processor time`
+    if (usage !== undefined && usage.cpuMs > cpuMs) return `its start took more than ${cpuMs} ms of CPU time`
   }
   return ''
 }

@@ -1,6 +1,6 @@
 // The priority of a process compared with that of this one.
 //
-// Linux usually divides the processor time among sessions first, and each sandbox has a session of its own. Then the
+// Linux usually divides the CPU time among sessions first, and each sandbox has a session of its own. Then the
 // niceness of a process changes nothing, but that of its session does (man 7 sched, "The autogroup feature").
 
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,12 +1,12 @@
-// Processor time and memory of a process, from /proc.
+// CPU time and memory of a process, from /proc.
 //
 // A busy process is measured ten times a second. Two small reads take microseconds; through the thread pool, it would
-// take as much processor time as a request.
+// take as much CPU time as a request.
 
 import { readFileSync } from 'node:fs'
 
 export interface ProcessUsage {
-  readonly processorMs: number
+  readonly cpuMs: number
   readonly memoryBytes: number
 }
 
@@ -21,7 +21,7 @@ export function usageOf(pid: number): ProcessUsage | undefined {
     // The name of the program is in brackets and may contain anything.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     const memoryKb = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1] ?? 0)
-    return { processorMs: (Number(fields[11]) + Number(fields[12])) * tickMs, memoryBytes: memoryKb * 1024 }
+    return { cpuMs: (Number(fields[11]) + Number(fields[12])) * tickMs, memoryBytes: memoryKb * 1024 }
   } catch {
     return undefined
   }

@@ -42,7 +42,7 @@ const isolation = [
   '/',
 ]
 /**
- * The memory allocator of workerd has a cache for each processor, which takes a fifth less processor time for a request
+ * The memory allocator of workerd has a cache for each processor, which takes a fifth less CPU time for a request
  * than one for each thread. It needs the number of processors, and a feature of the kernel (rseq) that the C library
  * would take for itself. Outside of a sandbox, workerd starts itself again with this variable.
  */

@@ -31,7 +31,7 @@ export interface Pod {
 export interface ContainerUsage {
   /** The names of its pod and of its service, separated by a dot. */
   readonly container: string
-  readonly processorMs: number
+  readonly cpuMs: number
   readonly memoryBytes: number
 }
 
@@ -375,5 +375,5 @@ function runWords({ name: pod, hostsFile, volumePrefix }: Pod, service: Pod['ser
 function usageOf(line: string): ContainerUsage[] {
   const [container, nanoseconds, bytes] = line.split(' ')
   if (container === undefined || container === '') return []
-  return [{ container, processorMs: Number(nanoseconds) / 1e6, memoryBytes: Number(bytes) }]
+  return [{ container, cpuMs: Number(nanoseconds) / 1e6, memoryBytes: Number(bytes) }]
 }

@@ -9,9 +9,9 @@ import { Fault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { type Application, needsOf } from '../application.ts'
 import { followLog } from './container-log.ts'
+import { readCpuMs } from './cpu-time.ts'
 import { type Internet, proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
 import type { Pod, Podman } from './podman.ts'
-import { readProcessorMs } from './processor-time.ts'
 
 export interface Instance {
   /** Unix socket at which the application answers HTTP. */
@@ -21,7 +21,7 @@ export interface Instance {
   /** `starting` until the first check has passed. */
   state(): 'starting' | 'running' | 'failing'
   /**
-   * Of the last seconds: the processor time as a share of what is allowed, or the time of a health check as a share of
+   * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
    * `slowMs` if that is more. Measured if `countMax` is set.
    */
   load(): number
@@ -165,7 +165,7 @@ function measureLoad(pid: number, application: Application, now: () => number) {
   return {
     value: () => mean,
     async measure(answerMs: number): Promise<void> {
-      const total = (await readProcessorMs(pid)) ?? Number.NaN
+      const total = (await readCpuMs(pid)) ?? Number.NaN
       const used = (total - usedMs) / (now() - at) / processors
       const share = Math.max(used, answerMs / slowMs)
       if (share >= 0) mean = 0.8 * mean + 0.2 * share

@@ -1,8 +1,8 @@
-// What each kind of misuse costs the edges: processor time for each attempt, which hardly depends on other programs of
+// What each kind of misuse costs the edges: CPU time for each attempt, which hardly depends on other programs of
 // the machine. One kind runs at a time, without ordinary clients; the cost of idle edges is subtracted.
 
 import { delay } from '../../../base/io/clock.ts'
-import { mainThreadTimesOf, processorSecondsOf } from '../watch.ts'
+import { cpuSecondsOf, mainThreadTimesOf } from '../watch.ts'
 import { misuses } from './misuse.ts'
 import type { MisuseProcess } from './misuse-process.ts'
 import type { MisuseTarget, Neighbourhood } from './network.ts'
@@ -32,9 +32,9 @@ export async function measureCosts(
   const sum = async (times: readonly Promise<number>[]): Promise<number> =>
     (await Promise.all(times)).reduce((total, time) => total + time, 0)
   const read = async () => ({
-    edgeCores: await sum(pids.map(processorSecondsOf)),
+    edgeCores: await sum(pids.map(cpuSecondsOf)),
     answeringCores: await sum(pids.map(async pid => (await mainThreadTimesOf(pid)).runningS)),
-    clientCores: await processorSecondsOf(misuse.pid),
+    clientCores: await cpuSecondsOf(misuse.pid),
   })
   const during = async (ms: number, stop?: () => Promise<Record<string, number>>): Promise<Cost> => {
     const [before, startedAt] = [await read(), performance.now()]

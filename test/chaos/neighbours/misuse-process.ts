@@ -13,7 +13,7 @@ import type { MisuseTarget } from './network.ts'
 export interface MisuseProcess {
   readonly pid: number
   /** From now on the clients get what is left of the processors. On a busy machine, that is hardly anything. */
-  yieldProcessors(): void
+  yieldCpus(): void
   /** The returned function stops the misuse and resolves to the number of attempts by kind. */
   start(target: MisuseTarget): () => Promise<Record<string, number>>
 }
@@ -36,7 +36,7 @@ export async function openMisuse(stack: AsyncDisposableStack): Promise<MisusePro
   await next()
   return {
     pid: child.pid!,
-    yieldProcessors() {
+    yieldCpus() {
       const priority = constants.priority.PRIORITY_LOW
       setPriority(child.pid!, priority)
       const file = `/proc/${child.pid}/autogroup`

@@ -9,7 +9,7 @@ export interface Load {
   readonly names: Figures
 }
 
-export interface ProcessorUsage {
+export interface CpuUsage {
   /** Cores that all edges used together. */
   readonly cores: number
   /**
@@ -19,7 +19,7 @@ export interface ProcessorUsage {
   readonly waitingShare: number
 }
 
-export interface Phase extends Load, ProcessorUsage {
+export interface Phase extends Load, CpuUsage {
   /** Memory of each edge. */
   readonly samples: ReadonlyMap<number, readonly Sample[]>
 }

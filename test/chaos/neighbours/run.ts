@@ -10,20 +10,20 @@ import { type EdgeStatus, type RecordsResponse, recordsPath, statusPath } from '
 import { delay } from '../../../base/io/clock.ts'
 import { requestEdge } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { mainThreadTimesOf, processorSecondsOf, watchEdges } from '../watch.ts'
+import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from '../watch.ts'
 import { costsText, measureCosts } from './costs.ts'
 import { falseName } from './misuse-overlay.ts'
 import { type MisuseProcess, openMisuse } from './misuse-process.ts'
 import { type MisuseTarget, type Neighbourhood, openNeighbourhood } from './network.ts'
 import { noFigures, readPages, resolveNames } from './readers.ts'
 import {
+  type CpuUsage,
   delaysOf,
   failuresOf,
   growthOf,
   type Load,
   type NeighboursReport,
   type Phase,
-  type ProcessorUsage,
   reportText,
 } from './report.ts'
 
@@ -85,10 +85,10 @@ function noLoad(): Load {
 }
 
 /** What the edges use of the processors during the next `spanMs`. */
-async function usageDuring(edges: readonly NetworkEdge[], spanMs: number): Promise<ProcessorUsage> {
+async function usageDuring(edges: readonly NetworkEdge[], spanMs: number): Promise<CpuUsage> {
   const read = async () => {
     const threads = await Promise.all(edges.map(({ pid }) => mainThreadTimesOf(pid)))
-    const used = await Promise.all(edges.map(({ pid }) => processorSecondsOf(pid)))
+    const used = await Promise.all(edges.map(({ pid }) => cpuSecondsOf(pid)))
     return {
       usedS: used.reduce((sum, one) => sum + one, 0),
       waitingS: threads.reduce((sum, { waitingS }) => sum + waitingS, 0),
@@ -145,7 +145,7 @@ if (import.meta.main) {
     process.exit()
   }
   // At lower rates, other programs use the machine, and nothing would be left.
-  if (options.rate >= 1) misuse.yieldProcessors()
+  if (options.rate >= 1) misuse.yieldCpus()
   const phases = { quietMs: quietShare * spanMs, misusedMs: (1 - quietShare) * spanMs }
   const report = await runNeighbours(neighbourhood, misuse, { ...options, ...phases }, say)
   const [failures, growth, delays] = [failuresOf(report), growthOf(report), delaysOf(report)]

@@ -1,4 +1,4 @@
-// UDP sockets of clients. Node.js would look up each address, which doubles the processor time of sending.
+// UDP sockets of clients. Node.js would look up each address, which doubles the CPU time of sending.
 
 import { createSocket, type Socket } from 'node:dgram'
 

@@ -1,4 +1,4 @@
-// Processor time of an application: that of the control group that contains all of its containers.
+// CPU time of an application: that of the control group that contains all of its containers.
 
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 const root = '/sys/fs/cgroup'
 
 /** `pid` is a process in a container of the application. Undefined if the system does not say. */
-export async function readProcessorMs(pid: number): Promise<number | undefined> {
+export async function readCpuMs(pid: number): Promise<number | undefined> {
   try {
     const lines = (await readFile(`/proc/${pid}/cgroup`, 'utf8')).split('\n').map(line => line.split(':'))
     const old = lines.find(([, controllers]) => controllers!.split(',').includes('cpuacct'))

@@ -1,22 +1,22 @@
-// Limits the processor time of a process that answers many requests at once: it can be measured for the process only.
+// Limits the CPU time of a process that answers many requests at once: it can be measured for the process only.
 //
 // Each request adds its share, up to a reserve. Honest functions never use up the reserve; an endless loop does so
 // within a second or two, and then the process ends.
 
-export interface ProcessorLimits {
-  /** Processor time of a request on average. */
+export interface CpuLimits {
+  /** CPU time of a request on average. */
   readonly requestMs: number
   /** The most that can be used at once. */
   readonly reserveMs: number
 }
 
-export class ProcessorBudget {
-  readonly #limits: ProcessorLimits
+export class CpuBudget {
+  readonly #limits: CpuLimits
   #leftMs: number
   #usedMs: number
 
   /** `usedMs` is what the process used for its start. */
-  constructor(limits: ProcessorLimits, usedMs: number) {
+  constructor(limits: CpuLimits, usedMs: number) {
     this.#limits = limits
     this.#leftMs = limits.reserveMs
     this.#usedMs = usedMs
