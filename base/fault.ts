@@ -3,7 +3,7 @@
 // A Fault stands for a failure outside this code: malformed bytes, a port in use, a peer that does not answer. It has a
 // code for programs and three lines for people: what happened, what it means, what to try. Bugs in this code are failed
 // assertions instead. The outermost layer (a command, a socket handler) catches Faults and turns them into a DNS or
-// HTTP status, an exit code or a counter. docs/faults.md is generated from this list.
+// HTTP status, an exit code or a counter. docs/reference/errors.md is generated from this list.
 
 import { printableLines } from './text/printable-text.ts'
 
@@ -62,7 +62,7 @@ export const faultCodes = {
   ],
   'function/limited': [
     'The functions of the site have used up their share of the edge.',
-    'Try again in a few seconds. docs/functions.md lists the limits.',
+    'Try again in a few seconds. docs/publishing/functions.md lists the limits.',
   ],
   'function/unavailable': ['This edge runs no functions.', 'Read the reason above, or use another edge.'],
   'app/failed': [

@@ -1,6 +1,6 @@
 // The library behind the commands, for programs that publish to a network or read its state:
 //   import { openNetwork, publish, status } from 'inxt'
-// Nothing here prints or prompts; progress, pass phrases and consent are callbacks. docs/library.md has an example.
+// Nothing here prints or prompts; progress, pass phrases and consent are callbacks (docs/publishing/library.md).
 
 import { openNetwork as findNetwork } from './io/network-list.ts'
 import type { Network } from './network-profile.ts'

@@ -1,7 +1,7 @@
 // Every setting of an edge in one table: default, unit, limits, what it does, and when to change it.
 //
 // The parts of an edge do not read this table: each declares the options that it needs, and daemon/ fills them from
-// the settings. docs/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
+// the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'

@@ -8,7 +8,7 @@ export const hostingSettings = {
     default: 'off',
     description:
       'Whether this machine runs applications of others in containers. It needs Linux, root and Podman.',
-    advice: 'Read docs/hosting.md first: all containers share the kernel of the machine.',
+    advice: 'Read docs/publishing/hosting.md first: all containers share the kernel of the machine.',
   },
   'hosting.processors': {
     default: 1,

@@ -77,8 +77,8 @@ ${rows.join('\n')}
 
 describe('docs', () => {
   for (const [path, text] of [
-    ['docs/settings.md', settingsPage()],
-    ['docs/faults.md', faultsPage()],
+    ['docs/reference/settings.md', settingsPage()],
+    ['docs/reference/errors.md', faultsPage()],
   ] as const) {
     test(`${path} is current`, () => {
       const file = join(root, path)

@@ -36,7 +36,7 @@ export interface MachinesResponse {
     readonly bytesPerS?: number
     /** As container images name it, such as `amd64`. */
     readonly architecture?: string
-    /** 0 to 1 (docs/protocols/reputation.md). */
+    /** 0 to 1 (docs/internals/reputation.md). */
     readonly reputation?: number
     /** What other edges measured; absent if nobody has yet. */
     readonly measured?: MeasuredMachine

@@ -1,4 +1,4 @@
-// `inxt powers` and `inxt treasury`: for those who govern the contracts of a network (docs/contracts.md).
+// `inxt powers` and `inxt treasury`: for those who govern the contracts of a network (docs/reference/contracts.md).
 
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'

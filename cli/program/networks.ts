@@ -80,7 +80,10 @@ export function addDeployment(program: Command): void {
     .option('--token <address>', 'use this token as INXT')
     .option('--supply <inxt>', 'create a token with this fixed supply for --holder', wholeNumber)
     .option('--holder <address>', 'account that receives the fixed supply')
-    .option('--sale <file>', 'create a token and sell it; JSON file with dates and terms (docs/contracts.md)')
+    .option(
+      '--sale <file>',
+      'create a token and sell it; JSON file with dates and terms (docs/reference/contracts.md)',
+    )
     .option('--governor <address>', 'account that announces changes of policy')
     .option('--treasury <address>', 'account that spends the rent of names')
     .option('--team <address>', "account that receives the team's share of the sale")

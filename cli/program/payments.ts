@@ -45,7 +45,7 @@ export function addPayments(program: Command): void {
   const onEdge = (command: Command): Command =>
     withJson(command)
       .option('--data <folder>', 'data folder of the edge')
-      .option('--config <file>', 'JSON file with settings (docs/settings.md)')
+      .option('--config <file>', 'JSON file with settings (docs/reference/settings.md)')
       .option('--preset <name>', 'default settings: internet or devnet', 'internet')
       .option('--set <name=value>', 'one setting; may be repeated', collect, [])
 

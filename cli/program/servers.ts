@@ -29,7 +29,7 @@ const httpServer: typeof servers = [
   ...servers,
 ]
 const settings: typeof servers = [
-  ['--config <file>', 'JSON file with settings (docs/settings.md)'],
+  ['--config <file>', 'JSON file with settings (docs/reference/settings.md)'],
   ['--set <name=value>', 'one setting; may be repeated', true],
 ]
 
@@ -87,7 +87,7 @@ export function addServe(program: Command): void {
 function onEdge(command: Command): Command {
   return command
     .option('--data <folder>', 'folder for the identity, content and state of the edge')
-    .option('--config <file>', 'JSON file with settings (docs/settings.md)')
+    .option('--config <file>', 'JSON file with settings (docs/reference/settings.md)')
     .option('--preset <name>', 'default settings: internet or devnet', 'internet')
     .option('--set <name=value>', 'one setting; may be repeated', collect, [])
 }

@@ -68,7 +68,7 @@ const linkBytes = 400
 
 /**
  * `decodeNode` with a cache of directories: nearly every request passes one, and decoding takes six times as long as
- * the rest of a path lookup (docs/protocols/http.md).
+ * the rest of a path lookup (docs/internals/http.md).
  */
 export function createDecoder(options: { bytesMax: number }): typeof decodeNode {
   const cache = createSieve<Node>({

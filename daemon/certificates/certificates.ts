@@ -5,7 +5,7 @@
 //
 // Authorities count certificates by name, so one edge orders for all. Only edges that DNS may name for a host order its
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
-// own (docs/protocols/certificates.md).
+// own (docs/operating/certificates.md).
 
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'

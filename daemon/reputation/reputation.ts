@@ -1,7 +1,7 @@
 // The reputation of each edge: what this edge experienced with it, and what others report.
 //
 // Edges publish their experience as signed records, and each edge computes the result from all of them
-// (docs/protocols/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
+// (docs/internals/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
 
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'

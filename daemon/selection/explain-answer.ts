@@ -2,7 +2,7 @@
 //
 // The addresses come from the responder itself, so they include what an owner signed. Nothing is said about clients
 // that other edges do not know already: their networks and round trips are public records
-// (docs/protocols/clients.md).
+// (docs/internals/clients.md).
 
 import type { SelectionReason, WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'

@@ -6,7 +6,7 @@
 //                       └─ queued ─► P-Grid ─► estimate ─► location   used by later queries
 //
 // An answer never waits for the P-Grid. Only records of registered edges count. They affect which edges a client gets,
-// never the content of a name (docs/protocols/clients.md, docs/protocols/selection.md).
+// never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
 
 import { realClock } from '../../base/io/clock.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. Scrape the admin interface of each edge (docs/monitoring.md), and name this file under
-# `rule_files`.
+# Alert rules for Prometheus. Scrape the admin interface of each edge (docs/operating/monitoring.md), and name this
+# file under `rule_files`.
 groups:
   - name: inxt-edge
     rules:

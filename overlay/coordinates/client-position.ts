@@ -5,7 +5,7 @@
 // starts beside the known peer that fits the client best, and a weak spring holds it there. The fit is that of
 // a peer's own position (PCoord's absolute loss; GNP and Pharos position hosts alike). With PlanetLab's hosts,
 // each seen by one edge of 16, half get a good edge; with a start at the observer a fifth did
-// (docs/protocols/clients.md). Rejected: relative and squared losses and stiffer springs, which were worse.
+// (docs/internals/clients.md). Rejected: relative and squared losses and stiffer springs, which were worse.
 //
 // An edge that claims to be near every client would attract them all. The claim that is shortest compared with
 // the other round trips is therefore ignored if it is less than a fifth of the expected value. With one liar of

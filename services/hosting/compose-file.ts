@@ -124,7 +124,7 @@ export function readCompose(
   const root = isObject(file) ? (expandVariables(file, variables, problems) as ComposeObject) : {}
   if (!isObject(root['services']) || Object.keys(root['services']).length === 0)
     throw new Fault('config/invalid', 'the file has no services', {
-      hint: 'Write a Compose file: docs/hosting.md has an example.',
+      hint: 'Write a Compose file: docs/publishing/hosting.md has an example.',
     })
   const services = Object.entries(root['services']).map(([name, service]) => {
     const report = (what: string): void => void problems.push(`services.${name}${what}`)

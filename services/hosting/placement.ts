@@ -66,7 +66,7 @@ export function monthlyPrice(
   return Math.round(price * 1e6) / 1e6
 }
 
-/** That of an edge that nobody knows (docs/protocols/reputation.md). */
+/** That of an edge that nobody knows (docs/internals/reputation.md). */
 const neutralReputation = 0.6
 
 /** Nearest first, then the cheapest. With half of the usual reputation, a machine counts as twice as far away. */

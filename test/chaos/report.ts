@@ -1,4 +1,4 @@
-// The figures of a run as text: tables for docs/chaos.md.
+// The figures of a run as text: tables for docs/internals/chaos.md.
 
 import type { Publications } from './publisher.ts'
 import type { Figures } from './readers.ts'

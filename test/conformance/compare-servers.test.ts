@@ -32,8 +32,8 @@ describe('compared with other servers', { skip: labMissing() }, () => {
       assert.equal(unexplained.length, 0, unexplained.join('\n'))
     })
   }
-  test('docs/conformance.md shows these results (INXT_WRITE=conformance writes it)', () => {
-    const page = join(projectRoot, 'docs', 'conformance.md')
+  test('docs/internals/conformance.md shows these results (INXT_WRITE=conformance writes it)', () => {
+    const page = join(projectRoot, 'docs', 'internals', 'conformance.md')
     const text = pageText(comparisons)
     if (process.env['INXT_WRITE'] === 'conformance') writeFileSync(page, text)
     assert.equal(readFileSync(page, 'utf8'), text)

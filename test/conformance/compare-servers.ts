@@ -1,8 +1,8 @@
 // Compares our responses with those of NSD, Knot, BIND and PowerDNS to the same queries for the same zone files.
 //
 // Each response becomes lines that do not depend on order or compression. If ours differs, one of the rules in
-// `differences` must explain it, or the comparison fails. docs/conformance.md is written from the rules and their
-// counts.
+// `differences` must explain it, or the comparison fails. docs/internals/conformance.md is written from the rules
+// and their counts.
 
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../base/bytes.ts'

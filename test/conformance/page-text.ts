@@ -1,4 +1,4 @@
-// Writes docs/conformance.md from the results of a run.
+// Writes docs/internals/conformance.md from the results of a run.
 //
 // The text comes from the comparison itself, so that it names every difference and current counts. The test of the
 // comparison fails if the page differs.

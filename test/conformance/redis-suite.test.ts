@@ -19,7 +19,7 @@ import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { linkRedisServer } from './redis-program.ts'
 
-/** What fails, with the reason. docs/cache.md lists the commands that are refused. */
+/** What fails, with the reason. docs/publishing/key-value-store.md lists the commands that are refused. */
 const refused: Readonly<Record<string, readonly RegExp[]>> = {
   'there are no lists and sets, which these tests use beside strings': [
     /^MGET against non-string key/,

@@ -100,7 +100,7 @@ describe('a custom domain', { skip }, () => {
   })
 
   test('the documented commands, word for word: publish, claim, delegate, sign, keep', async () => {
-    const page = await readFile(join(projectRoot, 'docs/protocols/domains.md'), 'utf8')
+    const page = await readFile(join(projectRoot, 'docs/domains.md'), 'utf8')
     const [, block] = /```sh\n([\s\S]*?)```/.exec(page)!
     const [publish, claim, show, publishZone, keepZone, ...more] = block!.trimEnd().split('\n')
     assert.deepEqual(more, [])

@@ -135,8 +135,8 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.match(unknown.stdout, /^HTTP\/1\.1 404 /)
   })
 
-  test('the example of docs/library.md publishes a site', async () => {
-    const page = await readFile(join(projectRoot, 'docs', 'library.md'), 'utf8')
+  test('the example of docs/publishing/library.md publishes a site', async () => {
+    const page = await readFile(join(projectRoot, 'docs', 'publishing', 'library.md'), 'utf8')
     const [, example = ''] = /^```js\n(.*?)^```/ms.exec(page) ?? []
     const library = pathToFileURL(join(projectRoot, 'client', 'inxt.ts')).href
     const program = example

@@ -1,4 +1,4 @@
-// Gas of the payments for edges, for the table in docs/contracts.md.
+// Gas of the payments for edges, for the table in docs/reference/contracts.md.
 //
 // Two of three approvers sign. Six edges share a word of storage, and the first claim of all six stores a new one
 // (17,100 more), so `firstClaim` is the first one of another edge. `claimEach` is one account's share of a voucher for

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { measureEnsGas } from './ens-gas.ts'
 import { type Cost, measureGas } from './gas.ts'
 
-const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'contracts.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'contracts.md')
 const head = '| call | gas | without the payment | maximum | ENS |\n|---|---|---|---|---|\n'
 const tablePattern = /\| call \| gas \| [^\n]*\n\|[-|]+\n((?:\|[^\n]*\n)*)/
 
@@ -46,7 +46,7 @@ function costsOfCalls(): ReturnType<typeof measureGas> {
   return (measured ??= measureGas())
 }
 
-test('the gas of each call is as docs/contracts.md states', async () => {
+test('the gas of each call is as docs/reference/contracts.md states', async () => {
   const costs = await costsOfCalls()
   if (process.env['UPDATE'] === '1') {
     const text = readFileSync(page, 'utf8')

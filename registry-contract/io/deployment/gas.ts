@@ -108,7 +108,7 @@ async function measureOthers(chain: Devchain, send: Send, keep: Keep): Promise<v
   await keep('claimDomain', send(alice!, 'DomainClaims', 'claim', 'www.example.com', site))
 }
 
-/** Every row of the table in docs/contracts.md. */
+/** Every row of the table in docs/reference/contracts.md. */
 export async function measureGas(): Promise<Cost[]> {
   const chain = await startDevchain()
   try {
