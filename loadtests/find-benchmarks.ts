@@ -1,4 +1,4 @@
-// Finds the benchmarks that `npm run bench -- WORD` runs.
+// Finds the benchmarks that an argument of `npm run bench` names.
 
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
