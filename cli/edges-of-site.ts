@@ -13,7 +13,6 @@ import { listEdges } from '../client/registry-from-edges.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import { createEdgeAuthorization } from '../daemon/dns/edge-authorization.ts'
-import { siteFiles } from '../daemon/functions/site-files.ts'
 import { openValidated } from '../daemon/zones/zone-entry.ts'
 import {
   addressesFileName,
@@ -22,6 +21,7 @@ import {
   zoneFileName,
 } from '../resolver/dnssec/validate-publication.ts'
 import { canHaveAddresses } from '../resolver/zone/domain-zone.ts'
+import { siteFiles } from '../services/site-files.ts'
 
 export interface AdmittedEdges {
   readonly edges: readonly RegisteredEdge[]

@@ -37,7 +37,7 @@ const mayImport: Record<string, readonly string[]> = {
   content: ['base'],
   overlay: ['base'],
   'registry-contract': ['base'],
-  services: ['base'],
+  services: [...parts, 'daemon'],
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
   daemon: parts,
   client: ['base', 'config', 'content', 'edge/sites', 'registry-contract', 'resolver'],

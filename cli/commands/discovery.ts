@@ -6,13 +6,13 @@ import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { liveEdges } from '../../client/status.ts'
+import { readIdentity } from '../../overlay/io/identity.ts'
+import { domainPrefix } from '../../overlay/records/dns-sd-registration.ts'
 import {
   type ProxyDomain,
   proxyFileName,
   readProxyDomains,
-} from '../../daemon/discovery/io/discovery-proxy.ts'
-import { readIdentity } from '../../overlay/io/identity.ts'
-import { domainPrefix } from '../../overlay/records/dns-sd-registration.ts'
+} from '../../services/discovery/io/discovery-proxy.ts'
 import { findEdges } from '../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'

@@ -3,7 +3,7 @@
 import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
-import { encodePassword, passwordText } from '../../registry-contract/signed/redis-password.ts'
+import { encodePassword, passwordText } from '../../services/cache/redis-password.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'

@@ -12,12 +12,12 @@ import {
 } from '../../base/api/edge.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Route, RouteRequest, Routes } from '../../edge/dependencies.ts'
+import { createSecretRoutes, type SecretRouteOptions } from '../../services/functions/secret-route.ts'
 import { createClientLimits } from './api-rate-limits.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'
 import { createLogRoute, type LogRouteOptions } from './log-route.ts'
-import { createSecretRoutes, type SecretRouteOptions } from './secret-route.ts'
 import { createUploadRoutes, type UploadsOptions } from './upload-routes.ts'
 import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
 

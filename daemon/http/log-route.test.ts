@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { logsPath } from '../../base/api/edge.ts'
 import type { RouteRequest } from '../../edge/dependencies.ts'
 import { logsRoot, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { SiteLogs } from '../../services/functions/site-logs.ts'
+import { SiteLogs } from '../../services/site-logs.ts'
 import { createLogRoute } from './log-route.ts'
 
 test('only a grant for the logs of a site shows them, and only lines that are new', async () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
 import { encodeRecord } from '../../overlay/records/record.ts'
 import { foldCase, parseName } from '../../resolver/wire/name.ts'
-import { owner, signedRegistration, stranger } from '../discovery/testing-registrations.ts'
+import { owner, signedRegistration, stranger } from '../../services/discovery/testing-registrations.ts'
 import { createSiteServices } from './site-services.ts'
 
 const site = foldCase(parseName('mysite.inxt'))

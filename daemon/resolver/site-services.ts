@@ -7,8 +7,8 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { decodeRecord, hasGoodSignature } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
-import { createServiceAnswers } from '../discovery/dns-records.ts'
-import { type RegisteredInstance, registrationEntry } from '../discovery/read-registration.ts'
+import { createServiceAnswers } from '../../services/discovery/dns-records.ts'
+import { type RegisteredInstance, registrationEntry } from '../../services/discovery/read-registration.ts'
 
 export interface SiteServicesOptions {
   /** Signed records of the services of a site that are healthy, the nearest first. Rejects with a Fault. */

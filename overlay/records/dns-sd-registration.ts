@@ -35,7 +35,7 @@ export interface Registration {
   readonly edge: string
   /** Whether the service can only be reached while that edge lives: it found the service on its local network. */
   readonly isTied: boolean
-  /** The owner's permission for the publisher (registry-contract/signed/discovery-admission.ts). */
+  /** The owner's permission for the publisher (services/discovery/discovery-admission.ts). */
   readonly admission: { readonly untilAt: number; readonly signature: string }
 }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { TestClock } from '../testing-clock.ts'
 import { runSchedules } from './cron-schedule.ts'
-import { TestClock } from './testing-clock.ts'
 
 const [minuteMs, stepMs] = [60_000, 5000]
 

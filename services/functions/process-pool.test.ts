@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TestClock } from '../testing-clock.ts'
 import { noSecrets } from './options-file.ts'
 import { type FunctionSite, type PoolLimits, ProcessPool } from './process-pool.ts'
-import { TestClock } from './testing-clock.ts'
 
 const usual: PoolLimits = {
   processesMax: 4,

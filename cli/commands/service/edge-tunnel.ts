@@ -1,5 +1,5 @@
 // The machine's side of a service behind a router: connections to an edge, over which the edge sends the requests of
-// visitors (daemon/discovery/io/tunnels.ts).
+// visitors (services/discovery/io/tunnels.ts).
 
 import { connect, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -8,8 +8,8 @@ import { delay } from '../../../base/io/clock.ts'
 import type { Identity } from '../../../overlay/io/identity.ts'
 import { sealBox } from '../../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../../overlay/peer-id.ts'
-import { requestChannel } from '../../../services/hosting/io/secure-channel.ts'
-import { connectChannel } from '../../../services/hosting/io/secure-socket.ts'
+import { requestChannel } from '../../../services/io/secure-channel.ts'
+import { connectChannel } from '../../../services/io/secure-socket.ts'
 
 export interface CarriedOptions {
   readonly identity: Identity

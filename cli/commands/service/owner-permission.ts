@@ -9,7 +9,7 @@ import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { ownName } from '../../../client/publish/point-name.ts'
 import { openSession, type SessionOptions } from '../../../client/publish/publication-session.ts'
 import type { Identity } from '../../../overlay/io/identity.ts'
-import { type Admission, admissionText } from '../../../registry-contract/signed/discovery-admission.ts'
+import { type Admission, admissionText } from '../../../services/discovery/discovery-admission.ts'
 import { openMachineKey } from './machine-key.ts'
 import { serviceFolder } from './settings-folder.ts'
 

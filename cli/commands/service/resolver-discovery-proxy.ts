@@ -3,8 +3,8 @@
 
 import { join } from 'node:path'
 import type { Log } from '../../../base/io/log.ts'
-import { proxyFileName, startProxy } from '../../../daemon/discovery/io/discovery-proxy.ts'
 import type { ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
+import { proxyFileName, startProxy } from '../../../services/discovery/io/discovery-proxy.ts'
 import { serviceFolder } from './settings-folder.ts'
 
 /** Edges that are tried for a registration. */

@@ -6,9 +6,9 @@ import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Blocks } from '../../../content/store/get-block.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
+import { createOtherEdges, type OtherEdge } from '../../../services/functions/io/forward-to-edge.ts'
 import { loadProgram, ProgramTable } from '../../../services/functions/load-program.ts'
-import { createOtherEdges, type OtherEdge } from '../../functions/io/forward-to-edge.ts'
-import { siteFiles } from '../../functions/site-files.ts'
+import { siteFiles } from '../../../services/site-files.ts'
 import type { EdgeTime, MeasuredEdge } from './measure-edges.ts'
 
 export interface RemoteFunctionsOptions {

@@ -1,0 +1,134 @@
+// Checks the signed records about services that machines and other edges send, applies them, and passes on what is new.
+//
+//   service/…            a registration or its withdrawal, by a key that the owner of the site admitted
+//   observer/failing     the services that fail the checks of an edge; passed between edges only, and not stored
+
+import { concatBytes, toHex } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { hasGoodSignature, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
+import { createVerify, type Sign } from '../../overlay/signature.ts'
+import type { FailureReport, FailureReports } from './health-reports.ts'
+import type { ServiceTable } from './instance-table.ts'
+import { type RegisteredInstance, registrationEntry, registrationPlace } from './read-registration.ts'
+import type { Changes } from './wait-for-changes.ts'
+
+export interface AcceptanceOptions {
+  readonly table: ServiceTable<RegisteredInstance>
+  readonly reports: FailureReports
+  readonly changes: Changes
+  /** Accounts that may register services of a site; undefined for an unregistered name. */
+  readonly publishersOf: (site: string) => readonly string[] | undefined
+  /** Whether a peer is a live edge. */
+  readonly isEdge: (peer: string) => boolean
+  /** Passes a record on to other edges. */
+  readonly send: (record: SignedRecord) => void
+  /** The system clock in ms. */
+  readonly date: () => number
+}
+
+export interface Acceptance {
+  /** Returns whether the record is new. Faults: publish/refused, name/invalid, store/full. */
+  accept(record: SignedRecord, isForwarded: boolean): boolean
+  /** Applies a record of the P-Grid, which other edges can read too. Returns whether it is new. */
+  restore(record: SignedRecord): boolean
+  /** Call it when names changed. */
+  namesChanged(): void
+}
+
+const reportKey = 'observer/failing'
+const reportTtlMs = 30_000
+const idBytes = 8
+const reportedMax = 3000
+/** Other edges may know a name a second before this one. */
+const unownedMax = 1000
+/** Two days, and a clock that is five minutes ahead. */
+const expiryMsMax = 2 * 24 * 3_600_000 + 300_000
+
+export function createAcceptance(options: AcceptanceOptions): Acceptance {
+  const { table, reports, changes, publishersOf, isEdge, send, date } = options
+  const verify = createVerify()
+  const unowned = new Map<string, SignedRecord>()
+  const acceptReport = (record: SignedRecord, isForwarded: boolean): boolean => {
+    const report = reportOf(record)
+    const isRepeated = reports.isRepeated(report)
+    const isNew = isForwarded && isEdge(record.publisher) && reports.apply(report)
+    if (isNew && !isRepeated) changes.allChanged()
+    return isNew
+  }
+  const requireOwner = (entry: RegisteredInstance, isForwarded: boolean): void => {
+    const publishers = publishersOf(entry.site)
+    if (publishers?.includes(entry.signer)) return
+    if (publishers !== undefined)
+      throw new Fault('publish/refused', `${entry.site} belongs to ${publishers[0]}, not to ${entry.signer}`)
+    // A machine repeats its request; another edge does not.
+    if (isForwarded) unowned.set(entry.key, entry.record)
+    if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
+    throw new Fault('name/invalid', `the name ${entry.site} is not registered`, {
+      hint: 'If it was registered just now, the edge sees it with the next block: try again.',
+    })
+  }
+  const acceptRegistration = (record: SignedRecord, isForwarded: boolean): boolean => {
+    const entry = registrationEntry(record)
+    if (entry === undefined)
+      throw new Fault('publish/refused', 'the registration is malformed, or its key is not admitted')
+    if ('signer' in entry) requireOwner(entry, isForwarded)
+    const applied = table.apply(entry)
+    if (applied === 'full') throw new Fault('store/full', 'this edge has reached its limit of services')
+    return applied === 'new'
+  }
+  const apply = (record: SignedRecord, isForwarded: boolean): boolean => {
+    if (record.expiresAt <= date() || record.expiresAt > date() + expiryMsMax)
+      throw new Fault('publish/refused', 'the registration has expired, or is for more than two days', {
+        hint: 'Check the clock of this machine.',
+      })
+    const place = registrationPlace(record)
+    if (place !== undefined && table.knows(place)) return false
+    if (!hasGoodSignature(record, verify))
+      throw new Fault('publish/refused', 'the registration has no valid signature')
+    return record.key === reportKey
+      ? acceptReport(record, isForwarded)
+      : acceptRegistration(record, isForwarded)
+  }
+  return {
+    accept(record, isForwarded) {
+      const isNew = apply(record, isForwarded)
+      if (isNew) send(record)
+      return isNew
+    },
+    restore(record) {
+      try {
+        return apply(record, true)
+      } catch (error) {
+        if (isFault(error)) return false // one invalid record does not concern the others
+        throw error
+      }
+    },
+    namesChanged() {
+      for (const [key, record] of unowned) {
+        const entry = registrationEntry(record)
+        const publishers = entry && publishersOf(entry.site)
+        if (publishers === undefined) continue
+        unowned.delete(key)
+        if ('signer' in entry! && publishers.includes(entry.signer)) table.apply(entry)
+      }
+    },
+  }
+}
+
+/** A signed report with the ids of all services that fail the checks of an edge. */
+export function failureRecord(
+  failing: ReadonlySet<string>,
+  { peer, sign }: { readonly peer: string; readonly sign: Sign },
+  date: number,
+): SignedRecord {
+  const value = concatBytes([...failing].slice(0, reportedMax).map(id => Buffer.from(id, 'hex')))
+  const times = { sequence: date, expiresAt: date + reportTtlMs }
+  return signRecord({ key: reportKey, value, publisher: peer, ...times }, sign)
+}
+
+export function reportOf({ publisher, sequence, expiresAt, value }: SignedRecord): FailureReport {
+  const failing = new Set<string>()
+  for (let at = 0; at + idBytes <= value.length; at += idBytes)
+    failing.add(toHex(value.subarray(at, at + idBytes)))
+  return { observer: publisher, sequence, expiresAt, failing }
+}

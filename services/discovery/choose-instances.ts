@@ -1,0 +1,123 @@
+// Which services an edge answers, and in which order: healthy ones, the nearest to the client first.
+
+import { carriedPath, type ServiceEntry, type ServiceState } from '../../base/api/services.ts'
+import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { type ClientPrefix, networkOf } from '../../resolver/selection/client-subnet.ts'
+import { bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
+import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
+import { createObservers, type FailureReports, withoutFailing } from './health-reports.ts'
+import type { ServiceTable } from './instance-table.ts'
+import type { RegisteredInstance } from './read-registration.ts'
+
+export interface CatalogueOptions {
+  readonly table: Pick<ServiceTable<RegisteredInstance>, 'ofSite'>
+  readonly reports: Pick<FailureReports, 'count'>
+  /** Accounts that may register services of a site; undefined for an unregistered name. */
+  readonly publishersOf: (site: string) => readonly string[] | undefined
+  /** Peer ids of the live edges; the same array until one changes. */
+  readonly livePeers: () => readonly string[]
+  /** Round trip in ms between an edge and a client, or this edge without one; undefined if unknown. */
+  readonly rttMs: (edge: string, client: ClientPrefix | undefined) => number | undefined
+}
+
+export interface Catalogue {
+  /** Services of a site that may be answered, in the order of their keys. */
+  available(site: string): readonly RegisteredInstance[]
+  /** Nearest first. Equally near ones take turns in proportion to their weights. */
+  nearest<T extends RegisteredInstance>(instances: readonly T[], client: ClientPrefix | undefined): T[]
+  /** Groups of about the same distance to this edge, the nearest first. */
+  bands(instances: readonly RegisteredInstance[]): readonly (readonly RegisteredInstance[])[]
+  /** All registered services of a site with their states. */
+  entries(site: string): readonly { readonly instance: RegisteredInstance; readonly state: ServiceState }[]
+  observersOf(id: string): readonly string[]
+  /** Services that an edge carries requests for (io/tunnels.ts), by host: `demo.lab.mysite`. */
+  carried(host: string): readonly RegisteredInstance[]
+}
+
+export function createCatalogue(options: CatalogueOptions): Catalogue {
+  const { table, reports, publishersOf, livePeers, rttMs } = options
+  const observers = createObservers()
+  const observersOf = (id: string): readonly string[] => observers(id, livePeers())
+  let turn = 0
+  const registered = (site: string): readonly RegisteredInstance[] => {
+    const publishers = publishersOf(site)
+    return publishers === undefined
+      ? []
+      : table.ofSite(site).filter(({ signer }) => publishers.includes(signer))
+  }
+  const isReachable = ({ isTied, edge }: RegisteredInstance): boolean => !isTied || livePeers().includes(edge)
+  const available = (site: string): readonly RegisteredInstance[] =>
+    withoutFailing(
+      uniqueInstances(registered(site).filter(one => one.state === 'passing' && isReachable(one))),
+      ({ id }) => reports.count(id, observersOf(id)),
+      ({ id }) => observersOf(id).length,
+    )
+  const distance = (client: ClientPrefix | undefined) => (instance: RegisteredInstance) => {
+    if (client !== undefined && instance.hosts.some(host => isNeighbour(host, client))) return 0
+    return instance.edge === '' ? undefined : rttMs(instance.edge, client)
+  }
+  return {
+    available,
+    observersOf,
+    carried: host =>
+      registered(host.slice(host.lastIndexOf('.') + 1)).filter(
+        ({ check, state }) => check === `http:${carriedPath}/${host}` && state === 'passing',
+      ),
+    bands: instances => bandsOf(instances, distance(undefined)),
+    nearest: (instances, client) =>
+      inProportion(bandsOf(instances, distance(client)), turn++, instances.length, ({ weight }) =>
+        Math.max(weight, 0.01),
+      ),
+    entries(site) {
+      const answered = new Set(available(site).map(identityOf))
+      return registered(site).map(instance => {
+        if (instance.state !== 'passing') return { instance, state: instance.state }
+        if (answered.has(identityOf(instance))) return { instance, state: 'passing' }
+        return { instance, state: isReachable(instance) ? 'failing' : 'unreachable' }
+      })
+    },
+  }
+}
+
+function identityOf({ domain, type, id }: RegisteredInstance): string {
+  return `${domain} ${type} ${id}`
+}
+
+/** Without the copies of other publishers: two discovery proxies in one network find the same devices. */
+export function uniqueInstances(instances: readonly RegisteredInstance[]): RegisteredInstance[] {
+  return [...new Map(instances.map(instance => [identityOf(instance), instance])).values()]
+}
+
+/** Whether a machine is on the client's own network: the same /24, or /64 of IPv6. */
+function isNeighbour(host: string, { octets, bits }: ClientPrefix): boolean {
+  const address = parseIpv4(host) ?? parseIpv6(host)
+  const networkBits = octets.length === 4 ? 24 : 64
+  if (address?.length !== octets.length || bits < networkBits) return false
+  return (
+    addressText(networkOf(address, networkBits).octets) === addressText(networkOf(octets, networkBits).octets)
+  )
+}
+
+export function serviceEntry(
+  instance: RegisteredInstance,
+  state: ServiceState,
+  suffix: string,
+): ServiceEntry {
+  const { name, type, domain, hosts, port, weight, subtypes, text, check, expiresAt, publisher } = instance
+  const label = hostLabelOf(name)
+  return {
+    name,
+    type,
+    domain,
+    host: label === undefined ? null : `${label}.${domain}.${suffix}`,
+    addresses: hosts,
+    port,
+    weight,
+    subtypes,
+    tags: text.filter(({ length }) => length > 0).map(string => Buffer.from(string).toString('utf8')),
+    check,
+    state,
+    expiresAt,
+    publisher,
+  }
+}

@@ -1,0 +1,185 @@
+// A discovery proxy: what devices announce on the local networks of this machine can be found below a site.
+//
+// `inxt discovery enable` writes the domains to a file, with the permission of the owner of the site. So only who can
+// write to the folder of an edge or a resolver can make it show its network. The file is read again every five seconds.
+
+import { Fault, isFault } from '../../../base/fault.ts'
+import { dateOf, realClock } from '../../../base/io/clock.ts'
+import { readJson } from '../../../base/io/file.ts'
+import type { Log } from '../../../base/io/log.ts'
+import { startInterval } from '../../../daemon/io/interval.ts'
+import type { PeerId } from '../../../overlay/peer-id.ts'
+import {
+  domainPrefix,
+  encodeRegistration,
+  registrationKey,
+} from '../../../overlay/records/dns-sd-registration.ts'
+import { type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
+import type { Sign } from '../../../overlay/signature.ts'
+import { browseLinks } from '../../../resolver/io/link-browser.ts'
+import type { LinkService } from '../../../resolver/multicast/find-local-services.ts'
+import type { Admission } from '../discovery-admission.ts'
+import { createLinkPublisher, type LinkPublisher, type Offer } from '../publish-local-devices.ts'
+
+export interface ProxyDomain {
+  /** Below the suffix: `lab.mysite`. */
+  readonly domain: string
+  readonly admission: Admission
+  /** Networks whose clients find the services; everybody if absent. */
+  readonly allow?: readonly string[]
+}
+
+export interface ProxyIdentity {
+  readonly id: PeerId
+  readonly sign: Sign
+}
+
+export interface ProxyOptions {
+  /** Written by `inxt discovery`; it need not exist. */
+  readonly file: string
+  /** The key that the owner admitted. Called when there is a domain. */
+  readonly identity: () => Promise<ProxyIdentity>
+  /** Peer id of the nearest edge; undefined while none is known. */
+  readonly edge: () => PeerId | undefined
+  /** Whether this process is that edge. */
+  readonly isTied: boolean
+  /** Sends a registration to the network; rejects with a Fault. */
+  readonly submit: (record: SignedRecord) => Promise<void>
+  /** Services of this process, which are registered as well. */
+  readonly own?: readonly LinkService[]
+  readonly log: Log
+  /** As for `browseLinks`. */
+  readonly addresses?: readonly string[]
+  readonly port?: number
+}
+
+export const proxyFileName = 'discovery.json'
+const fileIntervalMs = 5000
+const domainsMax = 20
+
+/** Faults: state/broken, config/unreadable. */
+export async function readProxyDomains(file: string): Promise<readonly ProxyDomain[]> {
+  const json = (await readJson(file)) as { version?: unknown; domains?: unknown } | undefined
+  if (json === undefined) return []
+  const domains = Array.isArray(json?.domains) ? json.domains.slice(0, domainsMax) : undefined
+  if (json?.version === 1 && domains?.every(isProxyDomain)) return domains
+  throw new Fault('state/broken', `${file} is not a list of domains`)
+}
+
+function isProxyDomain(value: unknown): value is ProxyDomain {
+  const { domain, admission, allow = [] } = (value ?? {}) as Partial<ProxyDomain>
+  return (
+    typeof domain === 'string' &&
+    Array.isArray(allow) &&
+    typeof admission?.signature === 'string' &&
+    Number.isSafeInteger(admission.untilAt)
+  )
+}
+
+/** Registers services below one domain with the key of this process. */
+export interface DomainRegistrar {
+  readonly domain: string
+  readonly allow: readonly string[]
+  /** Rejects with a Fault. */
+  register(type: string, offer: Offer, leaseMs: number): Promise<SignedRecord>
+  withdraw(record: SignedRecord): Promise<void>
+}
+
+export interface Proxy extends AsyncDisposable {
+  /** One for each domain; the same array until they change. */
+  registrars(): readonly DomainRegistrar[]
+}
+
+export function startProxy(options: ProxyOptions): Proxy {
+  const { file, log } = options
+  const publishers = new Map<string, LinkPublisher>()
+  let registrars: readonly DomainRegistrar[] = []
+  let endBrowsing: (() => void) | undefined
+  let problem = ''
+  const open = async (domain: ProxyDomain): Promise<LinkPublisher> => {
+    const registrar = registrarFor(options, await options.identity(), domain)
+    registrars = [...registrars.filter(one => one.domain !== domain.domain), registrar]
+    return publisherFor(options, registrar)
+  }
+  const follow = async (): Promise<void> => {
+    const domains = await readProxyDomains(file)
+    const wanted = new Map(domains.map(domain => [JSON.stringify(domain), domain]))
+    for (const [key, domain] of wanted) if (!publishers.has(key)) publishers.set(key, await open(domain))
+    for (const [key, publisher] of publishers) {
+      if (wanted.has(key)) continue
+      publishers.delete(key)
+      await publisher.close()
+    }
+    const isWanted = ({ domain }: DomainRegistrar): boolean => domains.some(one => one.domain === domain)
+    if (!registrars.every(isWanted)) registrars = registrars.filter(isWanted)
+    if (publishers.size > 0) endBrowsing ??= browse()
+    else endBrowsing = void endBrowsing?.()
+    problem = ''
+  }
+  const browse = (): (() => void) =>
+    browseLinks({
+      ...(options.addresses && { addresses: options.addresses }),
+      ...(options.port !== undefined && { port: options.port }),
+      onServices(services) {
+        for (const publisher of publishers.values()) publisher.update([...(options.own ?? []), ...services])
+      },
+    })
+  const note = (error: unknown): void => {
+    if (!isFault(error)) log.error({ err: error }, 'the discovery proxy failed because of a bug')
+    else if (error.message !== problem)
+      log.warn({ what: error.message }, 'the domains of the discovery proxy are unknown')
+    problem = isFault(error) ? error.message : ''
+  }
+  let first = follow().catch(note)
+  const end = startInterval(fileIntervalMs, () => first.then(follow), note)
+  return {
+    registrars: () => registrars,
+    async [Symbol.asyncDispose]() {
+      end()
+      await first
+      first = Promise.resolve()
+      endBrowsing?.()
+      if (options.isTied) return // they end with this process
+      await Promise.all([...publishers.values()].map(publisher => publisher.close()))
+    },
+  }
+}
+
+function registrarFor(
+  { submit }: ProxyOptions,
+  { id, sign }: ProxyIdentity,
+  { domain, admission, allow = [] }: ProxyDomain,
+): DomainRegistrar {
+  const signed = (key: string, value: Uint8Array, expiresAt: number, sequenceMin = 0): SignedRecord => {
+    const sequence = Math.max(dateOf(realClock.now()), sequenceMin)
+    return signRecord({ key, value, publisher: id, sequence, expiresAt }, sign)
+  }
+  domainPrefix(domain)
+  return {
+    domain,
+    allow,
+    async register(type, offer, leaseMs) {
+      const registration = { ...offer, admission }
+      const key = registrationKey(domain, type, registration)
+      const record = signed(key, encodeRegistration(registration), dateOf(realClock.now()) + leaseMs)
+      await submit(record)
+      return record
+    },
+    withdraw: ({ key, expiresAt, sequence }) =>
+      submit(signed(key, new Uint8Array(0), expiresAt, sequence + 1)),
+  }
+}
+
+function publisherFor({ edge, isTied, log }: ProxyOptions, registrar: DomainRegistrar): LinkPublisher {
+  const { domain, allow, register, withdraw } = registrar
+  return createLinkPublisher({
+    edge,
+    isTied,
+    allow,
+    register,
+    withdraw,
+    now: realClock.now,
+    onRefused: (name, what) =>
+      log.warn({ domain, name, what }, 'a service of the local network is not registered'),
+  })
+}

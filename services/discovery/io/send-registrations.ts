@@ -1,0 +1,62 @@
+// Passes registrations of services on to other edges (services/discovery/gossip-queue.ts). An edge that misses one
+// finds it in the P-Grid.
+
+import { type RegistrationsRequest, registrationsPath } from '../../../base/api/services.ts'
+import { isFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { requestEdge } from '../../../base/io/edge-client.ts'
+import { realRandom } from '../../../base/io/secure-random.ts'
+import { sample } from '../../../base/random.ts'
+import type { EdgeContext } from '../../../daemon/edge-context.ts'
+import type { LiveEdge } from '../../../daemon/live-edges.ts'
+import type { Network } from '../../../daemon/live-network.ts'
+import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import { GossipQueue, spreading } from '../gossip-queue.ts'
+
+const timeoutMs = 2000
+/** Records in one request: about 1 kB each. */
+const recordsPerRequestMax = 50
+
+export interface Exchange {
+  /** Never waits, never throws. */
+  send(record: SignedRecord): void
+}
+
+export function createExchange({ meter, stack }: EdgeContext, { members, overlay }: Network): Exchange {
+  const queue = new GossipQueue<string>()
+  let sentAt = Number.NEGATIVE_INFINITY
+  let cancel: (() => void) | undefined
+  const post = async (edge: LiveEdge, records: readonly string[]): Promise<void> => {
+    for (let i = 0; i < records.length; i += recordsPerRequestMax) {
+      const part: RegistrationsRequest = {
+        records: records.slice(i, i + recordsPerRequestMax),
+        isForwarded: true,
+      }
+      await requestEdge(edge, registrationsPath, { body: JSON.stringify(part), timeoutMs })
+    }
+  }
+  const flush = (): void => {
+    sentAt = realClock.now()
+    const records = queue.take()
+    const others = members().filter(({ peer }) => peer !== overlay.peer)
+    for (const edge of sample(realRandom, others, spreading.receivers)) {
+      post(edge, records).catch(error => {
+        if (!isFault(error)) throw error
+        meter.count('services.unsent')
+      })
+    }
+    cancel = undefined
+    schedule()
+  }
+  const schedule = (): void => {
+    if (queue.isEmpty) return
+    cancel ??= realClock.after(sentAt + spreading.intervalMs - realClock.now(), flush)
+  }
+  stack.defer(async () => cancel?.())
+  return {
+    send(record) {
+      queue.add(Buffer.from(encodeRecord(record)).toString('base64url'))
+      schedule()
+    },
+  }
+}

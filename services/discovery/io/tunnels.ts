@@ -1,0 +1,166 @@
+// Carries requests to services of machines behind routers, which keep connections to this edge open for them.
+//
+//   visitor ─► edge ─► waiting connection ◄─ `inxt service register --through-edge` ─► local web server
+//
+// A machine may do so for a name that it has registered, with the permission of the site's owner. The connections are
+// those of services/io/secure-socket.ts: only the machine and this edge can read them.
+
+import { carriedPath } from '../../../base/api/services.ts'
+import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import type { EdgeContext } from '../../../daemon/edge-context.ts'
+import { startInterval } from '../../../daemon/io/interval.ts'
+import type { Network } from '../../../daemon/live-network.ts'
+import type { PaymentPart } from '../../../daemon/payments/payments.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
+import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
+import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to-origin.ts'
+import type { FindTunnelledService } from '../../../edge/pipeline/tunnelled-service.ts'
+import type { Origin } from '../../../edge/proxy/origin-messages.ts'
+import { withoutEdgeFields } from '../../../edge/proxy/origin-pull.ts'
+import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
+import { publicKeyOf } from '../../../overlay/peer-id.ts'
+import { createVerify } from '../../../overlay/signature.ts'
+import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
+import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
+import { isAllowed } from '../access-lists.ts'
+import type { Discovery } from '../discovery.ts'
+import { TunnelConnections } from '../tunnel-connections.ts'
+
+export interface Tunnels {
+  readonly routes: Routes
+  readonly find: FindTunnelledService
+  /** The site that pays for a host. */
+  readonly siteOf: (host: string) => string | undefined
+}
+
+/** Machines replace unused connections sooner. */
+const idleMs = 600_000
+const cleanIntervalMs = 60_000
+const checkMs = 900
+const waitMs = 5000
+
+type Connection = ReturnType<typeof acceptConnection>['secure']
+type Client = ReturnType<typeof createOrigin>
+
+export function openTunnels(
+  { settings, stack, meter, log }: EdgeContext,
+  network: Pick<Network, 'overlay' | 'name'>,
+  payments: Pick<PaymentPart, 'isRefused'>,
+  { carried: registered }: Pick<Discovery, 'carried'>,
+): Tunnels {
+  const { overlay } = network
+  const isUnpaid = (site: string): boolean => {
+    const name = network.name(site)
+    return name !== undefined && payments.isRefused(name.owner)
+  }
+  const suffix = `.${settings['edge.suffix']}`
+  const waiting = new TunnelConnections<Connection>(realClock.after)
+  const clients = new Map<string, Client>()
+  const clientOf = (host: string): Client => {
+    const client = clients.get(host) ?? openClient(host, settings, waiting)
+    clients.set(host, client)
+    return client
+  }
+  const accept = acceptConnections(overlay, registered)
+  const open = (host: string, authorization: string) => {
+    if (!clients.has(host) && clients.size >= settings['discovery.carriedMax'])
+      throw new Fault('net/limited', 'this edge has reached its limit of forwarded services')
+    const { outside, secure } = accept(host, authorization)
+    clientOf(host)
+    secure.once('secure', () => waiting.add(host, secure))
+    secure.once('close', () => waiting.remove(host, secure))
+    return tunnelOver(outside, idleMs)
+  }
+  const removeUnused = async (): Promise<void> => {
+    for (const [host, client] of clients) {
+      if (registered(host).length > 0) continue
+      clients.delete(host)
+      await client.close()
+    }
+  }
+  const logBug = (err: unknown): void => log.error({ err }, 'closing connections to services failed')
+  const end = startInterval(cleanIntervalMs, removeUnused, logBug)
+  stack.defer(async () => {
+    end()
+    await Promise.all([...clients.values()].map(client => client.close()))
+  })
+  const nameOf = (host: string): string => (host.endsWith(suffix) ? host.slice(0, -suffix.length) : '')
+  return {
+    siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
+    routes: {
+      [`GET ${carriedPath}/<host>`]: {
+        bytesMax: 0,
+        async answer({ params, fields, signal }) {
+          const host = params['host']!
+          if (fieldValue(fields, 'upgrade')?.toLowerCase() !== channelProtocol) {
+            await check(clients.get(host), signal)
+            return { status: 200, json: { host } }
+          }
+          const tunnel = open(host, fieldValue(fields, 'authorization') ?? '')
+          return { status: 101, protocol: channelProtocol, tunnel }
+        },
+      },
+    },
+    find(host, client) {
+      const name = nameOf(host)
+      const origin = clients.get(name)
+      const [service] = origin === undefined ? [] : registered(name)
+      if (origin === undefined || service === undefined) return undefined
+      if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
+      if (isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
+      // Each failed attempt has waited for a connection already.
+      const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: realClock.now }
+      const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
+      return async context => withoutEdgeFields(await answer(context))
+    },
+  }
+}
+
+function refuse(what: string): () => Promise<IngressResponse> {
+  return async () => originFailed({ failure: 'refused', what })
+}
+
+/** Accepts connections of machines that have registered the service. Faults publish/refused, bytes/malformed. */
+function acceptConnections(
+  { peer: self, openSealed: open }: Network['overlay'],
+  registered: Discovery['carried'],
+): (host: string, authorization: string) => ReturnType<typeof acceptConnection> {
+  const isValid = createVerify()
+  return (host, authorization) => {
+    const isPublisher = (peer: string) => registered(host).some(one => one.publisher === peer)
+    const verify: ChannelKeys['verify'] = (peer, bytes, signature) =>
+      isPublisher(peer) && isValid(publicKeyOf(peer), bytes, signature)
+    const { key } = acceptChannel({ self, open, verify, now: Date.now }, authorization, host)
+    return acceptConnection(key)
+  }
+}
+
+function openClient(
+  host: string,
+  settings: EdgeContext['settings'],
+  waiting: TunnelConnections<Connection>,
+): Client {
+  return createOrigin({
+    url: `http://${host}`,
+    connectMs: waitMs,
+    headMs: settings['origin.headMs'],
+    idleMs: settings['origin.idleMs'],
+    async connect() {
+      const connection = await waiting.take(host, waitMs)
+      if (connection !== undefined) return connection
+      throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
+    },
+  })
+}
+
+/** Whether the service answers now, for the health checks of all edges. Fault net/unreachable. */
+async function check(origin: Origin | undefined, signal: AbortSignal): Promise<void> {
+  const late = AbortSignal.any([signal, AbortSignal.timeout(checkMs)])
+  const question = { method: 'HEAD', path: '/', fields: [], body: undefined, upgrade: undefined }
+  const answer = await origin?.request({ ...question, client: '', signal: late }).catch(() => undefined)
+  if (answer === undefined || 'failure' in answer)
+    throw new Fault('net/unreachable', 'the service does not answer')
+  for await (const _ of answer.body); // the connection can be used again
+}

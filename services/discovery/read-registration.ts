@@ -1,0 +1,57 @@
+// Reads the signed records of services: what a record says, and who admitted its publisher.
+
+import { LRUCache } from 'lru-cache'
+import { isFault } from '../../base/fault.ts'
+import {
+  decodeRegistration,
+  parseRegistrationKey,
+  type RegistrationKey,
+  textStrings,
+} from '../../overlay/records/dns-sd-registration.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
+import { type Admission, admittedBy } from './discovery-admission.ts'
+import type { Instance } from './instance.ts'
+import type { Withdrawal } from './instance-table.ts'
+
+/** An instance with the record that proves it. */
+export interface RegisteredInstance extends Instance {
+  readonly text: readonly Uint8Array[]
+  readonly record: SignedRecord
+}
+
+/** A machine sends the same admission with all of its services, and the check takes about a millisecond. */
+const signers = new LRUCache<string, string>({ max: 5000 })
+
+/** The account that admitted the publisher; undefined for an invalid signature. */
+function signerOf(site: string, publisher: string, admission: Admission): string | undefined {
+  const key = `${site} ${publisher} ${admission.untilAt} ${admission.signature}`
+  const signer = signers.get(key) ?? admittedBy(site, publisher, admission)
+  if (signer !== undefined) signers.set(key, signer)
+  return signer
+}
+
+/** What the key of the record says; undefined if it is not that of a service. */
+export function registrationPlace(record: SignedRecord): (Withdrawal & RegistrationKey) | undefined {
+  const place = parseRegistrationKey(record.key)
+  if (place === undefined) return undefined
+  const { publisher, sequence, expiresAt } = record
+  const site = place.domain.slice(place.domain.lastIndexOf('.') + 1)
+  return { ...place, key: `${record.key} ${publisher}`, site, sequence, expiresAt }
+}
+
+/** Undefined unless the record is a registration, or its withdrawal. The signature of the record is not checked. */
+export function registrationEntry(record: SignedRecord): RegisteredInstance | Withdrawal | undefined {
+  const place = registrationPlace(record)
+  if (place === undefined || record.value.length === 0) return place
+  const { site, expiresAt } = place
+  const { publisher } = record
+  try {
+    const { admission, ...registration } = decodeRegistration(record.value, record.key)
+    const signer = admission.untilAt >= expiresAt ? signerOf(site, publisher, admission) : undefined
+    if (signer === undefined) return undefined
+    return { ...registration, ...place, text: textStrings(registration), publisher, signer, record }
+  } catch (error) {
+    if (isFault(error)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,72 @@
+// Functions of a folder that one machine serves, without a network: `inxt dev` and `inxt serve files`.
+
+import type { CID } from 'multiformats/cid'
+import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { formatCid } from '../../../content/dag/cid.ts'
+import { createOriginRules } from '../../../daemon/http/origins.ts'
+import type { SiteFunctions } from '../../../edge/dependencies.ts'
+import { openSqliteStore } from '../../cache/io/sqlite-store.ts'
+import { ReplicatedValues } from '../../cache/replicated-values.ts'
+import { siteFiles } from '../../site-files.ts'
+import { scheduleStore } from '../schedule-store.ts'
+import { keysOf } from '../site-key-values.ts'
+import { cacheSecrets } from '../site-secrets.ts'
+import type { LogLine } from './function-process.ts'
+import { type FunctionSources, openFunctions } from './run-functions.ts'
+import { readSecretFile } from './secret-file.ts'
+
+const self = 'this'
+/** After this time, the file with secrets is read again. */
+const secretsMs = 1000
+
+/** Keys and values are kept in memory. What functions print goes to the log. */
+export async function openLocalFunctions(
+  context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
+    readonly onFunctionLog?: (line: LogLine) => void
+    /** The version that is served. */
+    readonly root: () => string
+    readonly folder: string
+    readonly label: string
+  },
+  getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
+): Promise<SiteFunctions> {
+  const { settings, log, stack } = context
+  const siteBytesMax = settings['functions.storeBytesMax']
+  const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
+  const store = await openSqliteStore({ ...file, siteBytesMax, now: Date.now })
+  stack.defer(() => store.close())
+  const values = new ReplicatedValues({
+    store,
+    self,
+    now: Date.now,
+    edgesOf: () => [self],
+    ask: async () => ({}),
+  })
+  return openFunctions({
+    ...context,
+    files: siteFiles(async cid => {
+      const block = await getBlock(cid)
+      if (block !== undefined) return block
+      throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
+    }),
+    ownerOf: () => self,
+    keysOf: label => keysOf(values, label),
+    secretsOf: cacheSecrets(() => readSecretFile(context.folder), realClock.now, secretsMs).of,
+    schedules: {
+      ...scheduleStore(values, store, Date.now),
+      sites: () => [{ label: context.label, place: 0 }],
+    },
+    rootOf: context.root,
+    rules: createOriginRules(
+      { settings, onReload() {} },
+      { suffix: 'invalid', isOurs: () => false, isSite: () => false },
+    ),
+    use() {},
+    showsErrors: true,
+    onLog(_, line) {
+      if (context.onFunctionLog) context.onFunctionLog(line)
+      else log[line.level === 'error' ? 'error' : 'info']({ function: line.level }, line.text)
+    },
+  })
+}

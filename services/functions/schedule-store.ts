@@ -1,0 +1,46 @@
+// Where edges find the schedules of sites and claim their runs: among the values of a site, but apart from its keys.
+
+import { utf8 } from '../../base/bytes.ts'
+import type { ReplicatedValues } from '../cache/replicated-values.ts'
+import type { ValueStore } from '../cache/value-store.ts'
+
+export interface ScheduleStore {
+  /** A site with schedules was found. */
+  register(label: string): Promise<void>
+  /** Whether this edge is one of those that keep the schedules of a site. */
+  keeps(label: string): boolean
+  sites(): { readonly label: string; readonly place: number }[]
+  claim(label: string, cron: string, at: number): Promise<boolean>
+}
+
+/** No label has a space. */
+const ending = ' schedules'
+/** Sites without visitors and runs for this time are forgotten. */
+const keptMs = 400 * 86_400_000
+
+/** The label of a site whose values an edge asks for. */
+export const labelOfValues = (site: string): string => site.split(' ', 1)[0]!
+/** Where the values and the schedules of a site are. */
+export const sitesOf = (label: string): readonly string[] => [label, label + ending]
+
+export function scheduleStore(values: ReplicatedValues, store: ValueStore, now: () => number): ScheduleStore {
+  const expiring = { metadata: undefined }
+  return {
+    register: label =>
+      values.put(label + ending, 'registered', utf8(''), { ...expiring, expiresAt: now() + keptMs }),
+    keeps: label => values.placeOf(label + ending) >= 0,
+    sites: () =>
+      store.sites().flatMap(site => {
+        const place = site.endsWith(ending) ? values.placeOf(site) : -1
+        return place < 0 ? [] : [{ label: labelOfValues(site), place }]
+      }),
+    async claim(label, cron, at) {
+      let isFirst = false
+      await values.change(label + ending, cron, last => {
+        isFirst = last === undefined || Number(Buffer.from(last.value!).toString()) < at
+        return isFirst ? { ...expiring, value: utf8(`${at}`), expiresAt: at + keptMs } : undefined
+      })
+      return isFirst
+    },
+  }
+}

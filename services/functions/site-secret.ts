@@ -1,0 +1,46 @@
+// A secret value for the functions of a site, signed by the owner of the name (EIP-191).
+//
+// Edges pass secrets on to each other. The signature keeps an edge from inventing one, and the date in it from bringing
+// back an older value.
+
+import { createHash } from 'node:crypto'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+
+export interface SiteSecret {
+  /** Name in `env`. */
+  readonly key: string
+  /** Null for a removed secret. */
+  readonly value: string | null
+  /** ms since the epoch. */
+  readonly at: number
+  /** 65 bytes as 0x… hexadecimal. */
+  readonly signature: string
+}
+
+export const secretBytesMax = 8192
+/** The purpose of the encryption for an edge (overlay/io/sealed-box.ts). */
+export const secretsPurpose = 'secrets'
+const keyPattern = /^[A-Za-z_]\w{0,99}$/
+
+export const isSecretKey = (key: string): boolean => keyPattern.test(key)
+
+/** The text contains a hash, because wallets show and keep what they sign. */
+export function secretText(name: string, { key, value, at }: Omit<SiteSecret, 'signature'>): string {
+  const hash = value === null ? 'removed' : createHash('sha256').update(value).digest('hex')
+  return `INXT secret\nname: ${name}\nsecret: ${key}\nvalue: ${hash}\nat: ${new Date(at).toISOString()}`
+}
+
+/** Undefined for anything but a secret; the signature is not checked. */
+export function parseSecret(json: unknown): SiteSecret | undefined {
+  const { key, value, at, signature } = (json ?? {}) as Partial<SiteSecret>
+  const isValue = value === null || (typeof value === 'string' && Buffer.byteLength(value) <= secretBytesMax)
+  const isSigned = typeof signature === 'string' && /^0x[0-9a-fA-F]{130}$/.test(signature)
+  if (typeof key !== 'string' || !isSecretKey(key) || !isValue || !isSigned) return undefined
+  if (!Number.isSafeInteger(at) || at! < 0 || at! > 8.64e15) return undefined
+  return { key, value, at: at!, signature }
+}
+
+/** Address that signed, in lower case; undefined for an invalid signature. */
+export function signerOfSecret(name: string, secret: SiteSecret): string | undefined {
+  return signerOfText(secretText(name, secret), secret.signature)
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Wallet } from 'ethers/wallet'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { answerFrom } from '../cache/edge-messages.ts'
+import { openSqliteStore } from '../cache/io/sqlite-store.ts'
+import { ReplicatedValues } from '../cache/replicated-values.ts'
+import type { ValueStore } from '../cache/value-store.ts'
+import { type SiteSecret, secretText } from './site-secret.ts'
+import { createSecretCheck, createSiteSecrets, mayHandOver, secretSite, withSecrets } from './site-secrets.ts'
+
+const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
+
+function signed(
+  value: string | null,
+  at: number,
+  { key = 'KEY', by = owner, name = 'mysite' } = {},
+): SiteSecret {
+  const secret = { key, value, at }
+  return { ...secret, signature: by.signMessageSync(secretText(name, secret)) }
+}
+
+async function network(names: readonly string[], isSigned?: ReturnType<typeof createSecretCheck>) {
+  const state = { now: 1e12, owner: owner.address.toLowerCase() as string | undefined, live: [...names] }
+  const now = (): number => state.now
+  isSigned ??= createSecretCheck(() => state.owner)
+  const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
+  const stores = new Map<string, { disk: ValueStore; store: ValueStore }>()
+  for (const [i, name] of names.entries()) {
+    const limits = { path: ':memory:', bytesMax: 1e7, siteBytesMax: 1e6, onBroken() {} }
+    const disk = await openSqliteStore({ ...limits, now })
+    // Each edge has another key.
+    const seal = (bytes: Uint8Array) => flip(bytes, i + 1)
+    stores.set(name, { disk, store: withSecrets(disk, { seal, open: seal }, isSigned) })
+  }
+  const edges = names.map(self => {
+    const values = new ReplicatedValues({
+      self,
+      now,
+      store: stores.get(self)!.store,
+      edgesOf: () => state.live,
+      async ask(peer, question) {
+        const isServing = state.live.includes(self) || mayHandOver(question.site, question.kind)
+        if (!state.live.includes(peer) || !isServing) throw new Fault('net/unreachable', peer)
+        return answerFrom(stores.get(peer)!.store, question)
+      },
+    })
+    return { values, secrets: createSiteSecrets(values, isSigned, now), ...stores.get(self)! }
+  })
+  return { state, edges }
+}
+
+const site = secretSite('mysite')
+
+test('every edge reads a secret, also one that is admitted later, and no disk shows it', async () => {
+  const { state, edges } = await network(['a', 'b', 'c', 'd'])
+  state.live = ['a', 'b']
+  assert.deepEqual((await edges[0]!.secrets.of('mysite')).values, {})
+  await edges[0]!.secrets.set('mysite', signed('hidden', state.now))
+  assert.deepEqual((await edges[1]!.secrets.of('mysite')).values, { KEY: 'hidden' })
+  assert.deepEqual(await edges[1]!.secrets.list('mysite'), [{ key: 'KEY', at: state.now }])
+  for (const { disk } of edges.slice(0, 2))
+    assert(!Buffer.from((await disk.get(site, 'all'))!.value!).includes('hidden'))
+  // The owner admits others, and none of those that store it.
+  state.live = ['c', 'd']
+  state.now += 60_000
+  assert(await edges[1]!.values.copyToNewHomes())
+  for (const { secrets } of edges.slice(2))
+    assert.deepEqual((await secrets.of('mysite')).values, { KEY: 'hidden' })
+  state.live = []
+  state.now += 60_000
+  assert.deepEqual((await edges[2]!.secrets.of('mysite')).values, { KEY: 'hidden' }, 'the last known one')
+  await assert.rejects(async () => edges[0]!.secrets.of('other'), { code: 'function/unavailable' })
+})
+
+test('only the owner changes a secret, and an old value never comes back', async () => {
+  const { state, edges } = await network(['a', 'b'])
+  const [{ secrets, store }] = edges as [(typeof edges)[0]]
+  const { now } = state
+  const [first, second] = [signed('first', now), signed('second', now + 1)]
+  await secrets.set('mysite', first)
+  await secrets.set('mysite', second)
+  await secrets.set('mysite', second)
+  const refusedOnes: readonly unknown[] = [
+    first,
+    signed('x', now + 2, { by: stranger }),
+    signed('x', now + 2, { name: 'other' }),
+    signed('x', now + 400_000),
+    { ...second, at: now + 2 },
+    { ...second, value: 'x' },
+    {},
+    null,
+    signed('x'.repeat(9000), now + 2),
+    signed('x', now + 2, { key: 'no name' }),
+  ]
+  for (const one of refusedOnes) await assert.rejects(secrets.set('mysite', one), { code: 'publish/refused' })
+  // Another edge that is admitted states a higher version.
+  for (const all of [[first], [], [signed('x', now + 3, { by: stranger })]]) {
+    const version = (await store.get(site, 'all'))!.version + 1
+    await store.put(site, 'all', {
+      version,
+      value: utf8(JSON.stringify(all)),
+      metadata: undefined,
+      expiresAt: 1,
+    })
+    state.now += 20_000
+    assert.deepEqual((await secrets.of('mysite')).values, { KEY: 'second' })
+  }
+  await secrets.set('mysite', signed(null, state.now))
+  assert.deepEqual(await secrets.list('mysite'), [])
+})
+
+test('secrets end with the owner of the name, and survive a late renewal', async () => {
+  const { state, edges } = await network(['a'])
+  const [{ secrets }] = edges as [(typeof edges)[0]]
+  await secrets.set('mysite', signed('hidden', state.now))
+  const valuesWith = async (name: string | undefined) => {
+    state.owner = name
+    state.now += 20_000
+    return (await secrets.of('mysite')).values
+  }
+  const isOwner = owner.address.toLowerCase()
+  assert.deepEqual(await valuesWith(undefined), {})
+  assert.deepEqual(await valuesWith(isOwner), { KEY: 'hidden' })
+  assert.deepEqual(await valuesWith(stranger.address.toLowerCase()), {})
+  await secrets.set('mysite', signed('new', state.now - 1e6, { by: stranger }))
+  assert.deepEqual(await valuesWith(state.owner), { KEY: 'new' })
+})
+
+test('a site has at most 64 secrets, and removed ones make room', async () => {
+  const { state, edges } = await network(['a'], () => true)
+  const [{ secrets }] = edges as [(typeof edges)[0]]
+  const set = (i: number, value: string | null, key = `K${i}`) =>
+    secrets.set('mysite', { key, value, at: state.now + i, signature: `0x${'1'.repeat(130)}` })
+  for (let i = 0; i < 64; i++) await set(i, 'x')
+  await assert.rejects(set(64, 'x'), /64 secrets/)
+  await set(100, null, 'K0')
+  await set(65, 'x')
+  assert.equal((await secrets.list('mysite')).length, 64)
+})

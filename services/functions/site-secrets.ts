@@ -1,0 +1,225 @@
+// The secrets of sites, which functions read in `env`.
+//
+// They are among the values of a site, but apart from its keys: three edges that the owner admits store them, and every
+// admitted edge reads them over the encrypted channel between edges. So an edge that the owner admits later needs
+// nothing from the owner. On disk, each edge encrypts them with its own identity. docs/decisions/0024 has the reasons.
+
+import { LRUCache } from 'lru-cache'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { Question } from '../cache/edge-messages.ts'
+import type { ReplicatedValues } from '../cache/replicated-values.ts'
+import type { StoredValue, ValueStore } from '../cache/value-store.ts'
+import { noSecrets, type SecretValues } from './options-file.ts'
+import { parseSecret, type SiteSecret, signerOfSecret } from './site-secret.ts'
+
+/** Encryption for this edge alone. */
+export interface OwnSeal {
+  readonly seal: (text: Uint8Array) => Uint8Array
+  /** Fault bytes/malformed. */
+  readonly open: (box: Uint8Array) => Uint8Array
+}
+
+/** No label has a space. */
+const ending = ' secrets'
+/** Where the secrets of a site are among the values of all sites. */
+export const secretSite = (label: string): string => label + ending
+export const isSecretSite = (site: string): boolean => site.endsWith(ending)
+const storeKey = 'all'
+/** Secrets of a site. */
+const secretsMax = 64
+const sitesMax = 1000
+/** How long an edge uses what it has read. */
+const freshMs = 10_000
+/** The clocks of owners and edges may differ by this. */
+const aheadMsMax = 300_000
+/** Signatures that were checked: each takes a millisecond. */
+const checkedMax = 4096
+
+/** Whether the present owner of the name signed a secret; undefined for an expired name, which may be renewed. */
+type Check = (label: string, secret: SiteSecret) => boolean | undefined
+
+/** `ownerOf` returns a lower-case address. */
+export function createSecretCheck(ownerOf: (label: string) => string | undefined): Check {
+  const signers = new LRUCache<string, string>({ max: checkedMax })
+  return (label, secret) => {
+    const owner = ownerOf(label)
+    if (owner === undefined) return undefined
+    const text = JSON.stringify([label, secret])
+    const signer = signers.get(text) ?? signerOfSecret(label, secret) ?? 'nobody'
+    signers.set(text, signer)
+    return signer === owner
+  }
+}
+
+/**
+ * Encrypts the secrets in `store`, and accepts from other edges only what the owner signed. An older value never
+ * replaces a newer one, whatever version the other edge states.
+ */
+export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned: Check): ValueStore {
+  const get = async (site: string, key: string): Promise<StoredValue | undefined> => {
+    const found = await store.get(site, key)
+    try {
+      return found?.value && { ...found, value: open(found.value) }
+    } catch (error) {
+      // The identity of this edge was replaced. Other edges have the secrets.
+      if (isFault(error)) return undefined
+      throw error
+    }
+  }
+  const sealed = async (site: string, key: string, value: StoredValue): Promise<StoredValue> => {
+    const label = site.slice(0, -ending.length)
+    const all = merge(decode((await get(site, key))?.value), decode(value.value), one => isSigned(label, one))
+    return { ...value, value: seal(encode(all)), expiresAt: undefined }
+  }
+  return {
+    get: (site, key) => (isSecretSite(site) ? get(site, key) : store.get(site, key)),
+    put: (site, key, value) =>
+      isSecretSite(site)
+        ? sealed(site, key, value).then(all => store.put(site, key, all))
+        : store.put(site, key, value),
+    swap: (site, key, expected, value) =>
+      isSecretSite(site)
+        ? sealed(site, key, value).then(all => store.swap(site, key, expected, all))
+        : store.swap(site, key, expected, value),
+    list: (site, range) => store.list(site, range),
+    sites: () => store.sites(),
+    close: () => store.close(),
+  }
+}
+
+/**
+ * Whether an edge may ask this although its owner does not admit it: one that stores secrets from before gives them to
+ * those that are admitted now. It can invent none, as they are signed, and learns none.
+ */
+export function mayHandOver(site: string, kind: Question['kind']): boolean {
+  return isSecretSite(site) && (kind === 'put' || kind === 'list')
+}
+
+/** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */
+function merge(
+  own: readonly SiteSecret[],
+  others: readonly SiteSecret[],
+  isSigned: (secret: SiteSecret) => boolean | undefined,
+): SiteSecret[] {
+  const newest = new Map(own.map(secret => [secret.key, secret]))
+  for (const secret of others) {
+    const before = newest.get(secret.key)
+    const isValid = isSigned(secret)
+    const isNewer = before === undefined || before.at < secret.at || isSigned(before) === false
+    if (isValid ? isNewer : isValid === undefined && before === undefined) newest.set(secret.key, secret)
+  }
+  const [removed, used] = [true, false].map(isRemoved =>
+    [...newest.values()].filter(({ value }) => (value === null) === isRemoved).sort((a, b) => a.at - b.at),
+  )
+  return [...used!, ...removed!.reverse()].slice(0, secretsMax)
+}
+
+const encode = (secrets: readonly SiteSecret[]): Uint8Array => utf8(JSON.stringify(secrets))
+
+function decode(bytes: Uint8Array | undefined): SiteSecret[] {
+  try {
+    const all: unknown = JSON.parse((bytes && fromUtf8(bytes)) ?? '[]')
+    return Array.isArray(all) ? all.slice(0, secretsMax).flatMap(one => parseSecret(one) ?? []) : []
+  } catch {
+    return []
+  }
+}
+
+export interface SiteSecrets {
+  /** At most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
+  of(label: string): SecretValues | Promise<SecretValues>
+  /** Names and dates. */
+  list(label: string): Promise<{ key: string; at: number }[]>
+  /** Faults: publish/refused, net/unreachable, store/full. */
+  set(label: string, json: unknown): Promise<void>
+}
+
+/**
+ * Reads the secrets of a site at most once in `freshMs`, for all callers. While they cannot be read, the last ones
+ * count. `read` throws Faults, or returns undefined if no edge that answers has any.
+ */
+export function cacheSecrets(
+  read: (label: string) => Promise<SecretValues | undefined>,
+  now: () => number,
+  freshMs: number,
+): { readonly of: SiteSecrets['of']; readonly forget: (label: string) => void } {
+  const known = new LRUCache<string, { readonly secrets: SecretValues; readonly readAt: number }>({
+    max: sitesMax,
+  })
+  const reads = createSingleFlight<SecretValues>()
+  const refresh = async (label: string): Promise<SecretValues> => {
+    try {
+      const secrets = (await read(label)) ?? known.get(label)?.secrets ?? noSecrets
+      known.set(label, { secrets, readAt: now() })
+      return secrets
+    } catch (cause) {
+      if (!isFault(cause)) throw cause
+      const last = known.get(label)
+      if (last !== undefined) return last.secrets
+      throw new Fault('function/unavailable', `this edge cannot read the secrets of ${label}`, { cause })
+    }
+  }
+  return {
+    of(label) {
+      const last = known.get(label)
+      if (last !== undefined && now() - last.readAt < freshMs) return last.secrets
+      return reads.join(label, () => refresh(label))
+    },
+    forget: label => known.delete(label),
+  }
+}
+
+export function createSiteSecrets(
+  values: Pick<ReplicatedValues, 'get' | 'change'>,
+  isSigned: Check,
+  now: () => number,
+): SiteSecrets {
+  const read = async (label: string): Promise<SiteSecret[] | undefined> => {
+    const found = await values.get(secretSite(label), storeKey)
+    return found && decode(found.value).filter(one => isSigned(label, one))
+  }
+  const readValues = async (label: string): Promise<SecretValues | undefined> => {
+    const all = await read(label)
+    return all && valuesOf(all)
+  }
+  const { of, forget } = cacheSecrets(readValues, now, freshMs)
+  return {
+    of,
+    list: async label =>
+      ((await read(label)) ?? []).filter(({ value }) => value !== null).map(({ key, at }) => ({ key, at })),
+    async set(label, json) {
+      const secret = parseSecret(json)
+      if (secret === undefined) throw refused('it is malformed')
+      if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
+      if (secret.at > now() + aheadMsMax)
+        throw refused('its date is in the future: is one of the clocks wrong?')
+      await values.change(secretSite(label), storeKey, current => {
+        const before = decode(current?.value)
+        const last = before.find(({ key }) => key === secret.key)
+        if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
+          if (last.signature === secret.signature) return undefined
+          throw refused(`${secret.key} was changed later, at ${new Date(last.at).toISOString()}`)
+        }
+        const all = merge(before, [secret], one => isSigned(label, one))
+        if (!all.includes(secret)) throw refused(`${label} has ${secretsMax} secrets already`)
+        return { value: encode(all), metadata: undefined, expiresAt: undefined }
+      })
+      forget(label)
+    },
+  }
+}
+
+function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
+  const present = secrets.filter(({ value }) => value !== null).sort((a, b) => (a.key < b.key ? -1 : 1))
+  if (present.length === 0) return noSecrets
+  return {
+    version: present.map(({ key, at }) => `${key} ${at}`).join(),
+    values: Object.fromEntries(present.map(({ key, value }) => [key, value!])),
+  }
+}
+
+function refused(why: string): Fault {
+  return new Fault('publish/refused', `the secret was not stored: ${why}`)
+}

@@ -1,0 +1,49 @@
+// Finds the application of a name: the published folder of the name contains its description.
+
+import { LRUCache } from 'lru-cache'
+import { isFault } from '../../base/fault.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { SiteFiles } from '../functions/load-program.ts'
+import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
+
+export interface PublishedApplication {
+  /** CID of the published folder. */
+  readonly root: string
+  readonly application: Application
+}
+
+/** Undefined for a name without an application. Faults of reading content. */
+export type FindApplication = (name: string, signal: AbortSignal) => Promise<PublishedApplication | undefined>
+
+const applicationsMax = 1000
+
+export function createApplications(network: Network, files: SiteFiles): FindApplication {
+  const known = new LRUCache<string, Application | 'none'>({ max: applicationsMax })
+  return async (name, signal) => {
+    const entry = network.name(name)
+    const root = entry && network.rootOf(entry)
+    if (root === undefined) return undefined
+    let application = known.get(root)
+    if (application === undefined) {
+      application = await read(files, root, signal)
+      known.set(root, application)
+    }
+    return application === 'none' ? undefined : { root, application }
+  }
+}
+
+async function read(files: SiteFiles, root: string, signal: AbortSignal): Promise<Application | 'none'> {
+  try {
+    const found = await files.read(
+      root,
+      applicationFile,
+      { bytesMax: applicationBytesMax, filesMax: 1 },
+      signal,
+    )
+    const bytes = found.get(applicationFile)
+    return bytes === undefined ? 'none' : parseApplication(Buffer.from(bytes).toString('utf8'))
+  } catch (error) {
+    if (isFault(error, 'bytes/malformed') || isFault(error, 'bytes/too-large')) return 'none'
+    throw error
+  }
+}

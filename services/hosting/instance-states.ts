@@ -1,0 +1,77 @@
+// Which machines run an application now, as they say themselves.
+//
+// Machines before this one in the list decide whether it has to run the application; an edge that forwards requests
+// needs a running one. Both ask only while they need to know.
+
+import { LRUCache } from 'lru-cache'
+import { type AppResponse, appsPath } from '../../base/api/hosting.ts'
+import { isFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { requestEdge } from '../../base/io/edge-client.ts'
+import type { LiveEdge } from '../../daemon/live-edges.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { InstanceState } from './placement.ts'
+
+export interface InstanceStates {
+  /** Queries the machines that are alive, each at most once a second. Never rejects. */
+  refresh(name: string, machines: readonly string[]): Promise<void>
+  /** Undefined for machines that are not alive or do not answer. */
+  answerOf(name: string, peer: string): AppResponse | undefined
+  stateOf(name: string, peer: string): InstanceState | undefined
+  /** A request to the machine failed. */
+  failed(name: string, peer: string): void
+}
+
+const appsMax = 1000
+const intervalMs = 1000
+const timeoutMs = 2000
+/** A machine that misses one question still counts as running. */
+const validMs = 6000
+
+interface Known {
+  readonly answers: Map<string, { answer: AppResponse; at: number }>
+  readonly questions: Map<string, { done: Promise<void>; at: number }>
+}
+
+export function createInstanceStates(
+  network: Pick<Network, 'members' | 'overlay'>,
+  own: (name: string) => AppResponse,
+): InstanceStates {
+  const apps = new LRUCache<string, Known>({ max: appsMax })
+  const liveEdge = (peer: string): LiveEdge | undefined => network.members().find(edge => edge.peer === peer)
+  const ask = async (name: string, edge: LiveEdge, { answers }: Known): Promise<void> => {
+    try {
+      const answer = await requestEdge<AppResponse>(edge, `${appsPath}/${name}`, { timeoutMs })
+      answers.set(edge.peer, { answer, at: realClock.now() })
+    } catch (error) {
+      if (!isFault(error)) throw error
+    }
+  }
+  const answerOf = (name: string, peer: string): AppResponse | undefined => {
+    if (peer === network.overlay.peer) return own(name)
+    const found = apps.get(name)?.answers.get(peer)
+    const isValid = found !== undefined && realClock.now() < found.at + validMs
+    return isValid && liveEdge(peer) !== undefined ? found.answer : undefined
+  }
+  return {
+    answerOf,
+    stateOf: (name, peer) => answerOf(name, peer)?.state,
+    async refresh(name, machines) {
+      const now = realClock.now()
+      const known = apps.get(name) ?? { answers: new Map(), questions: new Map() }
+      apps.set(name, known)
+      const asked = machines.map(peer => {
+        const edge = peer === network.overlay.peer ? undefined : liveEdge(peer)
+        const before = known.questions.get(peer)
+        if (edge === undefined || (before !== undefined && now < before.at + intervalMs)) return before?.done
+        const done = ask(name, edge, known)
+        known.questions.set(peer, { done, at: now })
+        return done
+      })
+      await Promise.all(asked)
+    },
+    failed(name, peer) {
+      apps.get(name)?.answers.delete(peer)
+    },
+  }
+}

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { settingsFrom } from '../../../config/merge-settings.ts'
+import type { Network } from '../../../daemon/live-network.ts'
+import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import type { Application } from '../application.ts'
+import type { InstanceState } from '../placement.ts'
+import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
+
+const folder = await mkdtemp(join(tmpdir(), 'inxt-app-origin-'))
+const socket = join(folder, 'app')
+const server = createServer((request, response) => response.end(`${request.headers.host}${request.url}`))
+server.listen(socket)
+await once(server, 'listening')
+after(async () => {
+  server.close()
+  await rm(folder, { recursive: true })
+})
+
+const request: OriginRequest = {
+  method: 'GET',
+  path: '/a?b',
+  fields: [],
+  body: undefined,
+  upgrade: undefined,
+  client: '192.0.2.1',
+  signal: new AbortController().signal,
+}
+
+test('requests go to the nearest machine that runs the application, and to the next one if it has left', async () => {
+  const running = new Map<string, InstanceState>([
+    ['gone', 'running'],
+    ['self', 'running'],
+  ])
+  const failed: string[] = []
+  const requests: string[] = []
+  const options: AppOriginOptions = {
+    settings: settingsFrom([]),
+    network: { members: () => [], overlay: { peer: 'self', rttMs: () => -1 } } as unknown as Network,
+    find: async name =>
+      name === 'myapp'
+        ? { root: 'r', application: { machines: ['gone', 'self'] } as unknown as Application }
+        : undefined,
+    states: {
+      refresh: async () => {},
+      answerOf: () => undefined,
+      stateOf: (_, peer) => running.get(peer),
+      failed: (_, peer) => failed.push(peer),
+    },
+    keys: {} as AppOriginOptions['keys'],
+    socketOf: () => socket,
+    onRequest: name => requests.push(name),
+  }
+  const origin = createAppOrigin('myapp', options)
+  const answer = await origin.request(request)
+  assert('status' in answer)
+  let text = ''
+  for await (const bytes of answer.body) text += Buffer.from(bytes).toString()
+  assert.equal(text, 'myapp/a?b')
+  assert.deepEqual([failed, requests], [['gone'], ['myapp']])
+  running.clear()
+  // `busy` may be tried again at once; `down` would not.
+  assert.partialDeepStrictEqual(await origin.request(request), { failure: 'busy' })
+  await origin.close()
+  const missing = createAppOrigin('other', options)
+  assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
+})

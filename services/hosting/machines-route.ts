@@ -1,0 +1,201 @@
+// GET /v1/machines: the machines for hire that fit, and some others, as this edge finds them in the P-Grid.
+
+import { LRUCache } from 'lru-cache'
+import type { MachinesResponse, MeasuredMachine } from '../../base/api/hosting.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { networkOf } from '../../base/ip-address.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import type { LiveEdge } from '../../daemon/live-edges.ts'
+import type { Network } from '../../daemon/live-network.ts'
+import type { Route } from '../../edge/dependencies.ts'
+import { distanceMs } from '../../overlay/coordinates/coordinate.ts'
+import { type FoundOffer, searchOffers } from '../../overlay/offers/find-machines.ts'
+import { decodeEarlierOffer, earlierPrefix, type MachineOffer } from '../../overlay/offers/offer.ts'
+import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
+
+export interface MachineFacts {
+  readonly countryOf: (peer: string) => string | undefined
+  /** 0 to 1. */
+  readonly scoreOf: (peer: string) => number
+  readonly measured: (peer: string) => Promise<MeasuredMachine | undefined>
+  /** A steady clock in ms. */
+  readonly now: () => number
+}
+
+/** Machines of a response, unless the query has a limit. Edges of commit 0013560 had this limit too. */
+const machinesMax = 10_000
+const answerMs = 1000
+const answersMax = 10
+/** A question costs other edges up to some 60 requests. */
+const requests = { perS: 5, burst: 50, clientsMax: 8192 }
+/** Nearest machines whose measurements are read. */
+const measuredMax = 24
+/** Edges that store a site, for the distance to it. */
+const nearMax = 3
+
+export function createMachinesRoute(network: Network, facts: MachineFacts): Route {
+  const limiter = new RateLimiter(requests)
+  const answers = new LRUCache<string, { readonly at: number; readonly machines: Promise<Machine[]> }>({
+    max: answersMax,
+  })
+  const readEarlier = createEarlierOffers(network, facts.now)
+  return {
+    bytesMax: 0,
+    async answer({ query, client }) {
+      const now = facts.now()
+      const key = query.toString()
+      let answer = answers.get(key)
+      if (answer === undefined || now > answer.at + answerMs) {
+        if (!limiter.take(networkOf(client, 32), now))
+          throw new Fault('net/limited', 'this client asked for machines too often')
+        answer = { at: now, machines: findMachines(network, facts, readEarlier, questionOf(query)) }
+        answers.set(key, answer)
+      }
+      const json: MachinesResponse = { machines: await answer.machines }
+      return { status: 200, json }
+    },
+  }
+}
+
+interface Question {
+  readonly needs: Needs
+  readonly near: string | null
+  readonly limit: number
+}
+
+/** Fault input/invalid. */
+export function questionOf(query: URLSearchParams): Question {
+  const amount = (name: string): number | undefined => {
+    const text = query.get(name)
+    if (text === null) return undefined
+    if (/^\d{1,15}(\.\d{1,9})?$/.test(text)) return Number(text)
+    throw new Fault('input/invalid', `${name} must be a number`)
+  }
+  const countries = query.getAll('country')
+  if (!countries.every(country => /^[A-Z]{2}$/.test(country)))
+    throw new Fault('input/invalid', 'country must have two capital letters')
+  const needs = {
+    processors: amount('cpu') ?? 0,
+    memoryBytes: amount('memory') ?? 0,
+    countries,
+    bytesPerS: amount('bandwidth'),
+    priceMaxInxt: amount('price'),
+  }
+  return { needs, near: query.get('near'), limit: Math.min(machinesMax, amount('limit') ?? machinesMax) }
+}
+
+async function findMachines(
+  network: Network,
+  facts: MachineFacts,
+  readEarlier: () => Promise<ReadonlyMap<string, MachineOffer>>,
+  { needs, near, limit }: Question,
+): Promise<Machine[]> {
+  const rttOf = distanceFrom(network, near)
+  // Without those whose ports are closed, or that others exclude.
+  const edges = new Map(network.liveEdges().map(edge => [edge.peer, edge]))
+  const machineOf = (peer: string, offer: MachineOffer | FoundOffer): Machine | undefined => {
+    const edge = edges.get(peer)
+    if (edge === undefined) return undefined
+    const { processors: cpu, memoryBytes, cpuHourInxt, gbMonthInxt } = offer
+    const common = { peer, edge: edge.address, cpu, memoryBytes, cpuHourInxt, gbMonthInxt }
+    const seen = {
+      country: facts.countryOf(peer) ?? null,
+      rttMs: rttOf(peer),
+      reputation: facts.scoreOf(peer),
+    }
+    if (!('architecture' in offer)) return { ...common, ...seen }
+    const { diskBytes, bytesPerS, architecture } = offer
+    return { ...common, ...seen, diskBytes, bytesPerS, architecture }
+  }
+  const fits = (machine: Machine | undefined): boolean =>
+    machine !== undefined && misfit(machine, needs) === undefined
+  const { processors, memoryBytes, bytesPerS = 0, countries = [] } = needs
+  const isAsked = Math.max(processors, memoryBytes, bytesPerS, countries.length) > 0
+  const nearest = (): readonly string[] => nearestCountries([...edges.values()], facts.countryOf, rttOf)
+  const found = await searchOffers(network.overlay.records.between, {
+    needs,
+    countries: countries.length > 0 ? countries : isAsked ? nearest() : [],
+    wanted: limit,
+    fits: offer => fits(machineOf(offer.peer, offer)),
+  })
+  const offers = new Map<string, MachineOffer | FoundOffer>(await readEarlier())
+  for (const offer of found) offers.set(offer.peer, offer)
+  const machines = [...offers].flatMap(([peer, offer]) => machineOf(peer, offer) ?? []).sort(byDistance)
+  const fitting = machines.filter(fits).slice(0, limit)
+  const others = machines.filter(machine => !fits(machine)).slice(0, limit)
+  const withMeasured = async (machine: Machine, place: number): Promise<Machine> => {
+    const measured = place < measuredMax ? await facts.measured(machine.peer) : undefined
+    return measured === undefined ? machine : { ...machine, measured }
+  }
+  return Promise.all([...fitting, ...others].map(withMeasured))
+}
+
+/** Countries with edges, that of the nearest one first; '' for edges that state none. */
+export function nearestCountries(
+  edges: readonly Pick<LiveEdge, 'peer'>[],
+  countryOf: MachineFacts['countryOf'],
+  rttOf: (peer: string) => number | null,
+): readonly string[] {
+  const times = new Map<string, number>()
+  for (const { peer } of edges) {
+    const country = countryOf(peer) ?? ''
+    times.set(country, Math.min(times.get(country) ?? Infinity, rttOf(peer) ?? Number.MAX_VALUE))
+  }
+  return [...times].sort(([, a], [, b]) => a - b).map(([country]) => country)
+}
+
+/** To the nearest of the edges that store the site, or from this edge if none is given. Null if unknown. */
+function distanceFrom(network: Network, site: string | null): (peer: string) => number | null {
+  const { overlay } = network
+  if (site === null) return peer => overlay.rttMs(peer) ?? null
+  const name = network.name(site)
+  const root = name && network.rootOf(name)
+  if (root === undefined) throw new Fault('name/invalid', `${site} is no published site`)
+  const edges = network.responsibleEdges(root, nearMax)
+  return peer => {
+    const times = edges.flatMap(edge => distanceBetween(network, edge.peer, peer) ?? [])
+    return times.length === 0 ? null : Math.min(...times)
+  }
+}
+
+/** Predicted round trip in ms; undefined if unknown. */
+export function distanceBetween(
+  { overlay }: Pick<Network, 'overlay'>,
+  from: string,
+  to: string,
+): number | undefined {
+  if (from === to) return 0
+  const [a, b] = [overlay.coordinateOf(from), overlay.coordinateOf(to)]
+  return a && b && distanceMs(a.base.point, b.base.point)
+}
+
+/** Offers that machines of earlier versions publish are in no order that helps, so some are read at once. */
+const earlierMax = 1000
+const earlierPerS = 100
+
+/** By peer. Read again after a time in proportion to their number. */
+function createEarlierOffers({ overlay }: Pick<Network, 'overlay'>, now: () => number) {
+  let [offers, nextAt] = [
+    Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map()),
+    Number.NEGATIVE_INFINITY,
+  ]
+  const read = async (): Promise<ReadonlyMap<string, MachineOffer>> => {
+    const records = await overlay.records.range(earlierPrefix, earlierMax)
+    nextAt = now() + Math.max(answerMs, (1000 * records.length) / earlierPerS)
+    return new Map(
+      records.flatMap(({ publisher, value }) => {
+        try {
+          return [[publisher, decodeEarlierOffer(value)] as const]
+        } catch (error) {
+          if (isFault(error)) return []
+          throw error
+        }
+      }),
+    )
+  }
+  return (): typeof offers => {
+    if (now() < nextAt) return offers
+    nextAt = Number.POSITIVE_INFINITY
+    return (offers = read())
+  }
+}

@@ -1,0 +1,73 @@
+// Both ends of the connection of secure-channel.ts.
+
+import { connect as connectSocket } from 'node:net'
+import { type Duplex, duplexPair } from 'node:stream'
+import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tls'
+import { http } from '../../base/io/node-http.ts'
+
+export const channelProtocol = 'inxt-app'
+/** With a key of 32 random bytes that is used once. */
+const tls = {
+  ciphers: 'PSK-AES256-GCM-SHA384:PSK-CHACHA20-POLY1305',
+  minVersion: 'TLSv1.2',
+  maxVersion: 'TLSv1.2',
+} as const
+
+export interface ChannelTarget {
+  readonly host: string
+  readonly port: number
+  readonly path: string
+  readonly authorization: string
+  readonly key: Uint8Array
+  readonly timeoutMs: number
+}
+
+export async function connectChannel(target: ChannelTarget): Promise<TLSSocket> {
+  const socket = await upgrade(target)
+  return new Promise((resolve, reject) => {
+    const pskCallback = () => ({ psk: target.key, identity: channelProtocol })
+    const secure = connectTls({ socket, ...tls, pskCallback, checkServerIdentity: () => undefined })
+    secure.once('secureConnect', () => resolve(secure.off('error', reject)))
+    secure.once('error', reject)
+  })
+}
+
+function upgrade({ host, port, path, authorization, timeoutMs }: ChannelTarget): Promise<Duplex> {
+  const headers = { connection: 'upgrade', upgrade: channelProtocol, authorization }
+  const request = http.request({ host, port, path, headers, timeout: timeoutMs, agent: false })
+  return new Promise((resolve, reject) => {
+    request.once('upgrade', (_, socket, head) => {
+      socket.setTimeout(0)
+      if (head.length > 0) socket.unshift(head)
+      resolve(socket)
+    })
+    request.once('response', response => {
+      response.resume()
+      reject(new Error(`the machine answers with status ${response.statusCode}`))
+    })
+    request.once('timeout', () => request.destroy(new Error('the machine does not answer')))
+    request.once('error', reject)
+    request.end()
+  })
+}
+
+/** The other end: `outside` has the encrypted bytes, `secure` what they contain. Both end together. */
+export function acceptConnection(key: Uint8Array): { readonly outside: Duplex; readonly secure: TLSSocket } {
+  const [outside, inside] = duplexPair()
+  // The types lack `pskCallback` here.
+  const options = { isServer: true, ...tls, pskCallback: () => key } as TLSSocketOptions
+  const secure = new TLSSocket(inside, options)
+  secure.on('error', () => outside.destroy()).on('close', () => outside.destroy())
+  outside.on('error', () => {}).on('close', () => secure.destroy())
+  return { outside, secure }
+}
+
+/** Passes what the connection contains on to a Unix socket. Returns the stream of encrypted bytes. */
+export function channelTo(socketPath: string, key: Uint8Array): Duplex {
+  const { outside, secure } = acceptConnection(key)
+  const application = connectSocket({ path: socketPath, allowHalfOpen: true })
+  secure.pipe(application).pipe(secure)
+  application.on('error', () => secure.destroy())
+  secure.on('close', () => application.destroy())
+  return outside
+}
