@@ -43,7 +43,7 @@ export type PeerReport = {
   readonly unanswered: number
   /** Answers with wrong data; 3 stands for more, too. */
   readonly wrong: number
-  /** Ports that clients need and cannot reach, as bits; `daemon/reachability/` defines them. */
+  /** Ports that clients need and cannot reach, as bits; `reputation/port-observers.ts` defines them. */
   readonly closedPorts: number
   /** The result of an audit, which is hidden at first (`reputation/audit-rounds.ts`). */
   readonly audit?: AuditResult | undefined

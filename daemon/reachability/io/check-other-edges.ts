@@ -7,11 +7,6 @@
 import { realClock } from '../../../base/io/clock.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { decodeReport } from '../../../overlay/records/value-formats.ts'
-import type { EdgeContext } from '../../edge-context.ts'
-import { startInterval } from '../../io/interval.ts'
-import type { LiveEdge } from '../../live-edges.ts'
-import type { Network } from '../../live-network.ts'
-import type { Reports } from '../../reputation/publish-reports.ts'
 import {
   bitsOf,
   type CheckedPort,
@@ -19,7 +14,12 @@ import {
   closedPorts,
   closedPortsIn,
   createRing,
-} from '../port-observers.ts'
+} from '../../../overlay/reputation/port-observers.ts'
+import type { EdgeContext } from '../../edge-context.ts'
+import { startInterval } from '../../io/interval.ts'
+import type { LiveEdge } from '../../live-edges.ts'
+import type { Network } from '../../live-network.ts'
+import type { Reports } from '../../reputation/publish-reports.ts'
 import { reachesDns, reachesTcp } from './probe-port.ts'
 
 const checkMs = 8_000

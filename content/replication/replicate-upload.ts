@@ -6,11 +6,10 @@
 // has everything, is replaced by the next one.
 
 import { isFault } from '../../base/fault.ts'
-import type { PeerId } from '../../overlay/peer-id.ts'
 
-export interface InvitationOptions<Edge extends { readonly peer: PeerId }> {
+export interface InvitationOptions<Edge extends { readonly peer: string }> {
   /** This edge, which has the upload. */
-  readonly self: PeerId
+  readonly self: string
   /** Number of edges that are responsible for a root. */
   readonly replicas: number
   readonly live: () => readonly Edge[]
@@ -43,7 +42,7 @@ const intervalsMax = 600
 const sparesMax = 5
 
 /** Returns when enough edges store the root, or none is left to ask. Never rejects with a Fault. */
-export async function inviteEdges<Edge extends { readonly peer: PeerId }>(
+export async function inviteEdges<Edge extends { readonly peer: string }>(
   options: InvitationOptions<Edge>,
   { name, root }: Upload,
   authorization: string,
@@ -52,8 +51,8 @@ export async function inviteEdges<Edge extends { readonly peer: PeerId }>(
   const providersOf = (cid: string | undefined): Promise<readonly Edge[]> =>
     cid === undefined ? Promise.resolve([]) : options.providers(cid).catch(noneForFault)
   const [holder] = (await providersOf(options.rootOfName(name))).filter(({ peer }) => peer !== self)
-  const asked = new Set<PeerId>([self])
-  const accepted = new Set<PeerId>()
+  const asked = new Set<string>([self])
+  const accepted = new Set<string>()
   for (let i = 0; i < intervalsMax; i++) {
     const order = options.responsible(root, replicas + sparesMax)
     const isResponsible = order.slice(0, replicas).some(({ peer }) => peer === self)
@@ -73,7 +72,7 @@ export async function inviteEdges<Edge extends { readonly peer: PeerId }>(
   }
 }
 
-async function accepts<Edge extends { readonly peer: PeerId }>(
+async function accepts<Edge extends { readonly peer: string }>(
   { ask, pause, onRefused }: InvitationOptions<Edge>,
   edge: Edge,
   authorization: string,

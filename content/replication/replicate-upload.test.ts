@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import type { PeerId } from '../../overlay/peer-id.ts'
 import { type InvitationOptions, inviteEdges } from './replicate-upload.ts'
 
 interface Edge {
-  readonly peer: PeerId
+  readonly peer: string
 }
 
-const self = 'self' as PeerId
+const self = 'self'
 
 interface World {
   /** In the order of their responsibility for the new root. */
@@ -33,7 +32,7 @@ async function askedIn({
   const asked: string[] = []
   const acceptedAt = new Map<string, number>()
   let now = 0
-  const all = edges.map((peer): Edge => ({ peer: peer as PeerId }))
+  const all = edges.map((peer): Edge => ({ peer: peer }))
   const live = (): Edge[] => all.filter(({ peer }) => !(dying.includes(peer) && acceptedAt.has(peer)))
   const options: InvitationOptions<Edge> = {
     self,
@@ -76,7 +75,7 @@ test('asks other edges until enough store an upload', async () => {
 
 test('repeats the request until the edge has read the registration of the name', async () => {
   let attempts = 0
-  const edges: Edge[] = [{ peer: self }, { peer: 'a' as PeerId }]
+  const edges: Edge[] = [{ peer: self }, { peer: 'a' }]
   await inviteEdges(
     {
       self,

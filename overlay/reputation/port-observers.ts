@@ -4,7 +4,7 @@
 // the network, and every edge knows whose reports count. A majority of an edge's observers must agree that a port is
 // closed: a single edge with a fault of its own, or a dishonest one, excludes nobody.
 
-import type { PeerId } from '../../overlay/peer-id.ts'
+import type { PeerId } from '../peer-id.ts'
 
 const observersMax = 3
 
@@ -28,13 +28,13 @@ export interface Ring {
 
 export function createRing(peers: readonly PeerId[]): Ring {
   const sorted = peers.toSorted()
-  const places = new Map(sorted.map((peer, i) => [peer, i]))
+  const positions = new Map(sorted.map((peer, i) => [peer, i]))
   const count = Math.min(observersMax, Math.max(0, sorted.length - 1))
   const beside = (peer: PeerId, direction: 1 | -1): PeerId[] => {
-    const at = places.get(peer)
+    const at = positions.get(peer)
     if (at === undefined) return []
     const steps = Array.from({ length: count }, (_, i) => at + direction * (i + 1))
-    return steps.map(place => sorted[(place + sorted.length) % sorted.length]!)
+    return steps.map(step => sorted[(step + sorted.length) % sorted.length]!)
   }
   return { observersOf: peer => beside(peer, 1), observedBy: peer => beside(peer, -1) }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PeerId } from '../../overlay/peer-id.ts'
-import { decodeReport, encodeReport } from '../../overlay/records/value-formats.ts'
+import type { PeerId } from '../peer-id.ts'
+import { decodeReport, encodeReport } from '../records/value-formats.ts'
 import { bitsOf, type CheckedPort, closedPorts, closedPortsIn, createRing } from './port-observers.ts'
 
 const peers = ['c', 'a', 'e', 'b', 'd'] as PeerId[]
