@@ -14,13 +14,15 @@ export const cacheSettings = {
     min: 1,
     max: 10_000,
     description:
-      'Maximum number of concurrent requests to one origin; further ones wait. Long responses do not count.',
-    advice: 'A small server accepts some hundred.',
+      'Maximum number of concurrent requests to one origin. Further requests wait. ' +
+      'Long-running responses do not count.',
+    advice: 'Lower it if origins are small servers that accept few connections.',
   },
   'origin.passHost': {
     ...onOff,
     default: 'off',
-    description: 'Whether the origin of --origin gets the Host of the visitor instead of its own name.',
+    description:
+      "Whether the server given with --origin receives the visitor's Host header instead of its own name.",
     advice: 'Turn it on if the origin serves several hosts or builds URLs from Host.',
   },
   'origin.connectMs': {
@@ -61,7 +63,8 @@ export const cacheSettings = {
     min: 1,
     max: 100_000,
     description:
-      'Concurrent requests to the origins of one site. Long responses have a separate limit, four times as high.',
+      'Maximum number of concurrent requests to the origins of one site. ' +
+      'Long-running responses have their own limit, four times as high.',
     advice: 'It keeps one site from using all connections of the edge.',
   },
   'origin.ports': {
@@ -77,7 +80,7 @@ export const cacheSettings = {
     unit: 'list',
     pattern: /^$|^[0-9a-fA-F.:]+\/\d{1,3}(,[0-9a-fA-F.:]+\/\d{1,3}){0,63}$/,
     expected: 'networks such as 10.1.0.0/16,fd00::/8, or empty',
-    description: 'Private networks whose addresses are allowed for origins, in addition to public addresses.',
+    description: 'Private networks in which origins may be. Public addresses are always allowed.',
     advice: 'Leave it empty if strangers can publish: otherwise their sites can reach your network.',
   },
   'cache.bytesMax': {
@@ -94,7 +97,7 @@ export const cacheSettings = {
     min: 0,
     max: 1024 * gib,
     description:
-      'Disk space for cached responses of origins with 256 KiB or more. A fifth of the disk stays free.',
+      'Disk space for cached responses of 256 KiB or more. The edge always leaves a fifth of the disk free.',
     advice: 'Raise it if origins have large files. With 0, all cached responses are in memory.',
   },
   'cache.heuristicPercent': {
@@ -103,15 +106,15 @@ export const cacheSettings = {
     min: 0,
     max: 100,
     description:
-      'Lifetime of responses that state none, in percent of the time since their last change (RFC 9111 §4.2.2).',
-    advice: '0 caches only responses that state a lifetime.',
+      'How long a response without a stated lifetime is cached, in percent of the time since Last-Modified.',
+    advice: 'With 0, only responses that state a lifetime are cached (RFC 9111 §4.2.2).',
   },
   'cache.heuristicMaxS': {
     default: 86_400,
     unit: 's',
     min: 0,
     max: 31_536_000,
-    description: 'Maximum lifetime of responses that state none.',
+    description: 'Longest time for which a response without a stated lifetime is cached.',
     advice: 'With the default, a correction is visible after a day at the latest.',
   },
   'cache.setCookie': {
@@ -127,7 +130,6 @@ export const cacheSettings = {
     min: 0,
     max: 31_536_000,
     description: 'How long an expired response is still served while its origin fails.',
-    advice:
-      'The default of a day gives the operator of the origin time for a repair. 0 shows the error at once.',
+    advice: 'The default leaves a day to repair the origin. With 0, visitors see the error at once.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -14,8 +14,9 @@ export const certificateSettings = {
   },
   'certificates.localFolder': {
     ...path,
-    description: 'Folder of the local authority. Empty: a folder of this edge.',
-    advice: 'Set the same folder for edges on one machine, so that browsers need one certificate to trust.',
+    description: 'Folder of the local authority. If it is empty, the edge uses its own data folder.',
+    advice:
+      'Set the same folder for all edges on one machine, so that browsers need to trust only one certificate.',
   },
   'certificates.contact': {
     default: '',
@@ -36,7 +37,7 @@ export const certificateSettings = {
   'certificates.trustFile': {
     ...path,
     description:
-      'PEM file with the root certificates for the connection to the ACME server. Empty: those of Node.js.',
+      'PEM file with the root certificates that verify the ACME server. If it is empty, those of Node.js are used.',
     advice: 'Set it for an ACME server of your own.',
   },
   'certificates.ordersPerHour': {
@@ -44,7 +45,7 @@ export const certificateSettings = {
     unit: 'count',
     min: 1,
     max: 10_000,
-    description: 'Certificates that this edge orders per hour.',
+    description: 'Maximum number of certificates that this edge orders per hour.',
     advice:
       "Stay below the rate limit of the authority. Let's Encrypt allows 300 in three hours per account.",
   },
@@ -53,7 +54,8 @@ export const certificateSettings = {
     unit: 'count',
     min: 1,
     max: 1_000_000,
-    description: 'Certificates and keys sent to one peer per hour.',
+    description:
+      'Maximum number of certificates, with their keys, that this edge sends to one other edge per hour.',
     advice: 'A new edge needs one for each host that it serves.',
   },
   'certificates.checkIntervalMs': {

@@ -15,7 +15,7 @@ export const chainSettings = {
     ...path,
     expected: 'the path of the file that the deployment wrote',
     description: 'File with the addresses of the contracts. An edge does not start without it.',
-    advice: 'It decides to which network the edge belongs.',
+    advice: 'The contracts determine which network the edge belongs to.',
   },
   'chain.snapshots': {
     default: '',
@@ -45,8 +45,8 @@ export const chainSettings = {
   'chain.passphraseFile': {
     ...path,
     expected: 'a path; empty for the environment variable INXT_PASSPHRASE',
-    description: 'File with the pass phrase of the wallet, because an edge starts without a prompt.',
-    advice: 'Make it readable by the edge only: the pass phrase allows spending the funds of the wallet.',
+    description: 'File with the passphrase of the wallet. An edge never prompts for it.',
+    advice: 'Make it readable only by the edge: the passphrase allows spending the funds of the wallet.',
   },
   'chain.stakeInxt': {
     default: 0,
@@ -70,8 +70,9 @@ export const chainSettings = {
     unit: 'blocks',
     min: 0,
     max: 100_000,
-    description: 'Depth at which a block may be used for a proof.',
-    advice: 'Three epochs, after which Ethereum reverts nothing. Use 0 on a development chain.',
+    description: 'Number of blocks after which a block counts as final and may be used for a proof.',
+    advice:
+      'The default is three epochs, after which Ethereum reverts nothing. Use 0 on a development chain.',
   },
   'chain.undoBlocks': {
     default: 96,
@@ -79,7 +80,7 @@ export const chainSettings = {
     min: 1,
     max: 100_000,
     description: 'Number of recent blocks that can be undone when the chain reorganises.',
-    advice: 'Three epochs: by then every block of Ethereum is final.',
+    advice: 'The default is three epochs, after which Ethereum reverts nothing.',
   },
   'chain.beacon': {
     default: '',

@@ -6,7 +6,7 @@ export const clientSettings = {
   'clients.map': {
     ...path,
     description: 'File that assigns client networks to edges, one line "prefix = edges" each.',
-    advice: 'Set it if you know better than measurements where clients should go.',
+    advice: 'Set it to override the measured distances for certain networks.',
   },
   'clients.countries': {
     ...path,
@@ -28,15 +28,16 @@ export const clientSettings = {
     min: 16,
     max: 1_000_000,
     description: 'Number of client networks whose location is kept in memory, about 1 kB each.',
-    advice: 'The default exceeds the networks that use one edge within minutes.',
+    advice: 'Raise it if more networks than this use the edge within a few minutes.',
   },
   'clients.lookupsPerS': {
     default: 10,
     unit: 'count',
     min: 0,
     max: 1000,
-    description: 'Lookups of client locations per second at other edges; 0 turns them off.',
-    advice: 'It bounds the lookups that invented client networks can cause.',
+    description:
+      'Limit of requests per second to other edges for the locations of clients; 0 turns them off.',
+    advice: 'It limits the lookups that queries with forged client networks can cause.',
   },
   'clients.cacheTtlMs': {
     default: 1_800_000,
@@ -51,17 +52,16 @@ export const clientSettings = {
     unit: 'ms',
     min: 1000,
     max: 43_200_000,
-    description: 'Interval at which measured client locations are published. A record lives twice as long.',
-    advice: 'One failed publication leaves no gap.',
+    description: 'Interval at which measured client locations are published.',
+    advice: 'A record lives for two intervals, so one failed publication leaves no gap.',
   },
   'clients.publishMax': {
     default: 256,
     unit: 'count',
     min: 0,
     max: 4096,
-    description:
-      'Number of client networks that are published, those with most handshakes first; 0 publishes none.',
-    advice: 'The default covers most readers in 18 kB of values per hour.',
+    description: 'Maximum number of client networks whose location is published; 0 publishes none.',
+    advice: 'The networks with the most handshakes are chosen. The default publishes 18 kB per hour.',
   },
   'clients.samplesMin': {
     default: 8,

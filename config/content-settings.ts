@@ -25,8 +25,9 @@ export const contentSettings = {
     unit: 'bytes',
     min: 0,
     max: 64 * gib,
-    description: 'Rate at which stored blocks are checked against their hashes; 0 turns it off.',
-    advice: 'The default checks 10 GiB in three hours for 0.1 % of a core and a hundredth of a hard disk.',
+    description:
+      'Bytes per second at which stored blocks are checked against their hashes; 0 turns the check off.',
+    advice: 'The default checks 10 GiB in three hours.',
   },
   'content.replicas': {
     default: 3,
@@ -34,7 +35,8 @@ export const contentSettings = {
     min: 1,
     max: 20,
     description: 'Number of edges assigned to store each site.',
-    advice: 'Three survive the loss of two edges. Use the same value on all edges of a network.',
+    advice:
+      'With three, a site survives the loss of two edges. Use the same value on all edges of a network.',
   },
   'content.siteBytesMax': {
     default: 2 * gib,
@@ -50,7 +52,8 @@ export const contentSettings = {
     min: 10,
     max: 60_000,
     description:
-      'Delay before a slow block is also requested from a second provider, until its latency is known.',
+      'Delay before a slow block is also requested from a second provider. ' +
+      'It applies until the first provider has been measured.',
     advice: 'A block of 256 KiB takes 210 ms at 10 Mbit/s; the default is about twice that.',
   },
   'content.requestsPerProviderMax': {
@@ -58,7 +61,7 @@ export const contentSettings = {
     unit: 'count',
     min: 1,
     max: 256,
-    description: 'Blocks requested from one provider at a time.',
+    description: 'Maximum number of blocks that are requested from one provider at a time.',
     advice: 'The default (2 MiB) fills a link of 160 Mbit/s at a round trip of 100 ms.',
   },
   'content.fetchTimeoutMs': {
@@ -66,7 +69,7 @@ export const contentSettings = {
     unit: 'ms',
     min: 100,
     max: 600_000,
-    description: 'Time without data after which a provider is given up and the next one is used.',
+    description: 'How long a provider may send no data before the edge switches to the next one.',
     advice: 'Raise it if edges are connected by slow links.',
   },
   'content.uploadTtlMs': {
@@ -74,7 +77,7 @@ export const contentSettings = {
     unit: 'ms',
     min: 1000,
     max: 86_400_000,
-    description: 'How long uploaded content is kept before a name on chain refers to it.',
+    description: 'How long an upload is kept while no name on the chain refers to it.',
     advice: 'Raise it if transactions take longer than the default of ten minutes.',
   },
   'content.unreferencedTtlMs': {
@@ -90,7 +93,7 @@ export const contentSettings = {
     unit: 'ms',
     min: 0,
     max: 2_592_000_000,
-    description: 'How long a preview of a site is served before a name refers to it; 0 turns previews off.',
-    advice: 'Use the same value on all edges of a network. The default is seven days.',
+    description: 'How long a preview is served unless it is promoted; 0 turns previews off.',
+    advice: 'Use the same value on all edges of a network.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -8,7 +8,8 @@ export const discoverySettings = {
     unit: 'count',
     min: 0,
     max: 10_000,
-    description: 'Maximum number of services behind routers to which this edge forwards requests.',
+    description:
+      'Maximum number of services behind NAT to which this edge forwards requests through a tunnel.',
     advice: 'Use 0 if your traffic is expensive. The owners of their sites pay for the traffic.',
   },
 } as const satisfies Record<string, SettingDefinition>

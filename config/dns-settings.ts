@@ -23,7 +23,7 @@ export const dnsSettings = {
   },
   'dns.certificateFile': {
     ...path,
-    expected: 'the path of a PEM certificate chain; required if one of the two ports is set',
+    expected: 'the path of a PEM certificate chain; required with dns.tlsPort or dns.httpsPort',
     description: 'Certificate chain for DNS over TLS and HTTPS. The file is read again when it changes.',
     advice: 'Use a certificate for the host name under which clients configure this server.',
   },
@@ -31,16 +31,15 @@ export const dnsSettings = {
     ...path,
     expected: 'the path of the PEM key of that chain',
     description: 'Private key of dns.certificateFile. The file is read again when it changes.',
-    advice: 'Keep it readable by the edge alone; the chain may be public.',
+    advice: 'Make it readable only by the edge.',
   },
   'dns.addressTtlS': {
     default: 30,
     unit: 's',
     min: 0,
     max: 3600,
-    description: 'TTL of the edge addresses in answers: how long clients may keep using a dead edge.',
-    advice:
-      'A lower value moves clients sooner and causes more queries. Clients have three more addresses to try.',
+    description: 'TTL of the edge addresses in answers. Clients may keep trying a dead edge for this long.',
+    advice: 'A lower value moves clients sooner, but causes more queries.',
   },
   'dns.addressesMax': {
     default: 4,
@@ -48,7 +47,7 @@ export const dnsSettings = {
     min: 1,
     max: 16,
     description: 'Number of edge addresses in one answer.',
-    advice: 'Four give a client three alternatives and fit any packet.',
+    advice: 'With four, a client has three alternatives, and the answer fits into any packet.',
   },
   'dns.udpBytesMax': {
     default: 1232,
@@ -56,7 +55,8 @@ export const dnsSettings = {
     min: 512,
     max: 4096,
     description: 'Maximum size of an answer over UDP. Larger answers are truncated and fetched over TCP.',
-    advice: 'The default passes the smallest IPv6 MTU without fragments: 1280 − 40 − 8.',
+    advice:
+      'The default fits the smallest IPv6 MTU (1280 bytes, less 48 for headers), so answers are not fragmented.',
   },
   'dns.answerCacheMax': {
     default: 16_384,
@@ -64,7 +64,7 @@ export const dnsSettings = {
     min: 0,
     max: 1_000_000,
     description: 'Number of encoded answers kept in memory, at most 1,232 bytes each.',
-    advice: 'The default takes 20 MB. An answer from the cache costs a third of a new one, or less.',
+    advice: 'With the default, the cache takes at most 20 MB.',
   },
   'dns.clientSubnet': {
     default: 'use',
@@ -72,14 +72,16 @@ export const dnsSettings = {
     pattern: /^(use|ignore)$/,
     expected: 'use or ignore',
     description: 'Whether edges are selected for the client subnet that a resolver sends (RFC 7871).',
-    advice: 'ignore is more private; clients far from their resolver are then sent to a farther edge.',
+    advice:
+      'With ignore, edges are selected for the address of the resolver, which may be far from the client.',
   },
   'dns.cookieSecret': {
     default: '',
     unit: 'label',
     pattern: /^(|([0-9a-f]{2}){16,64})$/,
     expected: '16 to 64 bytes in lower-case hexadecimal, or empty',
-    description: 'Secret of DNS cookies (RFC 7873). Empty: a random one for each start.',
+    description:
+      'Secret for DNS cookies (RFC 7873). If it is empty, the edge chooses a random one at each start.',
     advice: 'Set the same value on all servers that share one address.',
   },
   'dns.nsid': {
@@ -87,7 +89,7 @@ export const dnsSettings = {
     unit: 'label',
     pattern: /^[\x20-\x7e]{0,128}$/,
     expected: 'up to 128 printable ASCII characters',
-    description: 'Server identifier that clients can request (RFC 5001). Empty: none is sent.',
+    description: 'Server identifier that clients can request (RFC 5001). If it is empty, none is sent.',
     advice: 'Set it to distinguish servers that share one address.',
   },
   'dns.rrl.responsesPerS': {
@@ -96,17 +98,17 @@ export const dnsSettings = {
     min: 0,
     max: 1_000_000,
     description:
-      'Identical UDP responses per second to one /24 or /56 without a valid cookie; 0 for no limit.',
-    advice: 'Resolvers cache, so honest traffic stays far below. NSD has the same default.',
+      'Limit of identical UDP responses per second to one /24 or /56 without a valid cookie; 0 for no limit.',
+    advice: 'Resolvers cache answers, so normal traffic stays far below the limit. NSD has the same default.',
   },
   'dns.rrl.prefixResponsesPerS': {
     default: 0,
     unit: 'count',
     min: 0,
     max: 1_000_000,
-    description: 'All UDP responses per second to one /24 or /56 without a valid cookie; 0 for no limit.',
-    advice:
-      'Off by default, because a large resolver asks for many names. Floods are limited by size in any case.',
+    description:
+      'Limit of all UDP responses per second to one /24 or /56 without a valid cookie; 0 for no limit.',
+    advice: 'It is off by default, because a large resolver asks for many different names.',
   },
   'dns.rrl.slip': {
     default: 1,
@@ -130,9 +132,8 @@ export const dnsSettings = {
     min: 0,
     max: 64,
     description:
-      'Threads that receive and send DNS over UDP; 0 for one with up to 3 cores, and up to 5 with more.',
-    advice:
-      'One thread computes the answers for about five of these. More than one needs the add-on in docs/performance.md.',
+      'Threads for DNS over UDP. 0 is automatic: one thread on up to three cores, otherwise up to five threads.',
+    advice: 'More than one thread needs the UDP add-on (docs/performance.md).',
   },
   'dns.tcpConnectionsMax': {
     default: 1000,
@@ -140,7 +141,7 @@ export const dnsSettings = {
     min: 1,
     max: 100_000,
     description: 'Maximum number of open DNS connections (TCP, TLS, HTTPS).',
-    advice: 'A connection takes about 10 kB: the default takes 10 MB.',
+    advice: 'Each connection takes about 10 kB of memory.',
   },
   'dns.tcpIdleMs': {
     default: 10_000,
@@ -160,9 +161,8 @@ export const dnsSettings = {
   },
   'dns.signingKeysFolder': {
     ...path,
-    expected:
-      'the folder with the keys of the suffix, as `inxt zone keys --make` made it; empty for no signatures',
-    description: 'Folder of the DNSSEC keys that sign the suffix while queries are answered.',
+    expected: 'a folder made by `inxt zone keys --make`, or empty for unsigned answers',
+    description: 'Folder of the DNSSEC keys with which the edge signs answers for the suffix online.',
     advice: 'Set it only if one operator runs all edges: the keys can sign any record of the suffix.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -2,7 +2,7 @@
 
 import type { SettingDefinition } from './setting-definition.ts'
 
-/** a to m of root-servers.net (IANA root hints, 2024): IPv4 first, then IPv6. */
+/** The addresses of a to m.root-servers.net come from IANA's root hints of 2024. IPv4 is listed first. */
 const rootServers = [
   '198.41.0.4,170.247.170.2,192.33.4.12,199.7.91.13,192.203.230.10,192.5.5.241,192.112.36.4,198.97.190.53',
   '192.36.148.17,192.58.128.30,193.0.14.129,199.7.83.42,202.12.27.33',
@@ -16,8 +16,7 @@ export const domainSettings = {
     unit: 'address',
     pattern: /^[0-9a-f.:]{2,45}(,[0-9a-f.:]{2,45}){0,25}$/,
     expected: 'up to 26 IP addresses joined by commas',
-    description:
-      'DNS root servers, from which the delegation of a domain is resolved without another resolver.',
+    description: 'DNS root servers. The edge starts at them to look up the delegation of a domain.',
     advice: 'Change it only for a network with a DNS root of its own.',
   },
   'domains.countMax': {
@@ -25,7 +24,7 @@ export const domainSettings = {
     unit: 'count',
     min: 0,
     max: 200_000,
-    description: 'Number of custom domains that are served, 3 kB each; 0 turns them off.',
+    description: 'Maximum number of domains that are served, at 3 kB of memory each; 0 turns domains off.',
     advice: 'Raise it with the number of domains in the network.',
   },
   'domains.lookupsMax': {
@@ -33,16 +32,17 @@ export const domainSettings = {
     unit: 'count',
     min: 1,
     max: 1000,
-    description: 'Delegation lookups at a time: that many for served domains, and that many for others.',
-    advice: 'Each lookup has one query open.',
+    description:
+      'Maximum number of concurrent delegation lookups. Served and unconfirmed domains each have this limit.',
+    advice: 'Each lookup has one open query at a time.',
   },
   'domains.perMinMax': {
     default: 300,
     unit: 'count',
     min: 1,
     max: 60_000,
-    description: 'Delegation lookups per minute for domains that are not served yet.',
-    advice: 'The default sends 20 queries a second, which is no load for the servers of a registry.',
+    description: 'Limit of delegation lookups per minute for domains that are not served yet.',
+    advice: 'With the default, the edge sends about 20 queries a second.',
   },
   'domains.refreshMinMs': {
     default: 300_000,
@@ -66,7 +66,7 @@ export const domainSettings = {
     min: 100,
     max: 3_600_000,
     description: 'Delay before an unexpected result is checked again. It doubles with each lookup.',
-    advice: 'It is also the first delay for a domain that was registered and is not delegated yet.',
+    advice: 'It is also the first delay for a domain that is claimed but not delegated yet.',
   },
   'domains.graceMs': {
     default: 86_400_000,
@@ -74,6 +74,6 @@ export const domainSettings = {
     min: 0,
     max: 2_592_000_000,
     description: 'How long a domain is still served while the name servers of its parent do not answer.',
-    advice: 'A day bridges an outage.',
+    advice: 'With the default, domains survive an outage of one day at their registry.',
   },
 } as const satisfies Record<string, SettingDefinition>

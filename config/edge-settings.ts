@@ -9,18 +9,18 @@ export const edgeSettings = {
     pattern: /^(silent|fatal|error|warn|info|debug|trace)$/,
     expected: 'silent, fatal, error, warn, info, debug or trace',
     description: 'Minimum severity of logged messages.',
-    advice: 'info logs changes of state, but no clients. Use debug to find the cause of a problem.',
+    advice: 'The level info logs changes of state, but no clients. Use debug to find the cause of a problem.',
   },
   'log.file': {
     ...path,
     expected: 'a path; empty for standard error',
-    description: 'File to which the log is appended. SIGHUP opens it again, as logrotate needs.',
+    description: 'File to which the log is appended. SIGHUP reopens it, for logrotate.',
     advice: 'Leave it empty under systemd or in a container, which collect standard error.',
   },
   'edge.address': {
     ...address,
     default: '127.0.0.1',
-    description: 'IPv4 address that the edge announces to other edges and clients, and where it listens.',
+    description: 'IPv4 address that the edge announces to other edges and to clients. It also listens there.',
     advice: 'Set the public address of the machine. The default serves this machine only.',
   },
   'edge.ipv6': {
@@ -60,7 +60,7 @@ export const edgeSettings = {
     expected: 'an IPv4 address, or empty',
     description: 'Address of the admin interface: dashboard, health checks, metrics and the log level.',
     advice:
-      'Empty means loopback. The interface has no authentication: only operators may reach any other address.',
+      'Empty means loopback. The interface has no authentication, so protect any other address with a firewall.',
   },
   'admin.port': {
     ...port,
@@ -74,7 +74,7 @@ export const edgeSettings = {
     pattern: /^(?=.{1,180}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/,
     expected: 'a domain in lower case, such as inxt.example.org, or a single label',
     description: 'DNS suffix of all registered sites: mysite is reached as mysite.inxt.',
-    advice: 'Use the suffix of the contracts. Below a delegated domain, sites open in every browser.',
+    advice: 'Use the suffix of the contracts. If it is a public domain, sites open in every browser.',
   },
   'edge.shutdownDelayMs': {
     default: 30_000,
@@ -82,6 +82,6 @@ export const edgeSettings = {
     min: 0,
     max: 600_000,
     description: 'How long an edge keeps serving after it has left DNS, before it stops.',
-    advice: 'Use at least dns.addressTtlS: resolvers send clients here for that long.',
+    advice: 'Use at least dns.addressTtlS, because resolvers send clients here for that long.',
   },
 } as const satisfies Record<string, SettingDefinition>

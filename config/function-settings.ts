@@ -14,7 +14,8 @@ export const functionSettings = {
     unit: 'count',
     min: 1,
     max: 10_000,
-    description: 'Maximum number of sites whose functions run at a time. One owner can use a quarter of it.',
+    description:
+      'Maximum number of sites whose functions run at a time. The sites of one owner can use a quarter of this.',
     advice: 'Each process takes about 60 MB, plus the memory of its functions.',
   },
   'functions.processorMs': {
@@ -22,7 +23,8 @@ export const functionSettings = {
     unit: 'ms',
     min: 1,
     max: 30_000,
-    description: 'Average CPU time of a request. A site that uses twenty times as much at once is stopped.',
+    description:
+      'Limit of the average CPU time per request. A site that uses twenty times as much in one burst is stopped.',
     advice: 'Raise it for functions with long computations.',
   },
   'functions.memoryBytesMax': {
@@ -30,7 +32,7 @@ export const functionSettings = {
     unit: 'bytes',
     min: 16 * mib,
     max: 4096 * mib,
-    description: 'Memory for the functions of a site, without that of the runtime.',
+    description: 'Memory for the functions of one site. The memory of the runtime itself does not count.',
     advice: 'Raise it for sites that need more.',
   },
   'functions.requestsMax': {
@@ -38,7 +40,9 @@ export const functionSettings = {
     unit: 'count',
     min: 1,
     max: 10_000,
-    description: 'Concurrent requests to the functions of a site, and concurrent requests that they send.',
+    description:
+      'Maximum number of concurrent requests to the functions of one site. ' +
+      'The same limit applies to their outgoing requests.',
     advice: 'Raise it for functions that wait for slow servers.',
   },
   'functions.answerMs': {
@@ -62,8 +66,8 @@ export const functionSettings = {
     unit: 'bytes',
     min: mib,
     max: 4096 * mib,
-    description: 'Maximum size of the keys and values (`env.KV`) of a site.',
-    advice: 'Three edges of the site store them on disk.',
+    description: 'Maximum size of the key-value store (`env.KV`) of one site.',
+    advice: 'Each of the three home edges of the site stores a copy on disk.',
   },
   'functions.diskBytesMax': {
     default: gib,
@@ -71,7 +75,7 @@ export const functionSettings = {
     min: 8 * mib,
     max: 1024 * gib,
     description:
-      'Disk space for the keys and values of all sites. The sites of one owner can use a quarter of it.',
+      'Disk space for the key-value stores of all sites. The sites of one owner can use a quarter of it.',
     advice: 'Raise it if the log says that the store is full.',
   },
   'functions.storage': {
@@ -86,7 +90,7 @@ export const functionSettings = {
   'redis.port': {
     ...port,
     default: 0,
-    description: 'Port at which Redis clients reach the keys and values of their site; 0 turns it off.',
+    description: 'Port at which Redis clients reach the key-value store of their site; 0 turns it off.',
     advice:
       'Clients without TLS send their password unencrypted: open the port only to networks that you trust.',
   },

@@ -15,8 +15,8 @@ export const hostingSettings = {
     unit: 'count',
     min: 1,
     max: 1024,
-    description: 'Processors for all applications together.',
-    advice: 'Leave one processor to the edge itself.',
+    description: 'CPU cores for all applications together.',
+    advice: 'Leave one core for the edge itself.',
   },
   'hosting.memoryBytesMax': {
     default: gib,
@@ -46,7 +46,8 @@ export const hostingSettings = {
     unit: 'bytes',
     min: mib,
     max: 1024 * gib,
-    description: 'Maximum disk space for the volumes of one application. Their copies take as much again.',
+    description:
+      'Maximum disk space for the volumes of one application. Snapshots of them need the same space again.',
     advice: 'Raise it for large databases.',
   },
   'hosting.bytesPerSMax': {
@@ -54,15 +55,18 @@ export const hostingSettings = {
     unit: 'bytes',
     min: 10_000,
     max: 100_000_000_000,
-    description: 'Maximum rate at which an application may send, and receive.',
-    advice: 'The offer of the machine contains it, and other edges compare it with their measurements.',
+    description:
+      'Maximum bytes per second that an application may send. The same limit applies to receiving.',
+    advice:
+      'The machine advertises this rate in its offer, and other edges compare it with their measurements.',
   },
   'hosting.growMs': {
     default: 10_000,
     unit: 'ms',
     min: 1000,
     max: 3_600_000,
-    description: 'How long the machines of an application must be busy before another one starts it.',
+    description:
+      'How long the machines of an application must be busy before it is started on one more machine.',
     advice: 'A lower value also reacts to short peaks.',
   },
   'hosting.shrinkMs': {
@@ -70,7 +74,8 @@ export const hostingSettings = {
     unit: 'ms',
     min: 1000,
     max: 86_400_000,
-    description: 'How long the other machines must be able to handle all requests before the last one stops.',
+    description:
+      'How long an application must have one machine more than it needs before that machine stops it.',
     advice: 'A restart takes some seconds, so use several times `hosting.growMs`.',
   },
 } as const satisfies Record<string, SettingDefinition>

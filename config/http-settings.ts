@@ -24,7 +24,7 @@ export const httpSettings = {
     min: 0,
     max: 64,
     description:
-      'Threads for HTTP and HTTPS connections; 0 for one with up to 3 cores, and up to 8 with more.',
+      'Threads for HTTP and HTTPS. 0 is automatic: one thread on up to three cores, otherwise up to eight threads.',
     advice: 'More threads use more cores for TLS, large files and popular pages. Each takes about 30 MB.',
   },
   'http.connectionsMax': {
@@ -48,16 +48,17 @@ export const httpSettings = {
     unit: 'count',
     min: 1,
     max: 1_000_000,
-    description: "Requests per second from one client address, with bursts of five seconds' worth.",
-    advice: 'The default suits a company behind one address, and is a tenth of what one core can answer.',
+    description: 'Limit of requests per second from one client address. A burst may be five times as large.',
+    advice: 'The default is enough for a company behind one address.',
   },
   'http.handshakesPerClientPerS': {
     default: 200,
     unit: 'count',
     min: 1,
     max: 100_000,
-    description: "TLS handshakes per second from one client address, with bursts of five seconds' worth.",
-    advice: 'The default is a tenth of what one core can sign.',
+    description:
+      'Limit of TLS handshakes per second from one client address. A burst may be five times as large.',
+    advice: 'Handshakes cost much CPU time. The limit keeps one client from occupying a core.',
   },
   'http.activeResponsesMax': {
     default: 8192,
@@ -65,7 +66,7 @@ export const httpSettings = {
     min: 1,
     max: 1_000_000,
     description:
-      'Maximum number of concurrent responses. Above three quarters, each site only gets an equal share.',
+      'Maximum number of concurrent responses. When three quarters are in use, each site is limited to an equal share.',
     advice: 'Each response holds one chunk of at most 256 KiB in memory.',
   },
   'http.headBytesMax': {
@@ -81,8 +82,8 @@ export const httpSettings = {
     unit: 'ms',
     min: 100,
     max: 600_000,
-    description: 'Time for the request line with its header fields, and for a TLS handshake.',
-    advice: 'Lower it against clients that hold connections with incomplete requests.',
+    description: 'Timeout for receiving the request line and the header fields, and for a TLS handshake.',
+    advice: 'Lower it if clients hold connections open with incomplete requests.',
   },
   'http.idleTimeoutMs': {
     default: 30_000,
@@ -90,7 +91,7 @@ export const httpSettings = {
     min: 100,
     max: 86_400_000,
     description:
-      'Longest pause within an upload, and how long a client may read too slowly. The total time is unlimited.',
+      'How long an upload may pause, or a client may read too slowly. The total time of a request is unlimited.',
     advice: 'Raise it for clients that pause, such as devices that send measurements over one long request.',
   },
   'http.keepAliveMs': {
@@ -107,15 +108,15 @@ export const httpSettings = {
     min: 0,
     max: 1_000_000,
     description:
-      'A client that reads a response more slowly than this for `http.idleTimeoutMs` is disconnected.',
-    advice: 'The default is a tenth of GPRS. 0 keeps slow clients.',
+      'Minimum bytes per second. A client that reads more slowly for http.idleTimeoutMs is disconnected.',
+    advice: 'The default is a tenth of the speed of GPRS. With 0, slow clients stay connected.',
   },
   'http.drainMs': {
     default: 5000,
     unit: 'ms',
     min: 0,
     max: 1_800_000,
-    description: 'Maximum time that a stopping edge waits for running responses before it cuts them.',
+    description: 'How long a stopping edge waits for running responses before it closes their connections.',
     advice: 'Raise it if the edge serves large downloads.',
   },
 } as const satisfies Record<string, SettingDefinition>

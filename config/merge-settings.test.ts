@@ -24,7 +24,33 @@ describe('settings', () => {
     assert.equal(settings['membership.probeIntervalMs'], presets.devnet['membership.probeIntervalMs'])
   })
 
-  test('all complaints come at once, with their places', () => {
+  test('sizes and durations have units in a file and on the command line, also under an old name', () => {
+    const settings = settingsFrom([
+      { source: 'file', values: { cache: { bytesMax: '512MiB' }, 'records.lifeMs': '2m', 'site.hstsS': 60 } },
+      assignmentLayer(['http.drainMs=1.5s', 'dns.addressTtlS=1m']),
+    ])
+    assert.equal(settings['cache.bytesMax'], 536_870_912)
+    assert.equal(settings['records.ttlMs'], 120_000)
+    assert.equal(settings['site.hstsS'], 60)
+    assert.equal(settings['http.drainMs'], 1500)
+    assert.equal(settings['dns.addressTtlS'], 60)
+    assert.throws(() => settingsFrom([assignmentLayer(['cache.bytesMax=1KiB'])]), {
+      message: '--set: cache.bytesMax: must be a size from 1MiB to 256GiB, not "1KiB"',
+    })
+  })
+
+  test('a text setting accepts a value that consists of digits', () => {
+    const secret = '0123456789'.repeat(4)
+    const settings = settingsFrom([
+      { source: 'file', values: { 'origin.ports': 443 } },
+      assignmentLayer(['payments.credit=5', `dns.cookieSecret=${secret}`]),
+    ])
+    assert.equal(settings['origin.ports'], '443')
+    assert.equal(settings['payments.credit'], '5')
+    assert.equal(settings['dns.cookieSecret'], secret)
+  })
+
+  test('all errors are reported at once, each with its source', () => {
     const layers = [
       { source: 'a.json', values: { dns: { prot: 53, port: -1 }, store: 7 } },
       assignmentLayer(['edge.address=nonsense', 'chain.pollMs']),
@@ -40,14 +66,14 @@ describe('settings', () => {
         assert(isFault(error, 'config/invalid'))
         assert.deepEqual(error.message.split('\n'), [
           'a.json: dns.prot: there is no such setting (dns.port?)',
-          'a.json: dns.port: must be a whole number from 0 to 65535 (port), not -1',
+          'a.json: dns.port: must be a whole number from 0 to 65535, not -1',
           'a.json: store: there is no such setting',
           '--set: edge.address: must be an IPv4 address, not "nonsense"',
-          '--set: chain.pollMs: must be a whole number from 50 to 60000 (ms), not ""',
+          '--set: chain.pollMs: must be a duration from 50ms to 1m, not "" (units: d, h, m, min, s, ms)',
           'b.json: (whole): there is no such setting',
           'c.json: constructor: there is no such setting',
-          'c.json: dns.port: must be a whole number from 0 to 65535 (port), not 1.5',
-          'c.json: http.port: must be a whole number from 0 to 65535 (port), not "8o"',
+          'c.json: dns.port: must be a whole number from 0 to 65535, not 1.5',
+          'c.json: http.port: must be a whole number from 0 to 65535, not "8o"',
         ])
         return true
       },

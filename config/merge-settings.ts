@@ -5,11 +5,12 @@ import { Fault } from '../base/fault.ts'
 import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
 import { renamedSettings } from './renamed-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
+import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 
 export interface Layer {
-  /** Origin of the values, for messages: `edge.json`, `--set`. */
+  /** Error messages name the layer by this text, such as `edge.json` or `--set`. */
   readonly source: string
-  /** By setting name, or nested: `{ dns: { port: 53 } }` is `dns.port`. */
+  /** Names may be flat or nested: `{ dns: { port: 53 } }` sets `dns.port`. */
   readonly values: unknown
 }
 
@@ -28,13 +29,15 @@ export function settingsFrom(layers: readonly Layer[]): Settings {
   for (const { source, values } of layers) {
     const given = new Map<string, string>()
     for (const [path, written] of flatten(values)) {
-      const value = meant(newNameOf(path) ?? path, written)
-      // The version of the file's format.
-      if (path === 'version' && value === 1) continue
+      // "version" is not a setting: it is the version of the file's format.
+      if (path === 'version' && (written === 1 || written === '1')) continue
       const name = newNameOf(path) ?? path
+      const value = normalize(name, written)
       const other = given.get(name) ?? path
       const error =
-        other === path ? errorIn(name, value) : `${path}: is the same setting as ${other}; give one of them`
+        other === path
+          ? errorIn(name, value, written)
+          : `${path}: is the same setting as ${other}; give one of them`
       given.set(name, path)
       if (error === undefined) result[name] = value as number | string
       else errors.push(`${source}: ${error}`)
@@ -44,7 +47,7 @@ export function settingsFrom(layers: readonly Layer[]): Settings {
   return result as unknown as Settings
 }
 
-/** The former names in `layers`, for the log. */
+/** Lists the former names that `layers` use, so that the edge can log them. */
 export function renamedIn(layers: readonly Layer[]): RenamedSetting[] {
   return layers.flatMap(({ source, values }) =>
     [...flatten(values)].flatMap(([oldName]) => {
@@ -73,28 +76,31 @@ function* flatten(values: unknown, prefix = ''): Generator<[path: string, value:
   }
 }
 
-/** People write numbers as text ("5300"), and true for a switch. */
-function meant(name: string, value: unknown): unknown {
+/** Converts the other ways to write a value: "5300" or "30s" for a number, true for "on", 443 for a list of ports. */
+function normalize(name: string, value: unknown): unknown {
   const definition = Object.hasOwn(settingDefinitions, name) && settingDefinitions[name as SettingName]
   if (!definition) return value
   if (!('pattern' in definition))
-    return typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value
+    return typeof value === 'string' ? parseQuantity(value, definition.unit) : value
+  if (Number.isSafeInteger(value)) return `${value}`
   return definition.unit === 'switch' && typeof value === 'boolean' ? (value ? 'on' : 'off') : value
 }
 
-/** Undefined for a valid value. */
-function errorIn(name: string, value: unknown): string | undefined {
+/** Returns undefined for a valid value. A message quotes the value as it was written. */
+function errorIn(name: string, value: unknown, written: unknown): string | undefined {
   const definition: SettingDefinition | undefined = Object.hasOwn(settingDefinitions, name)
     ? settingDefinitions[name as SettingName]
     : undefined
   if (definition === undefined) return `${name}: there is no such setting${suggestion(name)}`
   if ('pattern' in definition) {
     if (typeof value === 'string' && value.length <= 1000 && definition.pattern.test(value)) return undefined
-    return `${name}: must be ${definition.expected}, not ${excerpt(value)}`
+    return `${name}: must be ${definition.expected}, not ${excerpt(written)}`
   }
   const { min, max, unit } = definition
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return undefined
-  return `${name}: must be a whole number from ${min} to ${max} (${unit}), not ${excerpt(value)}`
+  const suffixes = value === undefined ? suffixesOf(unit) : []
+  const hint = suffixes.length > 0 ? ` (units: ${suffixes.join(', ')})` : ''
+  return `${name}: must be ${rangeText(definition)}, not ${excerpt(written)}${hint}`
 }
 
 function excerpt(value: unknown): string {
@@ -102,7 +108,7 @@ function excerpt(value: unknown): string {
   return text.length > 40 ? `${text.slice(0, 40)}…` : text
 }
 
-/** The setting that shares the most pairs of letters, if it shares at least half of them (Dice's coefficient). */
+/** Suggests the setting that shares the most pairs of letters, if it shares at least half (Dice's coefficient). */
 function suggestion(path: string): string {
   const pairs = (text: string): Set<string> =>
     new Set(

@@ -24,31 +24,32 @@ export const overlaySettings = {
     min: 50,
     max: 60_000,
     description: "Interval between probes of other edges (SWIM's protocol period T').",
-    advice: 'At least three round trips (DSN 2002 §3.1). A lower value detects dead edges sooner.',
+    advice: 'Use at least three round trips (SWIM paper, §3.1). A lower value detects dead edges sooner.',
   },
   'membership.probeTimeoutMs': {
     default: 300,
     unit: 'ms',
     min: 20,
     max: 30_000,
-    description: 'Time after which other edges are asked to probe a silent one.',
-    advice: 'Above the longest round trip on Earth (250 ms), and a third of the probe interval.',
+    description: 'How long an edge waits for the answer to a probe before it asks other edges to probe too.',
+    advice:
+      'Keep it above the longest round trip (about 250 ms worldwide), and near a third of the probe interval.',
   },
   'membership.indirectChecks': {
     default: 3,
     unit: 'count',
     min: 0,
     max: 10,
-    description: "Number of edges that are asked to probe a silent one (SWIM's k).",
-    advice: 'memberlist uses 3 on a LAN.',
+    description: "Number of edges that are asked to probe an edge that did not answer (SWIM's k).",
+    advice: "The default is that of HashiCorp's memberlist.",
   },
   'membership.suspicionAlpha': {
     default: 4,
     unit: 'count',
     min: 1,
     max: 50,
-    description: "Minimum suspicion timeout, as a multiple of log10(edges) probe intervals (Lifeguard's α).",
-    advice: 'A lower value detects dead edges sooner. 4 detects 17 % sooner than SWIM with its 5.',
+    description: "Minimum suspicion timeout, in units of log10(edges) × probe interval (Lifeguard's α).",
+    advice: 'A lower value detects dead edges sooner, but declares slow edges dead more often.',
   },
   'membership.suspicionBeta': {
     default: 6,
@@ -56,14 +57,16 @@ export const overlaySettings = {
     min: 1,
     max: 50,
     description: "Maximum suspicion timeout, as a multiple of the minimum (Lifeguard's β).",
-    advice: 'It applies while a single edge reports the suspicion. 6 is the value of the paper.',
+    advice:
+      'The maximum applies while only one edge reports the suspicion. The default is from the Lifeguard paper.',
   },
   'membership.awarenessMax': {
     default: 8,
     unit: 'count',
     min: 0,
     max: 100,
-    description: "Maximum by which an overloaded edge multiplies its own timeouts, less one (Lifeguard's S).",
+    description:
+      "An overloaded edge lengthens its own timeouts, by a factor of at most this value plus one (Lifeguard's S).",
     advice: 'It keeps a slow edge from reporting healthy ones as dead.',
   },
   'membership.syncIntervalMs': {
@@ -73,7 +76,7 @@ export const overlaySettings = {
     max: 600_000,
     description:
       'Interval of full membership exchanges (anti-entropy): they repair lost gossip and rejoin partitions.',
-    advice: 'Keep it rare: the message lists all edges.',
+    advice: 'Keep it long, because an exchange can list all edges.',
   },
   'membership.joinRetryMs': {
     default: 1000,
@@ -89,7 +92,7 @@ export const overlaySettings = {
     min: 2,
     max: 1_000_000,
     description: 'Maximum number of edges that are tracked, dead ones included.',
-    advice: 'Each takes about 500 bytes: 16 MB. Raise it before the network grows beyond it.',
+    advice: 'Each edge takes about 500 bytes of memory. Raise the limit before the network reaches it.',
   },
   'coordinates.samplesPerFit': {
     default: 16,
@@ -97,7 +100,7 @@ export const overlaySettings = {
     min: 1,
     max: 1000,
     description: "Number of probes between two calculations of the edge's network coordinate.",
-    advice: 'A lower value settles sooner, at 0.1 ms of CPU each.',
+    advice: 'With a lower value, the coordinate settles sooner and costs more CPU time.',
   },
   'pgrid.replicas': {
     default: 5,
@@ -105,7 +108,7 @@ export const overlaySettings = {
     min: 1,
     max: 50,
     description: 'Minimum number of edges that store each record.',
-    advice: 'If a third of all edges fail at once, all five are lost in 1 of 243 cases.',
+    advice: 'If a third of all edges fail at once, a record loses all five copies in 1 of 243 cases.',
   },
   'pgrid.partitionRecordsMax': {
     default: 4096,
@@ -113,30 +116,30 @@ export const overlaySettings = {
     min: 16,
     max: 1_000_000,
     description: 'Number of records above which a partition splits, if it has enough edges for two.',
-    advice: 'The default is 1.2 MB, which a new edge copies in a second.',
+    advice: 'With the default, a new edge copies about 1.2 MB.',
   },
   'pgrid.exchangeIntervalMs': {
     default: 2000,
     unit: 'ms',
     min: 50,
     max: 600_000,
-    description: 'Interval between exchanges that arrange the partitions, while they still change something.',
-    advice: 'A lower value arranges a new network sooner.',
+    description: 'Interval between P-Grid exchanges while the partitions are still forming.',
+    advice: 'With a lower value, a new network forms its partitions sooner.',
   },
   'pgrid.idleExchangeIntervalMs': {
     default: 60_000,
     unit: 'ms',
     min: 100,
     max: 3_600_000,
-    description: 'The same interval when exchanges no longer change anything.',
-    advice: 'One small exchange a minute notices later changes.',
+    description: 'Interval between P-Grid exchanges once the partitions are stable.',
+    advice: 'These exchanges are small. They detect later changes.',
   },
   'pgrid.answerTimeoutMs': {
     default: 3000,
     unit: 'ms',
     min: 100,
     max: 60_000,
-    description: 'Time after which an edge that does not answer counts as silent.',
+    description: 'Timeout for the answer of another edge to a P-Grid message.',
     advice: 'The default is about ten times the longest round trip on Earth.',
   },
   'pgrid.deadPartitionMs': {
@@ -169,7 +172,7 @@ export const overlaySettings = {
     min: 1000,
     max: 3_600_000,
     description: 'Interval at which popular records are chosen for copies on more edges.',
-    advice: 'A lower value follows a sudden demand sooner.',
+    advice: 'A lower value reacts sooner to sudden demand.',
   },
   'pgrid.lookupTimeoutMs': {
     default: 3000,
@@ -192,8 +195,9 @@ export const overlaySettings = {
     unit: 'label',
     pattern: /^(process|power)$/,
     expected: 'process or power',
-    description: 'What an acknowledged record survives: the end of the process, or also a power failure.',
-    advice: 'power flushes the disk for each record. Replicas keep the record either way.',
+    description:
+      'Whether an acknowledged record survives only a crash of the process, or also a power failure.',
+    advice: 'With power, the edge flushes the disk for each record. Replicas keep the record in either case.',
   },
   'records.ttlMs': {
     default: 600_000,
@@ -201,7 +205,7 @@ export const overlaySettings = {
     min: 1000,
     max: 172_800_000,
     description:
-      'Lifetime of the records with which this edge announces its content. They are renewed at half of it.',
-    advice: 'A provider that renews no record is no longer listed after this time.',
+      'Lifetime of the records with which this edge announces its content. It renews them after half of this time.',
+    advice: 'An edge that stops renewing its records is no longer listed as a provider after this time.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -19,7 +19,7 @@ export const paymentSettings = {
     pattern: /^$|^\d{1,9}(\.\d{1,18})?$/,
     expected: 'an amount in INXT such as 0.01, or empty',
     description:
-      'How much an owner without funds may use before the edge refuses their sites. Empty means no limit.',
+      'How much an owner without funds may owe before the edge refuses their sites. Empty means no limit.',
     advice:
       'Set it only if all edges of the network have prices, because DNS continues to name this edge for the site.',
   },

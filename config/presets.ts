@@ -3,9 +3,9 @@
 import type { Settings } from './all-settings.ts'
 
 export const presets = {
-  /** A server on the Internet. */
+  /** The defaults suit a server on the Internet. */
   internet: {},
-  /** All edges on one machine: round trips take less than a millisecond, so failures are detected within seconds. */
+  /** All edges run on one machine. Round trips take less than a millisecond, so timeouts can be short. */
   devnet: {
     // All clients are on this machine and share one network.
     'dns.rrl.responsesPerS': 100_000,
@@ -38,7 +38,7 @@ export const presets = {
     'hosting.shrinkMs': 5000,
     'store.bytesMax': 20 * 1024 ** 3,
     'store.memoryBytesMax': 32 * 1024 ** 2,
-    // A film, for example.
+    // A developer may try a site with a whole film.
     'content.siteBytesMax': 4 * 1024 ** 3,
     'chain.pollMs': 300,
     'chain.finalBlocks': 0,

@@ -39,7 +39,7 @@ export function isReloadable(name: string): boolean {
   return names.has(name)
 }
 
-/** Names of the settings whose values differ, in the order of the table. */
+/** Returns the names of the settings whose values differ, in the order of their definitions. */
 export function changedSettings(before: Settings, after: Settings): SettingName[] {
   return (Object.keys(after) as SettingName[]).filter(name => before[name] !== after[name])
 }

@@ -1,9 +1,9 @@
 // The form of a setting's definition, and the patterns that several settings share.
 
 interface Documentation {
-  /** What the setting does, in one sentence. */
+  /** The description says what the setting does. */
   readonly description: string
-  /** When to change it, or the reason for the default. */
+  /** The advice says when to change the setting, or gives the reason for its default. */
   readonly advice: string
 }
 
@@ -17,9 +17,9 @@ export interface NumberSetting extends Documentation {
 export interface TextSetting extends Documentation {
   readonly default: string
   readonly unit: 'address' | 'url' | 'path' | 'label' | 'level' | 'endpoint' | 'list' | 'switch'
-  /** Matches valid values as a whole. */
+  /** The pattern must match the whole value. */
   readonly pattern: RegExp
-  /** The pattern in words: "must be …". */
+  /** This text describes the pattern. Error messages put "must be" before it. */
   readonly expected: string
 }
 

@@ -9,7 +9,7 @@ export const zoneSettings = {
     min: 64 * 1024,
     max: 64 * mib,
     description: 'Maximum size of one published zone.',
-    advice: 'The default holds about 9,000 signed names, which take 7 s to validate and 14 MB of memory.',
+    advice: 'The default holds about 9,000 signed names.',
   },
   'zones.totalBytesMax': {
     default: 64 * mib,
@@ -24,7 +24,7 @@ export const zoneSettings = {
     unit: 'count',
     min: 0,
     max: 1_000_000,
-    description: 'Number of names with a zone of their own that are followed.',
-    advice: 'Each takes some memory even if its content cannot be fetched.',
+    description: "Maximum number of owners' zones that the edge tracks.",
+    advice: 'Each zone takes some memory, even if its content cannot be fetched.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -6,13 +6,13 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
-import { sizeText } from '../base/bytes.ts'
 import { faultCodes } from '../base/fault.ts'
-import { settingDefinitions } from '../config/all-settings.ts'
+import { type SettingName, settingDefinitions } from '../config/all-settings.ts'
+import { assignmentLayer } from '../config/io/read-settings.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
 import { presets } from '../config/presets.ts'
-import { isReloadable } from '../config/reloadable-settings.ts'
-import { renamedSettings } from '../config/renamed-settings.ts'
-import type { SettingDefinition } from '../config/setting-definition.ts'
+import { commandsPage } from './manual/commands-page.ts'
+import { settingsPage } from './manual/settings-page.ts'
 
 const root = join(import.meta.dirname, '..')
 const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
@@ -21,45 +21,6 @@ const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   .toString()
   .split('\n')
   .filter(Boolean)
-
-function settingsPage(): string {
-  const text = ({ unit }: SettingDefinition, value: unknown): string =>
-    value === '' ? '(empty)' : unit === 'bytes' ? sizeText(value as number) : `${value}`
-  const rows = Object.entries(settingDefinitions as Record<string, SettingDefinition>).map(
-    ([name, setting]) => {
-      const devnet = (presets.devnet as Record<string, unknown>)[name]
-      const range =
-        'pattern' in setting
-          ? setting.expected
-          : `${text(setting, setting.min)} … ${text(setting, setting.max)} (${setting.unit})`
-      const values = [text(setting, setting.default), devnet === undefined ? '' : text(setting, devnet)]
-      const change = isReloadable(name) ? 'reload' : 'restart'
-      const cells = [`\`${name}\``, setting.description, setting.advice, ...values, range, change]
-      return `| ${cells.map(cell => cell.replaceAll('<', '&lt;')).join(' | ')} |`
-    },
-  )
-  const renamed = Object.entries(renamedSettings).map(([old, name]) => `| \`${old}\` | \`${name}\` |`)
-  return `# Settings
-
-Generated from \`config/all-settings.ts\`.
-
-\`inxt edge\` reads settings from \`--preset NAME\`, then \`--config FILE\` (JSON, nested or flat, comments allowed),
-then \`--set name=value\`; the last one wins. SIGHUP (\`systemctl reload\`) applies the settings marked \`reload\`. The
-others need a restart.
-
-| setting | what it does | when to change it | default | with \`--preset devnet\` | values | after a change |
-|---|---|---|---|---|---|---|
-${rows.join('\n')}
-
-## Old names
-
-These names are still accepted. The log of the edge then gives the new one.
-
-| old name | new name |
-|---|---|
-${renamed.join('\n')}
-`
-}
 
 function faultsPage(): string {
   const rows = Object.entries(faultCodes).map(
@@ -78,6 +39,7 @@ ${rows.join('\n')}
 describe('docs', () => {
   for (const [path, text] of [
     ['docs/reference/settings.md', settingsPage()],
+    ['docs/reference/commands.md', commandsPage()],
     ['docs/reference/errors.md', faultsPage()],
   ] as const) {
     test(`${path} is current`, () => {
@@ -86,6 +48,27 @@ describe('docs', () => {
       assert.equal(existsSync(file) ? readFileSync(file, 'utf8') : '', text, 'run UPDATE=1 npm run test:unit')
     })
   }
+
+  test('every value on the page of settings can be typed', () => {
+    const [page, devnet] = settingsPage().split('## The devnet preset') as [string, string]
+    const parse = (name: string, text: string): unknown =>
+      settingsFrom([assignmentLayer([`${name}=${text}`])])[name as SettingName]
+    for (const [name, definition] of Object.entries(settingDefinitions)) {
+      const row = page.split('\n').find(line => line.startsWith(`| \`${name}\` |`))!
+      const [, cell, , values] = row.split(' | ')
+      const below = page.split(`The default of \`${name}\` is:\n\n\`\`\`\n`)[1]?.split('\n')[0]
+      assert.equal(parse(name, below ?? (cell === 'empty' ? '' : cell!.slice(1, -1))), definition.default)
+      if (!('min' in definition)) continue
+      const [, min, max] = / from (\w+) to (\w+)/.exec(values!)!
+      assert.deepEqual([parse(name, min!), parse(name, max!)], [definition.min, definition.max])
+    }
+    const rows = [...devnet.split('## Old names')[0]!.matchAll(/^\| `(.*)` \| `(.*)` \|$/gm)]
+    assert.deepEqual(
+      Object.fromEntries(rows.map(([, name, text]) => [name, parse(name!, text!)])),
+      presets.devnet,
+    )
+    settingsFrom([{ source: 'example', values: JSON.parse(/```json\n(.*?)```/s.exec(page)![1]!) }])
+  })
 
   test('every defence in the threat model has a test', () => {
     const text = readFileSync(join(root, 'docs', 'threat-model.md'), 'utf8')

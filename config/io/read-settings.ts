@@ -13,21 +13,19 @@ import { presets } from '../presets.ts'
 const bytesMax = 1024 * 1024
 
 export interface SettingsSources {
-  /** Name of a preset. */
   readonly preset?: string
-  /** Path of a settings file. */
+  /** This is the path of a JSON file. */
   readonly config?: string
-  /** `name=value` */
+  /** Each entry has the form `name=value`. */
   readonly set: readonly string[]
 }
 
 export interface GivenSettings {
   readonly settings: Settings
-  /** Settings that were given under a former name. */
   readonly renamed: readonly RenamedSetting[]
 }
 
-/** Faults: config/unreadable, config/invalid. */
+/** Throws Fault config/unreadable or config/invalid. */
 export async function readSettings({ preset, config, set }: SettingsSources): Promise<GivenSettings> {
   const layers: Layer[] = []
   if (preset !== undefined) layers.push(presetLayer(preset))
@@ -66,13 +64,13 @@ export async function readLayer(path: string): Promise<Layer> {
   }
 }
 
-/** `['dns.port=53', 'log.level=debug']` as a layer: numbers are read as numbers. */
+/** Makes a layer of `['dns.port=53', 'log.level=debug']`. The values stay text until their setting is known. */
 export function assignmentLayer(assignments: readonly string[]): Layer {
   const values: Record<string, unknown> = {}
   for (const assignment of assignments) {
     const at = assignment.indexOf('=')
     const text = at < 0 ? '' : assignment.slice(at + 1)
-    values[at < 0 ? assignment : assignment.slice(0, at)] = /^\d+$/.test(text) ? Number(text) : text
+    values[at < 0 ? assignment : assignment.slice(0, at)] = text
   }
   return { source: '--set', values }
 }
