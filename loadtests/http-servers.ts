@@ -106,14 +106,15 @@ function varnish(folder: string, address: string, originPort: number): HttpServe
   return { name: 'varnish', port: 5805, command: 'varnishd', words }
 }
 
-function nginxWords(folder: string, name: string, servers: string): string[] {
+export function nginxWords(folder: string, name: string, servers: string): string[] {
   const file = join(folder, `nginx-${name}.conf`)
   writeFileSync(
     file,
     `daemon off; master_process off; pid ${folder}/nginx-${name}.pid; error_log stderr crit;
+include /etc/nginx/modules-enabled/*brotli-static.conf;
 events { worker_connections 20000; }
 http { access_log off; keepalive_requests 1000000000; keepalive_timeout 600; default_type application/octet-stream;
-  sendfile on; tcp_nopush on; open_file_cache max=100;
+  sendfile on; tcp_nopush on; open_file_cache max=10000;
   ${servers} }`,
   )
   return ['-e', 'stderr', '-c', file]

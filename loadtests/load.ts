@@ -1,6 +1,7 @@
-// `npm run load -- dns|http`: drives our servers and those of others in turn on the same cores, and prints ratios.
+// `npm run load -- edge|dns|http`: drives our servers and those of others in turn on the same cores, and prints ratios.
 //
-// Each kind has a file of its own, which describes its flags: `dns-load.ts`, `http-load.ts`.
+// Each kind has a file of its own, which describes its flags. `edge-load.ts` measures an edge of a network;
+// `dns-load.ts` and `http-load.ts` measure the servers of `inxt serve`.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,6 +10,6 @@ const kind = process.argv[2] ?? ''
 const file = join(import.meta.dirname, `${kind}-load.ts`)
 if (/^[a-z]+$/.test(kind) && existsSync(file)) await import(file)
 else {
-  console.error('usage: npm run load -- dns|http [--json]')
+  console.error('usage: npm run load -- edge|dns|http [--json]')
   process.exitCode = 2
 }

@@ -54,7 +54,7 @@ export async function whenAnswering(
 /**
  * CPU time that the server has used so far, in µs (proc(5): fields 14 and 15, in hundredths of a second).
  */
-export function cpuTimeUs({ pid }: ChildProcess): number {
+export function cpuTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
   return treeOf(pid!).reduce((sum, id) => {
     const fields = readFileSync(`/proc/${id}/stat`, 'utf8')
       .replace(/^.*\) /, '')

@@ -10,70 +10,24 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Interface } from 'ethers'
-import { CID } from 'multiformats/cid'
 import { delay } from '../../base/io/clock.ts'
 import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { registerNames } from '../register-names.ts'
 import { stop } from '../server-process.ts'
 
 const { values } = parseArgs({
   options: { names: { type: 'string', default: '100000' }, gb: { type: 'string', default: '10' } },
 })
 const [names, gigabytes] = [Number(values.names), Number(values.gb)]
-const [starts, perBlock, fileBytes] = [4, 500, 100_000_000]
-const registry = new Interface(['function register(string label, address to, uint256 duration, bytes hash)'])
-const owner = `0x${'11'.repeat(20)}`
+const [starts, fileBytes] = [4, 100_000_000]
 const chainPort = 8593
 /** An edge accepts sites of 4 GiB. */
 const filesPerSite = 40
 const deadlineMs = 300_000
-
-async function call(method: string, ...params: unknown[]): Promise<unknown> {
-  return (await callAll([{ method, params }]))[0]
-}
-
-async function callAll(calls: readonly { method: string; params: readonly unknown[] }[]): Promise<unknown[]> {
-  const body = JSON.stringify(calls.map((one, id) => ({ jsonrpc: '2.0', id, ...one })))
-  const headers = { 'content-type': 'application/json' }
-  const response = await fetch(`http://127.0.0.1:${chainPort}`, { method: 'POST', headers, body })
-  const answers = (await response.json()) as { result?: unknown; error?: { message: string } }[]
-  return answers.map(({ result, error }) => {
-    if (error !== undefined) throw new Error(error.message)
-    return result
-  })
-}
-
-async function registerNames(folder: string, contenthash: string): Promise<void> {
-  const { contracts } = JSON.parse(readFileSync(join(folder, 'network.json'), 'utf8')).addresses
-  const [from, to] = [contracts.NameRegistrar.address, contracts.NameRegistry.address]
-  await call('anvil_impersonateAccount', from)
-  await call('anvil_setBalance', from, `0x${(10n ** 24n).toString(16)}`)
-  await call('evm_setAutomine', false)
-  await call('evm_setBlockGasLimit', '0x3b9aca00')
-  const first = Number(await call('eth_getTransactionCount', from, 'latest'))
-  for (let done = 0; done < names; done += perBlock) {
-    const count = Math.min(perBlock, names - done)
-    const calls = Array.from({ length: count }, (_, i) => {
-      const data = registry.encodeFunctionData('register', [
-        `site-${done + i}`,
-        owner,
-        31_536_000,
-        contenthash,
-      ])
-      return {
-        method: 'eth_sendTransaction',
-        params: [{ from, to, data, gas: '0x40000', nonce: `0x${(first + done + i).toString(16)}` }],
-      }
-    })
-    await callAll(calls)
-    await call('evm_mine')
-  }
-  await call('evm_setAutomine', true)
-}
 
 async function publish({ folder }: Devnet, name: string, fileCount: number, bytes: number): Promise<string> {
   const site = join(folder, 'sites', name)
@@ -135,7 +89,8 @@ async function measure(devnet: Devnet): Promise<void> {
   process.kill(pid, 'SIGTERM')
   await secondsUntil(performance.now(), async () => !(await hasPage(address, httpPort, 'small')))
   // EIP-1577: the code of IPFS before the CID.
-  await registerNames(devnet.folder, `0xe301${Buffer.from(CID.parse(cid).bytes).toString('hex')}`)
+  const labels = Array.from({ length: names }, (_, i) => ({ label: `site-${i}`, root: cid }))
+  await registerNames(devnet.folder, chainPort, labels)
   const folder = join(devnet.folder, 'edge-1')
   const configFile = join(folder, 'edge.json')
   for (let i = 0; i < starts; i++) {

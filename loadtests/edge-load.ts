@@ -1,0 +1,60 @@
+// `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx and Knot.
+//
+//   npm run load -- edge [--json] [--rounds 3] [--seconds 3] [--row files] [--profile FOLDER]
+//
+// The edge and its peer take turns on core 0, and the load comes from core 1. A first round fills the caches and does
+// not count. The figures are medians of the other rounds. `--profile` writes a CPU profile of the edge.
+
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { onDevnet } from './devnet.ts'
+import { HttpRows } from './edge/http-rows.ts'
+import { devnetFlags, MeasuredNetwork } from './edge/measured-network.ts'
+import { measureRow } from './edge/row.ts'
+import { isInstalled, residentMb } from './server-process.ts'
+
+const { values: flags } = parseArgs({
+  allowPositionals: true,
+  options: {
+    json: { type: 'boolean', default: false },
+    rounds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '3' },
+    row: { type: 'string', multiple: true },
+    profile: { type: 'string' },
+  },
+})
+
+const missing = ['nginx', 'h2load', 'knotd', 'dnsperf', 'curl'].filter(command => !isInstalled(command))
+if (missing.length > 0) {
+  const packages = 'nginx-light libnginx-mod-http-brotli-static nghttp2-client knot dnsperf curl'
+  console.error(`These programs are missing: ${missing.join(', ')}. Debian has them in: ${packages}`)
+  process.exit(1)
+}
+
+// The bundled program is the one that a package installs.
+if (process.env['INXT_BUILT'] === undefined) {
+  execFileSync(process.execPath, [join(import.meta.dirname, '..', 'deploy', 'build.ts')])
+  process.env['INXT_BUILT'] = 'on'
+}
+
+await onDevnet(devnetFlags, async devnet => {
+  await using network = new MeasuredNetwork(devnet)
+  await network.startEdge(
+    flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`],
+  )
+  const rows = [...new HttpRows(network).rows()]
+  const unknown = flags.row?.find(name => !rows.some(row => row.name === name))
+  if (unknown !== undefined) throw new Error(`${unknown} is no row: ${rows.map(row => row.name).join(', ')}`)
+  if (!flags.json) console.log('row             edge µs    peer µs   ratio   peer    traffic')
+  for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) {
+    const found = await measureRow(row, Number(flags.rounds), Number(flags.seconds))
+    const times = [found.edgeUs, found.peerUs].map(us => us.toFixed(us < 1000 ? 1 : 0).padStart(11)).join('')
+    const line = `${row.name.padEnd(12)}${times}${found.ratio.toFixed(2).padStart(8)}   ${row.peer.padEnd(8)}`
+    console.log(flags.json ? JSON.stringify({ row: row.name, peer: row.peer, ...found }) : line + row.traffic)
+  }
+  const residentMib = Math.round(residentMb(network))
+  console.log(
+    flags.json ? JSON.stringify({ row: 'memory', residentMib }) : `resident memory: ${residentMib} MiB`,
+  )
+})

@@ -1,0 +1,244 @@
+// The rows of HTTP, beside an nginx that has the same files, the same origin and a certificate of the same kind.
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { createTestCertificate } from '../../base/io/testing-certificate.ts'
+import { seededRandom, shuffle } from '../../base/random.ts'
+import { nginxWords } from '../http-servers.ts'
+import { startOn, stop } from '../server-process.ts'
+import type { BrowserLoad } from './browser-client.ts'
+import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
+import type { Contender, Row } from './row.ts'
+import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
+
+const nginxAddress = '127.0.95.100'
+const origin = '127.0.95.101:5809'
+/** The names of the row `sites` share this many versions, because a publication takes a second. */
+const versionCount = 10
+
+/** Where a client connects. */
+interface Target {
+  readonly address: string
+  readonly pid: number
+}
+
+type Drive = Contender['drive']
+
+export class HttpRows {
+  readonly #network: MeasuredNetwork
+  readonly #random = seededRandom(1)
+  readonly #done = new Map<string, Promise<unknown>>()
+
+  constructor(network: MeasuredNetwork) {
+    this.#network = network
+  }
+
+  rows(): Row[] {
+    const images = () => this.#site('images', folder => writeImages(folder, 4000, this.#random))
+    const texts = () =>
+      this.#site('texts', folder => writeTexts(folder, this.#folder('texts.br'), 200, this.#random))
+    const numbers = (count: number) => Array.from({ length: count }, (_, i) => i)
+    return [
+      this.#row('files', '4,000 files around 10 kB, Zipf 0.8, HTTP/2', async at =>
+        this.#h2load(at, 'images', await images()),
+      ),
+      this.#row('browser', 'text with br; header fields and cookies of a browser', async at =>
+        this.#browser(
+          at,
+          (await texts()).map(path => [this.#host('texts'), path]),
+        ),
+      ),
+      this.#row('revalidation', 'the same with If-None-Match', async at =>
+        this.#browser(
+          at,
+          (await texts()).map(path => [this.#host('texts'), path]),
+          true,
+        ),
+      ),
+      this.#row('sites', '1,000 sites of 20 files, as a browser', async at =>
+        this.#browser(at, await this.#manySites()),
+      ),
+      this.#row('origin', 'uncacheable responses of 900 bytes through a rule', async at => {
+        await this.#application()
+        return this.#h2load(
+          at,
+          'application',
+          numbers(4000).map(i => `/api/items/${i}?page=${i % 7}`),
+        )
+      }),
+      this.#row('origin-hits', 'the 4,000 files from the cache of an origin', async at => {
+        await this.#application()
+        return this.#h2load(at, 'application', await images())
+      }),
+      this.#row('visits', 'a new TLS connection and one page', async at => {
+        const [page] = await texts()
+        return this.#repeated(() => h2load(at, ['-c100', '-n100', this.#url('texts', page!)]))
+      }),
+      this.#row('gigabyte', 'a file of 1 GB, HTTP/2', async at => {
+        const url = this.#url('film', await this.#site('film', writeGigabyte))
+        return this.#repeated(() => h2load(at, ['-n1', url]))
+      }),
+    ]
+  }
+
+  #row(name: string, traffic: string, driveOf: (at: Target) => Promise<Drive>): Row {
+    const contender = async (at: Target): Promise<Contender> => ({ pid: at.pid, drive: await driveOf(at) })
+    return {
+      name,
+      traffic,
+      peer: 'nginx',
+      prepare: async () => ({
+        edge: await contender({ address: this.#network.address, pid: this.#network.pid }),
+        peer: await contender(await this.#nginx()),
+      }),
+    }
+  }
+
+  #once<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
+    return (this.#done.get(key) ?? this.#done.set(key, work()).get(key)) as Promise<Result>
+  }
+
+  #folder(name: string): string {
+    const folder = join(this.#network.folder, 'sites', name)
+    mkdirSync(folder, { recursive: true })
+    return folder
+  }
+
+  #host(site: string): string {
+    return `${site}.${this.#network.suffix}:${ports.https}`
+  }
+
+  #url(site: string, path: string): string {
+    return `https://${this.#host(site)}${path}`
+  }
+
+  #site<Paths>(name: string, write: (folder: string) => Paths): Promise<Paths> {
+    return this.#once(name, async () => {
+      const paths = write(this.#folder(name))
+      await this.#network.publish(this.#folder(name), name)
+      return paths
+    })
+  }
+
+  #manySites(): Promise<BrowserLoad['requests']> {
+    return this.#once('sites', async () => {
+      const versions: { root: string; paths: string[] }[] = []
+      for (let i = 0; i < versionCount; i++) {
+        const paths = writeImages(this.#folder(`version-${i}`), 20, this.#random)
+        versions.push({
+          root: await this.#network.publish(this.#folder(`version-${i}`), `version-${i}`),
+          paths,
+        })
+      }
+      const sites = Array.from({ length: siteCount }, (_, i) => ({
+        label: `shop-${i}`,
+        ...versions[i % versionCount]!,
+      }))
+      await this.#network.addNames(sites)
+      const urls = sites.flatMap(({ label, paths }) => paths.map(path => [this.#host(label), path] as const))
+      return shuffle(this.#random, urls)
+    })
+  }
+
+  #application(): Promise<void> {
+    return this.#site('application', folder => {
+      writeFileSync(join(folder, 'index.html'), '<!doctype html>\n<title>Application</title>\n')
+      const rules = ['api', 'media'].map(part => `/${part}/* http://${origin}/${part}/:splat 200\n`)
+      writeFileSync(join(folder, '_redirects'), rules.join(''))
+    })
+  }
+
+  /** Starts the origin on core 1 and the peer on core 0. */
+  #nginx(): Promise<Target> {
+    return this.#once('nginx', async () => {
+      const { folder, stack } = this.#network
+      const { chain, key } = createTestCertificate('texts.inxt')
+      writeFileSync(join(folder, 'nginx.pem'), chain + key)
+      const start = (core: number, name: string, servers: string): number => {
+        const child = startOn(core, { name, command: 'nginx', words: nginxWords(folder, name, servers) })
+        stack.defer(() => stop(child))
+        return child.pid!
+      }
+      start(
+        1,
+        'origin',
+        `server { listen ${origin}; root ${folder}/sites/images; location /media/ { expires 1h; }
+          location /api/ { add_header Cache-Control no-store; return 200 '${'x'.repeat(900)}'; } }`,
+      )
+      const listen = `listen ${nginxAddress}:${ports.https} ssl http2`
+      const pid = start(
+        0,
+        'peer',
+        `ssl_certificate ${folder}/nginx.pem; ssl_certificate_key ${folder}/nginx.pem; ssl_protocols TLSv1.3;
+        proxy_cache_path ${folder}/nginx-cache keys_zone=all:10m;
+        proxy_http_version 1.1; proxy_set_header Connection ''; proxy_set_header X-Forwarded-For $remote_addr;
+        upstream origin { server ${origin}; keepalive 256; keepalive_requests 1000000000; }
+        server { ${listen}; server_name ~^shop-\\d*(?<version>\\d)\\.; root ${folder}/sites/version-$version; }
+        server { ${listen}; server_name images.inxt; root ${folder}/sites/images; }
+        server { ${listen}; server_name film.inxt; root ${folder}/sites/film; }
+        server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
+        server { ${listen}; server_name application.inxt; location /api/ { proxy_pass http://origin; }
+          location /media/ { proxy_pass http://origin; proxy_cache all; } }`,
+      )
+      const retries = ['--retry', '30', '--retry-all-errors', '--retry-delay', '1']
+      await run('curl', ['-sk', ...retries, `https://${nginxAddress}:${ports.https}/`])
+      return { address: nginxAddress, pid }
+    })
+  }
+
+  /** All connections of one h2load request the same sequence, so each connection has a process of its own. */
+  #h2load(at: Target, site: string, paths: readonly string[]): Drive {
+    const urls = paths.map(path => this.#url(site, path))
+    return async seconds => {
+      const clients = Array.from({ length: 8 }, (_, i) => {
+        const file = join(this.#network.folder, `urls-${i}`)
+        writeFileSync(file, zipfSequence(this.#random, urls, 20_000).join('\n'))
+        return file
+      })
+      const counts = await Promise.all(clients.map(file => h2load(at, ['-m10', `-D${seconds}`, '-i', file])))
+      return counts.reduce((sum, count) => sum + count)
+    }
+  }
+
+  #browser(at: Target, urls: BrowserLoad['requests'], revalidates = false): Drive {
+    const program = ['-c', '1', process.execPath, join(import.meta.dirname, 'browser-client.ts')]
+    const client = spawn('taskset', program, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+    this.#network.stack.defer(() => stop(client))
+    const ended = once(client, 'exit').then(() => [0])
+    return async seconds => {
+      const requests = zipfSequence(this.#random, urls, 50_000)
+      const [origin, servername] = [`https://${at.address}:${ports.https}`, urls[0]![0].split(':')[0]!]
+      client.send({ origin, servername, requests, revalidates, seconds } satisfies BrowserLoad)
+      const [answers] = await Promise.race([once(client, 'message'), ended])
+      if (answers === 0) throw new Error(`${at.address} gave a wrong response`)
+      return answers as number
+    }
+  }
+
+  #repeated(send: () => Promise<number>): Drive {
+    return async seconds => {
+      let answers = 0
+      for (const endsAt = performance.now() + 1000 * seconds; performance.now() < endsAt; )
+        answers += await send()
+      return answers
+    }
+  }
+}
+
+const run = promisify(execFile)
+
+async function h2load({ address }: Target, words: readonly string[]): Promise<number> {
+  const { stdout } = await run('taskset', [
+    '-c',
+    '1',
+    'h2load',
+    `--connect-to=${address}:${ports.https}`,
+    ...words,
+  ])
+  const answers = /(\d+) succeeded, 0 failed, 0 errored.*\n.* 0 3xx, 0 4xx, 0 5xx/.exec(stdout)?.[1]
+  if (answers === undefined) throw new Error(`${address} gave wrong responses:\n${stdout}`)
+  return Number(answers)
+}

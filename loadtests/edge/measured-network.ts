@@ -1,0 +1,102 @@
+// A network of three edges, of which the first one runs as an operator starts it: the installed program with the
+// `internet` preset, default cache sizes and no flags for Node.js. It has core 0, and everything else has core 1.
+
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, openSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { delay } from '../../base/io/clock.ts'
+import { type Devnet, inxtPath } from '../devnet.ts'
+import { type NewName, registerNames } from '../register-names.ts'
+import { stop } from '../server-process.ts'
+
+export const ports = { dns: 5395, http: 8095, https: 8495, overlay: 4095, chain: 8595 } as const
+export const devnetFlags = [
+  '--edges=3',
+  '--network=95',
+  '--no-examples',
+  ...Object.entries(ports).map(([name, port]) => `--${name}-port=${port}`),
+]
+
+/** All load comes from one address, and the origin is on this machine. */
+const settings = [
+  'http.requestsPerClientPerS=1000000',
+  'http.handshakesPerClientPerS=100000',
+  'dns.rrl.responsesPerS=0',
+  'origin.ports=1-65535',
+  'origin.privateNetworks=127.0.0.0/8',
+  'content.siteBytesMax=4294967296',
+  'edge.shutdownDelayMs=0',
+]
+
+const run = promisify(execFile)
+export const siteCount = 1000
+
+export class MeasuredNetwork implements AsyncDisposable {
+  readonly address: string
+  readonly suffix = 'inxt'
+  /** The data folder of the devnet. Rows keep their files in it. */
+  readonly folder: string
+  /** Closes what rows have started. */
+  readonly stack = new AsyncDisposableStack()
+  readonly #devnet: Devnet
+  #edge: ChildProcess | undefined
+
+  constructor(devnet: Devnet) {
+    this.#devnet = devnet
+    this.folder = devnet.folder
+    this.address = devnet.edges[0]!.address
+  }
+
+  get pid(): number {
+    return this.#edge!.pid!
+  }
+
+  /** Replaces the first edge. `nodeFlags` are for profiling. */
+  async startEdge(nodeFlags: readonly string[] = []): Promise<void> {
+    if (this.#edge !== undefined) await stop(this.#edge)
+    else {
+      const [first, ...others] = this.#devnet.edges
+      for (const { pid } of others) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
+      process.kill(first!.pid)
+      while (existsSync(`/proc/${first!.pid}`)) await delay(50)
+    }
+    const data = join(this.folder, 'edge-1')
+    const words = ['edge', '--preset=internet', `--data=${data}`, `--config=${join(data, 'edge.json')}`]
+    const program = [
+      process.execPath,
+      ...nodeFlags,
+      inxtPath,
+      ...words,
+      ...settings.map(one => `--set=${one}`),
+    ]
+    const log = openSync(join(data, 'edge.log'), 'a')
+    this.#edge = spawn('taskset', ['-c', '0', ...program], { stdio: ['ignore', log, log, 'ipc'] })
+    const [message] = await Promise.race([once(this.#edge, 'message'), once(this.#edge, 'exit')])
+    if (message?.ready !== true) throw new Error(`The edge did not start: ${JSON.stringify(message)}`)
+  }
+
+  /** Runs a command of `inxt` on this network, and returns its output. */
+  async command(...words: readonly string[]): Promise<string> {
+    return (await run(process.execPath, [inxtPath, ...words, '--data', this.folder])).stdout
+  }
+
+  /** Returns the root of the site. */
+  async publish(folder: string, name: string): Promise<string> {
+    return (JSON.parse(await this.command('publish', folder, name, '--json')) as { root: string }).root
+  }
+
+  /** Registers names for published roots, and resolves when the edge knows the last one. */
+  async addNames(names: readonly NewName[]): Promise<void> {
+    await registerNames(this.folder, ports.chain, names)
+    const url = `http://${names.at(-1)!.label}.${this.suffix}:${ports.http}/`
+    const retries = ['--retry', '120', '--retry-all-errors', '--retry-delay', '1']
+    await run('curl', ['-sf', ...retries, '--connect-to', `::${this.address}:`, url])
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stack.disposeAsync()
+    if (this.#edge !== undefined) await stop(this.#edge)
+  }
+}
