@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, mkdtemp, rm, stat, utimes, writeFile } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, mkdtemp, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -10,7 +10,11 @@ test('a build counts as current until one of its sources changes', async t => {
   const root = await mkdtemp(join(tmpdir(), 'inxt-build-'))
   t.after(() => rm(root, { recursive: true }))
   const program = join(root, 'cli', 'current-build.mjs')
-  await mkdir(join(root, 'cli'))
+  const launcher = join(root, 'cli', 'inxt.mjs')
+  for (const folder of ['cli', 'dist/cli']) {
+    await mkdir(join(root, folder), { recursive: true })
+    await writeFile(join(root, folder, 'inxt.mjs'), 'launcher')
+  }
   await copyFile(join(import.meta.dirname, 'current-build.mjs'), program)
   const { forgetBuild, isBuildCurrent, recordBuild }: typeof import('./current-build.mjs') = await import(
     pathToFileURL(program).href
@@ -40,6 +44,11 @@ test('a build counts as current until one of its sources changes', async t => {
   assert.equal(isBuildCurrent(), false, 'a source changed during the build')
   recordBuild(['two.ts'], later())
   assert.equal(isBuildCurrent(), true)
+  await chmod(launcher, 0o755)
+  assert.equal(isBuildCurrent(), true, 'npx has linked the launcher')
+  await writeFile(launcher, 'edited')
+  assert.equal(isBuildCurrent(), false, 'the launcher changed')
+  await writeFile(launcher, 'launcher')
   forgetBuild()
   assert.equal(isBuildCurrent(), false)
 })

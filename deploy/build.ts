@@ -3,7 +3,7 @@
 // installation from git.
 //
 // Node.js does not strip types from files under node_modules, so a package cannot contain TypeScript only. Loading
-// the joined files of an edge takes a quarter of the CPU time that its 1,250 single modules take.
+// the bundles of an edge takes a quarter of the CPU time that its 1,250 single modules take.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,15 +11,17 @@ import { createRequire } from 'node:module'
 import { dirname, join, relative } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { commitOf } from '../base/io/version.ts'
-import { forgetBuild, recordBuild } from '../cli/current-build.mjs'
+import { forgetBuild, isBuildCurrent, recordBuild } from '../cli/current-build.mjs'
 import { compileContracts } from '../registry-contract/io/deployment/compile.ts'
 import { withoutNameCalls } from './function-names.ts'
 import { licenceTexts } from './licences.ts'
 
 const startedAt = Date.now()
 const root = join(import.meta.dirname, '..')
+// The first `npx inxt` in a checkout links the checkout into npm's cache, and npm then calls `prepare` again.
+if (process.env['npm_command'] === 'exec' && isBuildCurrent()) process.exit()
 const dist = join(root, 'dist')
-/** What starts by itself: the command, the library, worker threads and processes. */
+/** The command, the library, worker threads and child processes each need an entry point. */
 const entryPoints = [
   'cli/main.ts',
   'client/inxt.ts',
@@ -33,17 +35,17 @@ const entryPoints = [
   'services/hosting/io/port-forwarder.ts',
 ]
 /**
- * Libraries with machine code or threads of their own, those that few commands load, and CommonJS that is imported when
- * it is needed: joined, it would lose its named exports.
+ * These libraries are not bundled. They have native code or threads, or few commands load them, or they are CommonJS
+ * and imported on demand, in which case a bundle would lose their named exports.
  */
 const external = ['@chainsafe/blst', '@lodestar/*', 'esbuild', 'mmdb-lib', 'pino', 'solc', 'undici']
 
 /**
  * Sources name files relative to themselves (`new URL('./zone-reader-worker.ts', import.meta.url)`), so each source
- * keeps its own place in dist/, whichever file it is joined into.
+ * keeps its own path in dist/, whichever bundle contains it.
  */
-const ownPlaces: Plugin = {
-  name: 'own places',
+const ownPaths: Plugin = {
+  name: 'own paths',
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8')
@@ -51,11 +53,11 @@ const ownPlaces: Plugin = {
       for (const [, script] of source.matchAll(/new Worker\(new URL\('(\.[^']+\.ts)', import\.meta\.url\)/g))
         if (!entryPoints.includes(relative(root, join(dirname(path), script!))))
           throw new Error(`${path} starts ${script}: add it to the entry points`)
-      const place = JSON.stringify(relative(root, path))
+      const ownPath = JSON.stringify(relative(root, path))
       const contents = source
         .replace(/(new URL\('[^']+)\.ts(', import\.meta\.url\))/g, '$1.js$2')
-        .replaceAll('import.meta.url', `sourceUrl(${place})`)
-        .replaceAll('import.meta.dirname', `sourceFolder(${place})`)
+        .replaceAll('import.meta.url', `sourceUrl(${ownPath})`)
+        .replaceAll('import.meta.dirname', `sourceFolder(${ownPath})`)
       return { contents, loader: 'ts' }
     })
   },
@@ -94,8 +96,8 @@ const { metafile, outputFiles } = await build({
   metafile: true,
   write: false,
   logLevel: 'warning',
-  plugins: [ownPlaces, ownVersion],
-  inject: [join(import.meta.dirname, 'source-place.js')],
+  plugins: [ownPaths, ownVersion],
+  inject: [join(import.meta.dirname, 'source-path.js')],
   // Libraries in CommonJS call `require`.
   banner: {
     js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
@@ -154,7 +156,7 @@ const compiler = createRequire(import.meta.url).resolve('typescript/package.json
 const types = ['-p', join(import.meta.dirname, 'tsconfig.json')]
 execFileSync(process.execPath, [join(dirname(compiler), 'bin', 'tsc'), ...types], { stdio: 'inherit' })
 
-/** Only internal functions use types of libraries, which an installed package lacks because they are joined. */
+/** Only internal functions use types of libraries, which an installed package lacks because they are bundled. */
 for (const name of globSync('**/*.d.ts', { cwd: dist })) {
   const path = join(dist, name)
   const text = readFileSync(path, 'utf8')
@@ -178,7 +180,7 @@ const others = globSync(
   },
 )
 const packages = ['package.json', 'package-lock.json', 'node_modules/.package-lock.json']
-const sources = new Set([...inputs, ...others, ...packages, 'cli/inxt.mjs'])
+const sources = new Set([...inputs, ...others, ...packages])
 recordBuild(
   [...sources].filter(path => existsSync(join(root, path))),
   startedAt,

@@ -1,4 +1,4 @@
-// Joined into the built program by `build.ts`: the place in dist/ that a source file would have by itself.
+// `build.ts` adds this to the bundles. It gives each source file the path in dist/ that it would have without bundling.
 
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
