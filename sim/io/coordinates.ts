@@ -1,10 +1,10 @@
 // `npm run sim -- coordinates [--matrix FILE] [--seed <first>] [--seeds <count>] [--full] [--json]`
 //
 // Prints how well each system predicts round trips, beside the reference figures. Without a matrix it uses the
-// PlanetLab measurements if they are available, otherwise a synthetic matrix. `--json` prints a single object.
+// PlanetLab measurements in INXT_MATRICES, otherwise a synthetic matrix. `--json` prints a single object.
 
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import {
@@ -17,10 +17,10 @@ import {
   withLiars,
 } from '../coordinates/experiments.ts'
 import { type Matrix, parseMatrix, syntheticMatrix } from '../coordinates/matrix.ts'
+import { matrixPath } from './measured-matrices.ts'
 
 export const usage =
   'npm run sim -- coordinates [--matrix FILE] [--seed <first>] [--seeds <count>] [--full] [--json]'
-const planetLab = join(import.meta.dirname, '../../../shared/data/latency/planetlab490_median.csv')
 /** Size of the matrix for the additional experiments, unless `--full` is given. */
 const partMax = 200
 
@@ -60,7 +60,7 @@ function seedsFor(size: number, isHeadline: boolean): number {
  * `input/invalid`.
  */
 export function matrixOf(path: string | undefined): Matrix {
-  const file = path ?? (existsSync(planetLab) ? planetLab : undefined)
+  const file = path ?? matrixPath('planetlab490_median.csv')
   return file === undefined ? syntheticMatrix(490, 1) : parseMatrix(basename(file), read(file))
 }
 

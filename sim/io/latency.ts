@@ -1,10 +1,9 @@
 // Round trips between cities: measured ones if the file is available, otherwise synthetic ones.
 
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Rtts } from '../grid/lookups.ts'
+import { matrixPath } from './measured-matrices.ts'
 
-const file = join(import.meta.dirname, '../../../shared/data/latency/wonder242_min.csv')
 /** Two peers in the same city. */
 const cityMs = 2
 
@@ -32,13 +31,8 @@ export const syntheticRtts: Rtts = {
 }
 
 function readRows(): Float64Array[] | undefined {
-  try {
-    const text = readFileSync(file, 'utf8')
-    return text
-      .trim()
-      .split('\n')
-      .map(line => Float64Array.from(line.split(','), cell => Number(cell) || 0))
-  } catch {
-    return undefined
-  }
+  const file = matrixPath('wonder242_min.csv')
+  if (file === undefined) return undefined
+  const lines = readFileSync(file, 'utf8').trim().split('\n')
+  return lines.map(line => Float64Array.from(line.split(','), cell => Number(cell) || 0))
 }

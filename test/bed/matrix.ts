@@ -1,29 +1,23 @@
-// The round trips of the test bed: a selection from a measured matrix, or random places on a globe where that file is
-// absent (its licence does not allow shipping it).
+// The round trips of the test bed: a selection from a measured matrix, or else those between random points on a globe.
 
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { type Random, seededRandom } from '../../base/random.ts'
+import { matrixPath } from '../../sim/io/measured-matrices.ts'
 
 /** Square and symmetric, in ms, 0 on the diagonal, without gaps. */
 export type Rtts = readonly (readonly number[])[]
 
-const measured = join(import.meta.dirname, '..', '..', '..', 'shared', 'data', 'latency', 'wonder242_min.csv')
-
 /** Round trips between `size` machines, the same at every call, and their source. */
 export function testbedRtts(size: number): { rtts: Rtts; source: string } {
-  try {
-    const rows = readFileSync(measured, 'utf8').trimEnd().split('\n')
-    const matrix = rows.map(row => row.split(',').map(cell => (cell === '' ? undefined : Number(cell))))
-    return { rtts: spread(matrix, size), source: 'wonder242' }
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    return { rtts: globe(size, seededRandom(12)), source: 'synthetic' }
-  }
+  const measured = matrixPath('wonder242_min.csv')
+  if (measured === undefined) return { rtts: globe(size, seededRandom(12)), source: 'synthetic' }
+  const rows = readFileSync(measured, 'utf8').trimEnd().split('\n')
+  const matrix = rows.map(row => row.split(',').map(cell => (cell === '' ? undefined : Number(cell))))
+  return { rtts: spread(matrix, size), source: 'wonder242' }
 }
 
 /**
- * Selects machines at equal distances in the list, which is not sorted by place. A machine with missing values is
+ * Selects machines at equal distances in the list, which is not sorted by location. A machine with missing values is
  * replaced by the next.
  */
 function spread(matrix: readonly (readonly (number | undefined)[])[], size: number): Rtts {
@@ -41,7 +35,7 @@ const earthRadiusKm = 6371
 const kmPerMs = 50
 
 function globe(size: number, random: Random): Rtts {
-  const places = Array.from({ length: size }, () => {
+  const points = Array.from({ length: size }, () => {
     const z = 2 * random.next() - 1
     const longitude = 2 * Math.PI * random.next()
     const ring = Math.sqrt(1 - z * z)
@@ -52,8 +46,8 @@ function globe(size: number, random: Random): Rtts {
       accessMs: 2 + 8 * random.next(),
     }
   })
-  return places.map(a =>
-    places.map(b => {
+  return points.map(a =>
+    points.map(b => {
       if (a === b) return 0
       const angle = Math.acos(Math.max(-1, Math.min(1, a.x * b.x + a.y * b.y + a.z * b.z)))
       return (angle * earthRadiusKm) / kmPerMs + a.accessMs + b.accessMs
