@@ -5,6 +5,9 @@ import { enableCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { stopTracking } from './async-context.ts'
 import { lastFailed, root } from './groups.ts'
+import { enterPrivateNetwork, processesInPrivateNetwork } from './private-network.ts'
+
+enterPrivateNetwork()
 
 const { describe } = await import('node:test')
 
@@ -19,16 +22,21 @@ output?.setBlocking?.(true)
 process.once('exit', () => {
   console.log(`  ${cpuSeconds()} s of CPU time: ${filesText}`)
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
-  for (const pid of children.trim().split(' ').filter(Boolean)) {
+  for (const pid of new Set([
+    ...children.split(' ').filter(Boolean).map(Number),
+    ...processesInPrivateNetwork(),
+  ])) {
     try {
-      process.kill(Number(pid), 'SIGTERM')
+      process.kill(pid, 'SIGTERM')
+      // A test may have stopped the process.
+      process.kill(pid, 'SIGCONT')
     } catch {
       // The process has ended already.
     }
   }
 })
 
-/** Of this process and of all that it started and that have ended. */
+/** Returns the CPU time of this process and of its children that have ended. */
 function cpuSeconds(): number {
   // The name in the second field can contain spaces. The fields are counted in hundredths of a second (proc(5)).
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')

@@ -1,5 +1,5 @@
 // What a test run prints: a line for each file when it ends, each failure at once and again at the end, the slowest
-// tests, and the totals as the last line.
+// tests, the skipped ones with their reasons, and the totals as the last line.
 
 import type { EventData } from 'node:test'
 import { inspect, styleText } from 'node:util'
@@ -14,6 +14,7 @@ interface FileResult {
   readonly path: string
   passed: number
   failed: number
+  skipped: number
   durationMs: number
 }
 
@@ -45,6 +46,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
   const current = new Map<string, FileResult>()
   const failures = createFailures(write)
   const slowest: TimedTest[] = []
+  const skippedByReason = new Map<string, string[]>()
   const endedFiles = new Set<string>()
   const counts = { passed: 0, failed: 0, skipped: 0 }
 
@@ -52,17 +54,15 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     const file = current.get(process)
     current.delete(process)
     if (file === undefined) return
-    const mark = file.failed > 0 ? styleText('red', '✖') : styleText('green', '✔')
-    const failed = file.failed > 0 ? `, ${file.failed} failed` : ''
-    write(
-      `${mark} ${file.path}  ${styleText('dim', `${file.passed} passed${failed}, ${msText(file.durationMs)}`)}\n`,
-    )
+    const isSkipped = file.passed === 0 && file.skipped > 0
+    const mark = file.failed > 0 ? styleText('red', '✖') : isSkipped ? '-' : styleText('green', '✔')
+    write(`${mark} ${file.path}  ${styleText('dim', `${countsText(file)}, ${msText(file.durationMs)}`)}\n`)
   }
   const fileOf = (process: string, path: string): FileResult => {
     const file = current.get(process)
     if (file?.path === path) return file
     endFile(process)
-    const next = { path, passed: 0, failed: 0, durationMs: 0 }
+    const next = { path, passed: 0, failed: 0, skipped: 0, durationMs: 0 }
     current.set(process, next)
     return next
   }
@@ -83,11 +83,13 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     if (error !== undefined && /subtests? failed/.test(error.message)) return
     // The file cannot be imported, or one of its hooks failed.
     if (error !== undefined && details.type === 'suite') for (const sum of [counts, file]) sum.failed++
-    if (details.type !== 'suite') {
-      const kind = error ? 'failed' : skip || todo ? 'skipped' : 'passed'
-      counts[kind]++
-      if (kind !== 'skipped') file[kind]++
-      if (kind === 'skipped') write(`- ${at} ${name}: skipped ${reasonText(skip ?? todo)}\n`)
+    if (error === undefined && (skip || todo)) {
+      // A skipped suite does not declare its tests, so it counts as one.
+      for (const sum of [counts, file]) sum.skipped++
+      const reason = typeof skip === 'string' ? skip : 'no reason is given'
+      skippedByReason.set(reason, [...(skippedByReason.get(reason) ?? []), `${at} ${name}`])
+    } else if (details.type !== 'suite') {
+      for (const sum of [counts, file]) sum[error ? 'failed' : 'passed']++
       slowest.push({ name, at, durationMs: details.duration_ms })
       slowest.sort((a, b) => b.durationMs - a.durationMs)
       slowest.length = Math.min(slowest.length, slowestMax)
@@ -109,7 +111,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     },
     end(forbidsSkips) {
       for (const process of [...current.keys()]) endFile(process)
-      write(endText(slowest, failures.texts))
+      write(endText(slowest, skippedByReason, failures.texts))
       const { passed, failed, skipped } = counts
       write(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`)
       const isGood = failed === 0 && failures.files.size === 0 && passed > 0 && !(forbidsSkips && skipped > 0)
@@ -140,16 +142,24 @@ function createFailures(write: (text: string) => void): Failures {
   }
 }
 
-function endText(slowest: readonly TimedTest[], failures: readonly string[]): string {
+function endText(
+  slowest: readonly TimedTest[],
+  skippedByReason: ReadonlyMap<string, readonly string[]>,
+  failures: readonly string[],
+): string {
   const rows = slowest.map(
     ({ name, at, durationMs }) => `  ${msText(durationMs).padStart(7)}  ${at} ${name}\n`,
   )
   const slow = rows.length > 0 ? ['\nSlowest tests:\n', ...rows] : []
   const failed = failures.length > 0 ? ['\nFailed tests:\n', ...failures] : []
-  return [...slow, ...failed].join('')
+  const skipped = Array.from(
+    skippedByReason,
+    ([reason, tests]) => `\nNot run (${reason}):\n${indent(tests.toSorted().join('\n'))}\n`,
+  )
+  return [...slow, ...skipped, ...failed].join('')
 }
 
-/** Of a process without a test that was asked for, node:test reports the process itself. */
+/** If no test of a process has the wanted name, node:test reports the process itself. */
 function isProcess({ details, nesting }: EventData.TestPass | EventData.TestFail): boolean {
   return nesting === 0 && details.type !== 'suite' && !('error' in details)
 }
@@ -158,8 +168,8 @@ function msText(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
 }
 
-function reasonText(reason: string | boolean | undefined): string {
-  return typeof reason === 'string' ? `(${reason})` : ''
+function countsText({ passed, failed, skipped }: FileResult): string {
+  return `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}${skipped > 0 ? `, ${skipped} skipped` : ''}`
 }
 
 function indent(text: string): string {

@@ -21,7 +21,6 @@ import { commitOf } from '../base/io/version.ts'
 import { isBuildCurrent } from '../cli/current-build.mjs'
 import { failedFile, type Kind, kindOf, processesOf, root, soakFile, testFiles } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
-import { installTools } from './tools.ts'
 
 const testMs = 600_000
 /** Most end-to-end tests wait for networks to form. */
@@ -68,16 +67,16 @@ function runByNode(): number {
 
 async function runGroups(): Promise<number> {
   const signal = AbortSignal.timeout(runMs)
-  let tools = Promise.resolve()
   if (files.some(file => kindOf(file) === 'e2e')) {
-    tools = installTools()
+    // Unit tests use some of the programs too, so all tests wait. Those that still lack one are listed as skipped.
+    spawnSync(process.execPath, [join(root, 'test', 'install-tools.ts')], { stdio: 'inherit' })
     // The program as it is installed: an edge starts with three quarters of the CPU time.
     if (!isBuildCurrent(commitOf(root)))
       execFileSync(process.execPath, [join(root, 'deploy', 'build.ts')], { stdio: 'inherit' })
     process.env['INXT_BUILT'] = 'on'
   }
   const processes = [...processesOf(files, 'unit'), ...processesOf(files, 'e2e')]
-  const totals = await runProcesses(processes, processesPerCore * availableParallelism(), signal, tools)
+  const totals = await runProcesses(processes, processesPerCore * availableParallelism(), signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
   const isGood = totals.isGood || (processes.length > 1 && (await passesAlone(totals, signal)))
@@ -85,22 +84,17 @@ async function runGroups(): Promise<number> {
   return isGood && !signal.aborted ? 0 : 1
 }
 
-/** End-to-end tests start when `tools` are there. */
 async function runProcesses(
   processes: readonly (readonly string[])[],
   atOnce: number,
   signal: AbortSignal,
-  tools = Promise.resolve(),
 ): Promise<Totals> {
   const report = createReport(
     text => process.stdout.write(text),
     file => relative(root, file),
   )
   const waiting = processes.filter(([file]) => file !== soakFile)
-  const runOne = async (files: readonly string[]): Promise<void> => {
-    if (kindOf(files[0]!) === 'e2e') await tools
-    await runProcess(files, report, signal)
-  }
+  const runOne = (files: readonly string[]): Promise<void> => runProcess(files, report, signal)
   const runNext = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await runOne(next)
   }

@@ -1,10 +1,7 @@
-// The programs that tests need beside Node.js, installed from Debian where they are missing.
+// The programs that tests need beside Node.js. test/install-tools.ts installs them.
 
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 
 /** Debian's package for each program. */
 const packages = {
@@ -56,38 +53,17 @@ const packages = {
 
 export type Tool = keyof typeof packages
 
-const aptLock = join(tmpdir(), 'inxt-apt.lock')
-
-function has(program: string): boolean {
+export function hasProgram(program: string): boolean {
   if (program.startsWith('/')) return existsSync(program)
-  return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
+  return (process.env['PATH'] ?? '').split(delimiter).some(folder => existsSync(join(folder, program)))
 }
 
-const missingOf = (tools: readonly Tool[]): Tool[] => tools.filter(tool => !has(tool))
-const canInstall = (): boolean => process.getuid?.() === 0 && has('apt-get')
-
-/** The command lines that install programs. One apt runs at a time, because it fails while another one runs. */
-function installation(tools: readonly Tool[]): string[][] {
-  const names = new Set(tools.map(tool => packages[tool]))
-  const steps = [['update'], ['install', '-y', '--no-install-recommends', ...names]]
-  return steps.map(words => ['env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', '-qq', ...words])
+export function missingPackages(tools = Object.keys(packages) as readonly Tool[]): string[] {
+  return [...new Set(tools.filter(tool => !hasProgram(tool)).map(tool => packages[tool]))].sort()
 }
 
-/** False, or the reason for skipping the suite: a program is missing and cannot be installed. */
+/** Returns the reason for skipping a suite that needs these programs, or false. */
 export function toolsMissing(...tools: readonly Tool[]): false | string {
-  const wanted = missingOf(tools)
-  if (wanted.length === 0) return false
-  if (canInstall())
-    for (const command of installation(wanted)) spawnSync('flock', [aptLock, ...command], { stdio: 'ignore' })
-  const left = missingOf(wanted).map(tool => `${tool} (Debian: ${packages[tool]})`)
-  return left.length === 0 ? false : `needs ${left.join(' and ')}; install it and run again`
-}
-
-/** Installs everything at once, which is quicker than one suite after the other, while unit tests run. */
-export async function installTools(): Promise<void> {
-  const wanted = missingOf(Object.keys(packages) as Tool[])
-  if (wanted.length === 0 || !canInstall()) return
-  // A suite whose program is still missing reports that.
-  for (const command of installation(wanted))
-    await once(spawn('flock', [aptLock, ...command], { stdio: 'ignore' }), 'close')
+  const missing = missingPackages(tools)
+  return missing.length > 0 && `needs Debian's ${missing.join(', ')}`
 }

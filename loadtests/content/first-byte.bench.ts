@@ -17,6 +17,9 @@ import { openTestbedNetwork } from '../../test/bed/network.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
 import { until } from '../../test/e2e/devnet.ts'
 import { edgeView } from '../../test/e2e/reader.ts'
+import { enterPrivateNetwork } from '../../test/private-network.ts'
+
+enterPrivateNetwork()
 
 const size = 6
 const pageBytes = { small: 10_000, middle: 100_000, block: 256 * 1024, large: 3_000_000 }

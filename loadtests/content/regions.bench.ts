@@ -21,6 +21,9 @@ import type { PageLoad, ReaderTask } from '../../test/bed/reader-process.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
 import { until } from '../../test/e2e/devnet.ts'
 import { edgeView } from '../../test/e2e/reader.ts'
+import { enterPrivateNetwork } from '../../test/private-network.ts'
+
+enterPrivateNetwork()
 
 const size = 12
 const everyMs = 250

@@ -20,7 +20,10 @@ import { openTestbedNetwork } from '../../test/bed/network.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
 import { ran, until } from '../../test/e2e/devnet.ts'
 import { edgeView } from '../../test/e2e/reader.ts'
+import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { removeFolder } from '../../test/remove-folder.ts'
+
+enterPrivateNetwork()
 
 const size = 12
 const chainCity = 1

@@ -31,8 +31,11 @@ import { openTestbed, testbedMissing } from '../../test/bed/testbed.ts'
 import { compose, containerTools, writeImage, writeStorage } from '../../test/e2e/container-image.ts'
 import { inxt, until } from '../../test/e2e/devnet.ts'
 import { publish } from '../../test/e2e/reader.ts'
+import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { removeFolder } from '../../test/remove-folder.ts'
 import { toolsMissing } from '../../test/tools.ts'
+
+enterPrivateNetwork()
 
 const size = 3
 const deadlineMs = 120_000

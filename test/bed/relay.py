@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-# The wires of the test bed: one network namespace per machine, and between them every packet late by half of the
-# round trip that a matrix gives. For kernels without `tc netem`, and simpler than it where they have it: no classes,
-# no filters, one table.
+# The links of the test bed. Each machine is a network namespace, and each packet between two machines is delayed by
+# half of their round trip in a matrix. This works on kernels without `tc netem`, and needs no classes or filters.
 #
-# A machine's only way out is a TUN device whose other end is here, so that TCP, UDP and ICMP are delayed alike and
-# nobody inside knows. A TUN, not a veth pair read through AF_PACKET: the kernel fills in checksums and segments for
-# it, and there is no ARP. Machine 0 is the hub, in the namespace of the caller, where chain and test live: no delay, no
-# loss, no partition. Losing is left to nftables, inside the machines; partitions are here.
+# A machine's only link is a TUN device whose other end is in this process, so TCP, UDP and ICMP are delayed alike.
+# Unlike a veth pair that is read through AF_PACKET, a TUN device has no ARP, and the kernel fills in checksums and
+# segments. Machine 0 is the hub. It is in the caller's namespace, with the chain and the test, and has no delay, loss
+# or partition. nftables drops packets inside the machines; partitions are made here.
 #
-# Owned by its standard input: a line of JSON is a command, and the end of the input, however the caller ended, kills
-# what runs in the namespaces, and what else it was told to own, and removes them.
+# Each line of the standard input is a command in JSON. When the input ends, this process kills all processes in the
+# namespaces and those that it was told to own, and removes the namespaces.
 
 import fcntl
 import heapq
@@ -24,9 +23,9 @@ import time
 
 TUNSETIFF = 0x400454CA
 IFF_TUN_NO_PI = 0x0001 | 0x1000
-# RFC 2544 keeps 198.18.0.0/15 for test beds: 512 networks of 254 machines.
-NETWORKS = 512
-# About the packets of a second at 20 MB/s; past it a wire drops, as a full queue does.
+# RFC 2544 reserves 198.18.0.0/15 for test beds.
+PREFIX = "198.18.0."
+# This is about one second at 20 MB/s. Further packets are dropped, as by a full queue.
 QUEUE_MAX = 16384
 
 
@@ -41,40 +40,22 @@ def open_tun(name):
 
 
 class Bed:
-    def __init__(self, first_network, size):
+    def __init__(self, size):
         self.size = size
         self.names = []
         self.owned = []
-        hub = self.take_network(first_network)
-        self.prefix = "198.%d.%d." % (18 + self.network // 256, self.network % 256)
-        self.ends = [hub]
-        # Without the device, for example when this process was killed, packets to the machines would take the default
-        # route out of this computer. This one stays, for tests that still ask; while the device exists, its own wins.
-        ip("route", "replace", "unreachable", "198.18.0.0/15", "metric", "4000")
+        self.ends = [open_tun(self.device(0))]
         ip("addr", "add", self.address(0) + "/24", "dev", self.device(0))
         ip("link", "set", self.device(0), "up")
 
-    def take_network(self, first):
-        # The kernel lets one process have a device, so its name is what beds that run side by side compete for.
-        for turn in range(NETWORKS):
-            self.network = (first + turn) % NETWORKS
-            try:
-                return open_tun(self.device(0))
-            except OSError as error:
-                if error.errno != 16:  # EBUSY
-                    raise
-        raise RuntimeError("every network of the test beds is taken")
-
     def device(self, i):
-        return "bed%d-%d" % (self.network, i)
+        return "bed%d-%d" % (os.getpid(), i)
 
     def address(self, i):
-        return self.prefix + str(254 if i == 0 else i)
+        return PREFIX + str(254 if i == 0 else i)
 
     def add_machine(self, i):
         name = self.device(i)
-        # Left by a bed that was killed together with its relay; its network is ours now.
-        subprocess.run(["ip", "netns", "del", name], stderr=subprocess.DEVNULL)
         self.ends.append(open_tun(name))
         ip("netns", "add", name)
         self.names.append(name)
@@ -82,12 +63,12 @@ class Bed:
         for words in (("addr", "add", self.address(i) + "/24", "dev", name), ("link", "set", "lo", "up"),
                       ("link", "set", name, "up")):
             ip("-n", name, *words)
-        # As servers should have it, and as BBR does anyway: a connection that rested is as wide as it was.
-        with_width = "echo 0 >/proc/sys/net/ipv4/tcp_slow_start_after_idle"
-        subprocess.run(["ip", "netns", "exec", name, "sh", "-c", with_width], check=True)
+        # An idle connection keeps its congestion window, as on a tuned server or with BBR.
+        keep_window = "echo 0 >/proc/sys/net/ipv4/tcp_slow_start_after_idle"
+        subprocess.run(["ip", "netns", "exec", name, "sh", "-c", keep_window], check=True)
 
     def lose(self, share):
-        # In thousandths of what arrives from other machines; the hub's packets are the test's own.
+        # Only packets from other machines are dropped. Those of the hub belong to the test.
         for name in self.names:
             rule = 'iifname "%s" ip saddr != %s numgen random mod 1000 < %d drop' % (name, self.address(0), share * 1000)
             chain = "chain in { type filter hook input priority 0; %s\n}" % rule
@@ -114,7 +95,7 @@ class Bed:
 class Wires:
     def __init__(self, bed, delays_ms):
         self.bed = bed
-        # One way, in seconds.
+        # These are one-way delays in seconds.
         self.late = [[ms / 2000 for ms in row] for row in delays_ms]
         self.group = None
         self.queue = []
@@ -155,7 +136,7 @@ class Wires:
         if "lossShare" in command:
             self.bed.lose(command["lossShare"])
         if "own" in command:
-            # By descriptor, since a number may be another process's by the time it is used.
+            # A descriptor is kept, because the kernel may give the id to another process.
             self.bed.owned.append(os.pidfd_open(command["own"]))
 
     def run(self):
@@ -174,7 +155,7 @@ class Wires:
                     continue
                 source = ends.index(fd)
                 try:
-                    # A few at a time, so that what is due is not kept waiting by one busy machine.
+                    # Read only a few packets, so that one busy machine does not delay those that are due.
                     for _ in range(16):
                         self.take(source, os.read(fd, 65536))
                 except BlockingIOError:
@@ -182,8 +163,8 @@ class Wires:
 
 
 def main():
-    rtts_ms = json.loads(sys.argv[2])
-    bed = Bed(int(sys.argv[1]), len(rtts_ms))
+    rtts_ms = json.loads(sys.argv[1])
+    bed = Bed(len(rtts_ms))
     try:
         for i in range(1, bed.size + 1):
             bed.add_machine(i)

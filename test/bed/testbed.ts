@@ -2,14 +2,15 @@
 // libp2p and HTTP are delayed alike, and the tested program does not notice the difference to real machines.
 //
 // relay.py beside this file makes the namespaces and forwards the packets. However this process ends, the relay then
-// removes the namespaces with all their processes. Several beds can exist at the same time.
+// removes the namespaces with all their processes. The process must be in a network namespace without a route out
+// (test/private-network.ts), which can contain one bed.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { lockNetwork } from '../network-lock.ts'
+import { isNetworkPrivate } from '../private-network.ts'
 import { toolsMissing } from '../tools.ts'
 import type { Rtts } from './matrix.ts'
 
@@ -37,7 +38,7 @@ export interface Testbed {
 
 /** False, or the reason why this machine cannot make a test bed. */
 export function testbedMissing(): false | string {
-  if (process.getuid?.() !== 0) return 'network namespaces need root'
+  if (process.getuid?.() !== 0) return 'needs root, for network namespaces'
   if (!existsSync('/dev/net/tun')) return 'the kernel has no /dev/net/tun'
   const missing = toolsMissing('ip', 'nft', 'python3')
   if (missing) return missing
@@ -45,12 +46,14 @@ export function testbedMissing(): false | string {
   if (spawnSync('ip', ['netns', 'add', name]).status !== 0) return 'network namespaces are not allowed here'
   const { status } = spawnSync('ip', ['netns', 'exec', name, 'nft', 'list', 'ruleset'])
   spawnSync('ip', ['netns', 'del', name])
-  return status === 0 ? false : 'the kernel has no nf_tables'
+  if (status !== 0) return 'the kernel has no nf_tables'
+  return !isNetworkPrivate() && 'needs a network namespace without a route out, which `npm test` makes'
 }
 
 export async function openTestbed(rtts: Rtts): Promise<Testbed> {
-  const unlock = await lockNetwork()
-  const words = [join(import.meta.dirname, 'relay.py'), `${process.pid}`, JSON.stringify(rtts)]
+  const missing = testbedMissing()
+  if (missing) throw new Error(`There can be no test bed: ${missing}.`)
+  const words = [join(import.meta.dirname, 'relay.py'), JSON.stringify(rtts)]
   // The relay has its own process group: a Ctrl-C or kill of this one must not end it before it has cleaned up.
   const relay = spawn('python3', words, { stdio: ['pipe', 'pipe', 'inherit'], detached: true })
   const ended = once(relay, 'exit')
@@ -65,7 +68,6 @@ export async function openTestbed(rtts: Rtts): Promise<Testbed> {
     await answer()
   }
   const { addresses, namespaces } = JSON.parse(await answer()) as Record<string, string[]>
-  unlock()
   return {
     hub: addresses![0]!,
     relayPid: relay.pid!,
@@ -76,10 +78,8 @@ export async function openTestbed(rtts: Rtts): Promise<Testbed> {
     lose: lossShare => send({ lossShare }),
     own: pid => send({ own: pid }),
     async close() {
-      const unlock = await lockNetwork()
       relay.stdin.end()
       await ended
-      unlock()
     },
   }
 }

@@ -5,7 +5,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
@@ -47,11 +47,18 @@ export async function openNamespace(
   const batch = join(folder, 'addresses')
   await writeFile(batch, ['link set lo up', ...commands, ''].join('\n'))
   await must('-n', name, '-batch', batch)
-  const resolverFolder = join('/etc/netns', name)
-  await mkdir(resolverFolder, { recursive: true })
-  stack.defer(() => removeFolder(resolverFolder))
-  await writeFile(join(resolverFolder, 'resolv.conf'), `nameserver ${resolver}\n`)
-  const inside = (program: string, args: readonly string[]) => ['netns', 'exec', name, program, ...args]
+  const resolverFile = join(folder, 'resolv.conf')
+  await writeFile(resolverFile, `nameserver ${resolver}\n`)
+  // `ip netns exec` gives each program a mount namespace of its own.
+  const withResolver = ['sh', '-c', 'mount -n --bind "$0" /etc/resolv.conf && exec "$@"', resolverFile]
+  const inside = (program: string, args: readonly string[]) => [
+    'netns',
+    'exec',
+    name,
+    ...withResolver,
+    program,
+    ...args,
+  ]
   const logFile = (label: string): string => join(folder, `${label}.log`)
   return {
     name,

@@ -15,6 +15,7 @@ import { serveRedis } from '../../services/cache/io/redis-server.ts'
 import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
 import { ran } from '../e2e/devnet.ts'
+import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { linkRedisServer } from './redis-program.ts'
@@ -54,7 +55,10 @@ async function download(folder: string): Promise<string> {
     `Dir::State::Lists=${join(folder, 'lists')}`,
   ]
   for (const words of [['update'], ['source', 'redis']]) {
-    const { status } = spawnSync('apt-get', [...options, ...words], { cwd: folder, stdio: 'ignore' })
+    const { status } = spawnSync(...withRegistries('apt-get', [...options, ...words]), {
+      cwd: folder,
+      stdio: 'ignore',
+    })
     if (status !== 0) throw new Error(`apt-get ${words.join(' ')} failed`)
   }
   const name = (await readdir(folder)).find(one => /^redis-\d/.test(one) && !one.includes('tar'))

@@ -16,7 +16,6 @@ import {
 import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { inxtText } from '../../dashboard/format-amounts.ts'
-import { lockNetwork } from '../network-lock.ts'
 import { toolsMissing } from '../tools.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
 import {
@@ -50,7 +49,6 @@ describe('a browser', { skip: missing }, () => {
   let browser: Browser
   let context: BrowserContext
   const problems: string[] = []
-  let unlockNetwork = (): void => {}
 
   before(async () => {
     network = shared.network
@@ -64,14 +62,10 @@ describe('a browser', { skip: missing }, () => {
       ...process.env,
       HOME: await trusting(folder, join(data, 'authority', 'local-authority.pem')),
     }
-    unlockNetwork = await lockNetwork()
     browser = await chromium.launch({ executablePath: '/usr/bin/chromium', env, args })
     context = await openContext(browser)
   })
-  after(async () => {
-    await browser?.close()
-    unlockNetwork()
-  })
+  after(() => browser?.close())
 
   const address = (name: string, path = '/'): string =>
     `https://${name}.inxt:${network.edges[0]!.httpsPort}${path}`
@@ -209,7 +203,7 @@ describe('a browser', { skip: missing }, () => {
   })
 
   test('opens sites by name with the DNS of the machine, through the local resolver', {
-    skip: process.getuid?.() !== 0 && 'needs root',
+    skip: process.getuid?.() !== 0 && 'needs root, for port 53 and a mount namespace',
   }, async t => {
     const [, prefix] = /^(.*\.)\d+$/.exec(network.edges[0]!.address)!
     const [dns, gateway] = [`${prefix}253`, `${prefix}254`]

@@ -11,6 +11,7 @@ import { parseAllDocuments, stringify } from 'yaml'
 import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
+import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { type Devnet, type Place, projectRoot, ran, reservePlace, startDevnet, until } from './devnet.ts'
@@ -63,7 +64,7 @@ describe('a container', { skip }, () => {
     // `npm install`, or the test of the package before, has built the program already.
     const quick = ['npm_config_ignore_scripts=true', `PATH=${await fakeGzip()}:${process.env['PATH']}`]
     const words = [...quick, 'npm', 'run', 'bundle', '--', '--out', context]
-    const bundle = await ran('env', words, { timeoutMs: 250_000 })
+    const bundle = await ran(...withRegistries('env', words), { timeoutMs: 250_000 })
     assert.equal(bundle.code, 0, bundle.stderr)
     await copyFile(join(projectRoot, 'deploy', 'container', 'Containerfile'), join(context, 'Containerfile'))
     const base = await packBase()

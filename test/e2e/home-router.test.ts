@@ -6,13 +6,12 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
-import { testbedMissing } from '../bed/testbed.ts'
-import { lockNetwork } from '../network-lock.ts'
+import { namespaceMissing } from '../conformance/tools.ts'
 import { projectRoot, ran } from './devnet.ts'
 
 const [router, home, external] = ['192.168.77.1', '192.168.77.2', '198.51.100.7']
 
-test('a router with UPnP forwards the ports of an edge', { skip: testbedMissing() }, async t => {
+test('a router with UPnP forwards the ports of an edge', { skip: namespaceMissing() }, async t => {
   const names = ['router', 'home'].map(name => `inxt-${name}-${process.pid}`) as [string, string]
   const inside = (name: string, program: string, ...words: string[]): string[] => [
     'netns',
@@ -26,7 +25,6 @@ test('a router with UPnP forwards the ports of an edge', { skip: testbedMissing(
     const { code, stderr } = await ran('ip', words)
     assert.equal(code, 0, `ip ${words.join(' ')}: ${stderr}`)
   }
-  const unlock = await lockNetwork()
   t.after(async () => {
     for (const name of names) await ran('ip', ['netns', 'del', name])
   })
@@ -40,7 +38,6 @@ test('a router with UPnP forwards the ports of an edge', { skip: testbedMissing(
     await ip('-n', name, 'link', 'set', device, 'up')
   }
   await ip('-n', names[1], 'route', 'add', 'default', 'via', router)
-  unlock()
   const child = spawn('ip', inside(names[0], 'upnp-router.ts', router, external))
   t.after(() => child.kill())
   const lines: string[] = []

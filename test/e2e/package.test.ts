@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { versionText } from '../../base/io/version.ts'
+import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { type Devnet, type Place, projectRoot, ran, reservePlace, startDevnet } from './devnet.ts'
@@ -32,7 +33,7 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
   /** Runs npm as a user does, without the settings that `npm test` adds to the environment. */
   const npm = (cwd: string, ...words: string[]) => {
     const unset = Object.keys(process.env).flatMap(name => (/^npm_/i.test(name) ? ['-u', name] : []))
-    return ran('env', [...unset, 'npm', ...words], { cwd })
+    return ran(...withRegistries('env', [...unset, 'npm', ...words]), { cwd })
   }
 
   /** Returns the path of the tarball. */
@@ -83,7 +84,7 @@ console.log(urls, wrong)
     const clone = join(folder, 'clone')
     assert.equal((await ran('git', ['clone', '--quiet', projectRoot, clone])).code, 0)
     await symlink(join(projectRoot, 'node_modules'), join(clone, 'node_modules'))
-    // The names of joined files end in a hash of their content, which names the folder of the libraries.
+    // The names of bundles end in a hash of their content, which names the folder of the libraries.
     const listed = async (file: string): Promise<string[]> =>
       (await ran('tar', ['-tzf', file])).stdout
         .replaceAll(/-[A-Z0-9]{8}\./g, '.')
