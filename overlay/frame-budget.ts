@@ -9,13 +9,15 @@ import { TokenBucket } from '../base/limits/token-bucket.ts'
 import type { Address } from './peer-address.ts'
 
 export type FrameBudgetOptions = {
-  /** Frames per second of all members together, and of all other senders: 2500 · 0.1 ms is a quarter of a core. */
+  /**
+   * All members share one such budget, and all other senders another. 2500 frames of 0.1 ms take a quarter of a core.
+   */
   framesPerS?: number
-  /** Frames per second of one member, which normally sends about four; probes, their answers and updates. */
+  /** A member normally sends about four frames a second: probes, their answers, and updates. */
   memberFramesPerS?: number
   /**
-   * Frames per second of one network without verified members. Five times as many may arrive at once, because peers
-   * that start together can share a network.
+   * This limits one network without verified members. Five times as many frames may arrive at once, because peers that
+   * start together can share a network.
    */
   networkFramesPerS?: number
 }
@@ -41,15 +43,15 @@ export class FrameBudget {
     this.#others = budget(networkFramesPerS)
   }
 
-  /** Whether a frame from this address may be decoded. */
+  /** Returns whether a frame from this address may be decoded. */
   take({ host, port }: Address, isMember: boolean, now: number): boolean {
     const { all, each } = isMember ? this.#members : this.#others
     return each.take(isMember ? `${host}:${port}` : networkOf(host, 24), now) && all.take(now)
   }
 
   /**
-   * A frame that was decoded is invalid. Its network can send a twentieth as many of them. The address may be forged,
-   * so this never counts against a member.
+   * Charges an invalid frame twenty times to its network. The address may be forged, so this never counts against a
+   * member.
    */
   chargeInvalid({ host }: Address, isMember: boolean): void {
     if (!isMember) this.#others.each.charge(networkOf(host, 24), invalidCost - 1)

@@ -64,7 +64,7 @@ export class Clusters {
     }
   }
 
-  /** The most frequent labels (the smaller one if equal), each with the positions of its members. */
+  /** Returns the most frequent labels, each with the positions of its members. The smaller label wins a tie. */
   #groups(recent: readonly LabelledPeer[]): Map<Label, Point[]> {
     const placed = recent.filter(({ label, base }) => label !== noLabel && base.error <= errorMax)
     const groups = Map.groupBy(placed, ({ label }) => label)

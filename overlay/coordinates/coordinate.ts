@@ -25,8 +25,7 @@ export type Point = readonly number[]
 export type Position = {
   readonly point: Point
   /**
-   * The median relative error against the measured round trips, as claimed by the owner; 1 means no position
-   * yet.
+   * The owner claims this median relative error against its measured round trips. 1 means that it has no position yet.
    */
   readonly error: number
 }
@@ -36,11 +35,11 @@ export type Label = number
 export const noLabel: Label = 0
 
 export type Coordinate = {
-  /** When the owner last moved, in whole seconds of its own clock. Only orders the coordinates of one peer. */
+  /** The owner last moved at this second of its own clock, so the value orders the coordinates of one peer only. */
   readonly madeAtS: number
   readonly label: Label
   readonly base: Position
-  /** Only comparable with another of the same label. */
+  /** Two local positions are comparable only if they have the same label. */
   readonly local: Position
 }
 

@@ -3,19 +3,20 @@
 import type { ClusterTuning } from './clusters.ts'
 
 export type CoordinatesTuning = ClusterTuning & {
-  /** Maximum number of coordinates kept; each takes about 400 bytes. */
+  /** Each stored coordinate takes about 400 bytes. */
   peersMax: number
-  /** Number of references to which each position is fitted; 48 were no better. */
+  /** Each position is fitted to this many references. 48 were no better. */
   referencesMax: number
-  /** Probes between two fits. With 490 peers, fitting twice as often was no better. */
+  /** With 490 peers, fitting twice as often was no better. */
   samplesPerFit: number
-  /** Interval between probes within the own cluster. */
   clusterProbeIntervalMs: number
-  /** Number of measurements per link, of which the minimum counts. A median of 3 removes a third as much jitter. */
+  /** The minimum of this many measurements of a link counts. A median of 3 removes a third as much jitter. */
   latencyWindow: number
-  /** How far the published coordinate follows each fit, 0 to 1; 1 disables the filter. 0.25 delays convergence. */
+  /**
+   * The published coordinate moves this share of the way to each fit. 1 disables the filter; 0.25 delays convergence.
+   */
   updateShare: number
-  /** Age at which received coordinates and measurements are ignored. */
+  /** Older coordinates and measurements are ignored. */
   staleMs: number
 }
 

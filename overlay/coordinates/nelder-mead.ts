@@ -54,7 +54,7 @@ export class NelderMead {
     return corners[this.#rank()[0]]!
   }
 
-  /** The indexes of the best, the second worst and the worst corner. */
+  /** Returns indexes of corners. */
   #rank(): [best: number, second: number, worst: number] {
     const costs = this.#costs
     let best = 0

@@ -41,7 +41,7 @@ export class PCoord {
     this.#simplex = new NelderMead(variables)
   }
 
-  /** The new position after this update; `position` itself without references. */
+  /** Returns `position` itself if there are no references. */
   refit(position: Position, references: readonly Reference[]): Position {
     if (references.length === 0) return position
     const { point, error } = position
@@ -55,7 +55,7 @@ export class PCoord {
     return { point: moved, error: isPlaced(position) ? (error + left) / 2 : left }
   }
 
-  /** The best point for all references, then without those that fit far worse than the others. */
+  /** Fits a point to all references, and then again without those that fit far worse than the others. */
   #search(start: Point, references: readonly Reference[], size: number): Point {
     const first = [...this.#simplex.minimise(costOf(references), start, size, stepsMax, this.#random)]
     const off = references.map(({ position, rttMs }) => Math.abs(distanceMs(first, position.point) - rttMs))
@@ -65,7 +65,7 @@ export class PCoord {
     return this.#simplex.minimise(costOf(kept), first, size / 2, stepsMax / 2, this.#random)
   }
 
-  /** The median of |predicted - measured| / measured. */
+  /** Returns the median of |predicted - measured| / measured. */
   #misfit(point: Point, references: readonly Reference[]): number {
     const residuals = this.#residuals
     residuals.length = 0

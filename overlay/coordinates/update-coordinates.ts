@@ -36,18 +36,18 @@ type Measured = Known & { readonly link: Link }
 type References = { readonly base: Reference[]; readonly local: Reference[] }
 
 export type CoordinatesFigures = {
-  /** The median relative error against the last references; 1 before the first fit. */
+  /** The median relative error against the last references is 1 before the first fit. */
   error: number
   movementMsPerS: number
   samples: number
   refused: { malformed: number; stale: number; rtt: number }
   cluster: Label
-  /** Known members, this peer included; 0 without a cluster. */
+  /** The size includes this peer, and is 0 without a cluster. */
   clusterSize: number
 }
 
 export class Coordinates {
-  /** As last fitted. The published coordinate follows them with a delay, see smooth-coordinate.ts. */
+  /** These are the results of the last fit. The published coordinate follows with a delay (smooth-coordinate.ts). */
   #base: Position
   #local: Position
   #own: Coordinate
@@ -59,11 +59,10 @@ export class Coordinates {
   /** The peer known longest is replaced first; live peers are received again. */
   readonly #known = new Map<PeerId, Known>()
   /**
-   * Ring of the peers measured last. Received coordinates alone do not enter it, so a peer cannot get in by
-   * pinging often.
+   * This ring holds the peers measured last. Only a measurement adds a peer, so a peer cannot enter by pinging often.
    */
   readonly #measured: Known[] = []
-  /** Peers by label. In this peer's own cluster, the next one to measure comes first. */
+  /** In this peer's own cluster, the next peer to measure comes first. */
   readonly #byLabel = new Map<Label, Set<PeerId>>()
   #samples = 0
   #unfitted = 0
@@ -85,7 +84,7 @@ export class Coordinates {
     this.#ownBytes = encodeCoordinate(this.#own)
   }
 
-  /** The encoded coordinate that membership sends: 59 bytes, which must not be modified. */
+  /** Returns the 59 bytes of the coordinate that membership sends. The caller must not modify them. */
   own(): Uint8Array {
     return this.#ownBytes
   }
@@ -110,18 +109,18 @@ export class Coordinates {
     this.#receive(peer, coordinate, now)
   }
 
-  /** Round trip from here in ms: measured if recent, otherwise predicted; undefined if unknown. */
+  /** Returns the measured round trip from here if it is recent, and otherwise the predicted one. */
   predictMs(peer: PeerId, now: number): number | undefined {
     return this.measuredMs(peer, now) ?? this.between(this.#self, peer, now)
   }
 
-  /** The last measured and filtered round trip from here in ms; undefined if it is not recent. */
+  /** Returns the filtered round trip from here, if the last measurement is recent. */
   measuredMs(peer: PeerId, now: number): number | undefined {
     const link = this.#known.get(peer)?.link
     return link && now - link.measuredAt <= this.#tuning.staleMs ? link.rttMs : undefined
   }
 
-  /** Predicted round trip in ms between two peers, one of which may be this peer; undefined if unknown. */
+  /** Returns the predicted round trip in ms. One of the two may be this peer. */
   between(a: PeerId, b: PeerId, now: number): number | undefined {
     const from = this.of(a, now)
     const to = this.of(b, now)
@@ -132,7 +131,7 @@ export class Coordinates {
       : distanceMs(from.base.point, to.base.point)
   }
 
-  /** The peer to measure next in addition to the regular probes: the members of the own cluster in turn. */
+  /** Returns the members of this peer's cluster in turn. They are measured in addition to the regular probes. */
   nextToMeasure(now: number): PeerId | undefined {
     const members = this.#byLabel.get(this.#own.label)
     if (
@@ -220,7 +219,7 @@ export class Coordinates {
     }
   }
 
-  /** The last received coordinate of a peer, or this peer's own; undefined if it is not recent. */
+  /** Returns the last received coordinate of a peer if it is recent, or this peer's own. */
   of(peer: PeerId, now: number): Coordinate | undefined {
     if (peer === this.#self) return this.#own
     const known = this.#known.get(peer)
@@ -269,7 +268,7 @@ export class Coordinates {
     this.#ownBytes = encodeCoordinate(coordinate)
   }
 
-  /** The peers measured last, newest first, each once. */
+  /** Returns the peers measured last, newest first and each once. */
   #newest(now: number): Measured[] {
     const oldest = now - this.#tuning.staleMs
     const newest: Measured[] = []
@@ -302,7 +301,7 @@ export class Coordinates {
   }
 }
 
-/** Enough for both sets of references and for the positions of four clusters. */
+/** This is enough for both sets of references and for the positions of four clusters. */
 const measuredMax = 128
 
 function isMeasured(known: Known): known is Measured {

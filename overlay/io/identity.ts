@@ -15,10 +15,9 @@ import type { Sign } from '../signature.ts'
 
 export type Identity = {
   readonly id: PeerId
-  /** Raw, 32 bytes. */
+  /** These are the 32 raw bytes. */
   readonly publicKey: Uint8Array
   readonly key: KeyObject
-  /** The private key in libp2p's format. */
   readonly privateKey: ReturnType<typeof privateKeyFromRaw>
   readonly sign: Sign
 }

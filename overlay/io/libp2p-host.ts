@@ -22,10 +22,10 @@ export type Host = { readonly node: Libp2p; readonly address: Address; close(): 
 
 export type HostOptions = Address & {
   identity: Identity
-  /** Where to listen, if `host` belongs to an address translation in front of this machine. */
+  /** The host listens here if `host` is the address of a NAT in front of this machine. */
   listenHost?: string
   connectionsMax?: number
-  /** Inbound connections from one /24 or /56, an eighth of all by default. */
+  /** This limits inbound connections from one /24 or /56. The default is an eighth of all. */
   connectionsPerNetworkMax?: number
 }
 
@@ -98,7 +98,7 @@ type Plain = Parameters<Encrypter['secureOutbound']>[0]
 
 /**
  * Sends each Noise message as one packet. Noise passes on the length and the ciphertext separately, and without
- * Nagle's algorithm TCP sends two packets, which wake the receiver twice. The price is a copy of data that is
+ * Nagle's algorithm TCP sends two packets, which wake the receiver twice. The cost is a copy of data that is
  * usually short.
  */
 function inOnePiece(encrypter: Encrypter): Encrypter {

@@ -21,14 +21,14 @@ export type PeerStreams = {
 
 export type PeerStreamsOptions = {
   node: Libp2p
-  /** The libp2p protocol name, such as `/inxt/queries/1`. */
+  /** An example is `/inxt/queries/1`. */
   protocol: string
   /** The connection authenticates the sender. */
   onFrame: (from: PeerId, frame: Uint8Array) => void
-  /** Called for each peer that could not be dialled. */
+  /** It is called for each peer that could not be dialled. */
   onUnreachable?: (peer: PeerId) => void
   meter: Meter
-  /** Maximum number of bytes queued for one peer. */
+  /** The limit applies to each peer. */
   queuedBytesMax?: number
 }
 

@@ -10,7 +10,7 @@ import { createPgridRecords } from './pgrid-records.ts'
 
 const rangeOf = (): { from: string; to: undefined } => ({ from: '', to: undefined })
 
-/** Peers with real query machines. The clock of the record services and that of the trie advance together. */
+/** Peers with real query state machines. The clock of the record services and that of the trie advance together. */
 function village(peers: number, depth: number, dateOf: (peer: number) => DateOf = () => oneClock) {
   const trie = new Trie({
     seed: 3,

@@ -1,7 +1,7 @@
-// Promises for the P-Grid query machine, and the records that this peer publishes.
+// Promises for the P-Grid query state machine, and the records that this peer publishes.
 //
-// Each request has a number. `run` carries out the effects of the machine, and `onEvent` resolves the promise
-// whose number the event carries. Every request of the machine ends within a few seconds, so no timeout is
+// Each request has a number. `run` carries out the effects of the state machine, and `onEvent` resolves the promise
+// whose number the event carries. Every request of the state machine ends within a few seconds, so no timeout is
 // needed here.
 
 import { assert } from '../../base/fault.ts'
@@ -32,11 +32,11 @@ export type PgridRecordsOptions = {
   validate?: (record: SignedRecord) => Promise<void>
   /** Whether membership considers this peer live. A record is stored again when a responsible node is not. */
   isLive: (peer: PeerId) => boolean
-  /** Interval between checks for records to store again. */
+  /** The peer checks at this interval whether it must store records again. */
   repairMs?: number
-  /** Maximum number of keys published by this peer. */
+  /** This peer publishes at most this many keys. */
   publicationsMax?: number
-  /** Maximum number of open requests. Requests above it return an empty result. */
+  /** Requests beyond this number of open ones return an empty result. */
   openMax?: number
 }
 

@@ -22,7 +22,7 @@ export type PublishingOptions = {
    */
   store: (record: SignedRecord) => Promise<readonly PeerId[]>
   isLive: (peer: PeerId) => boolean
-  /** Maximum number of keys published by this peer. */
+  /** This peer publishes at most this many keys. */
   publicationsMax: number
 }
 

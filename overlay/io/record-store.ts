@@ -19,11 +19,11 @@ import type { Listed, RecordStore } from '../records/row-store.ts'
 export type RecordFileOptions = {
   readonly folder: string
   /**
-   * Size limit of the database file. The write-ahead log takes up to 2 MB more. Twice the limit of the
-   * partition store leaves room for half-empty pages beside large records.
+   * This limits the database file; the write-ahead log takes up to 2 MB more. Twice the limit of the partition store
+   * leaves room for half-empty pages beside large records.
    */
   readonly bytesMax: number
-  /** Also survive a power cut, at the cost of a disk flush before each answer. */
+  /** With it, records also survive a power cut, at the cost of a disk flush before each answer. */
   readonly fsync: boolean
   readonly meter: Meter
   readonly onBroken: DatabaseOptions['onBroken']

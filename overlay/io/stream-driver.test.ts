@@ -8,14 +8,14 @@ import { eventually } from '../../base/io/eventually.ts'
 import { createMeter, type Meter } from '../../base/meter.ts'
 import { streamFrameBytesMax } from '../frames.ts'
 import type { PeerId } from '../peer-id.ts'
-import type { Effect, Machine } from '../protocol-machine.ts'
+import type { Effect, StateMachine } from '../state-machine.ts'
 import { type Host, openHost } from './libp2p-host.ts'
 import type { Contact } from './peer-streams.ts'
 import { openStreamDriver, type StreamDriver } from './stream-driver.ts'
 import { freshIdentity } from './testing-identity.ts'
 
 /** Answers every text except answers, emits what it receives, and wakes once. */
-class Echo implements Machine<string, string> {
+class Echo implements StateMachine<string, string> {
   wokeAt = 0
   readonly #dueAt: number
 
@@ -101,7 +101,7 @@ function sendMessages(from: Peer, to: PeerId, ...messages: string[]): void {
   from.driver.run(messages.map(message => ({ do: 'send', to, message })))
 }
 
-describe('a machine over libp2p streams', () => {
+describe('a state machine over libp2p streams', () => {
   let peers: Peer[] = []
   let a: Peer
   let b: Peer
@@ -116,7 +116,7 @@ describe('a machine over libp2p streams', () => {
     }
   })
 
-  test('frames arrive in order and are answered, and a timer wakes the machine', async () => {
+  test('frames arrive in order and are answered, and a timer wakes the state machine', async () => {
     sendMessages(a, b.contact.id, '1', '2', '3')
     await eventually('three answers', () => a.received.length === 3)
     assert.deepEqual(b.received, ['1', '2', '3'])

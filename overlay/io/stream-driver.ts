@@ -1,40 +1,40 @@
-// Runs a protocol machine on libp2p streams: decodes frames, carries out effects, keeps one timer for the next
+// Runs a state machine on libp2p streams: decodes frames, carries out effects, keeps one timer for the next
 // deadline.
 //
-// Two things differ from the UDP driver. Records in a frame are validated before the machine receives the
+// Two things differ from the UDP driver. Records in a frame are validated before the state machine receives the
 // frame, which can take a while if a proof must be checked. And effects are carried out only after `settled`,
-// when everything the machine accepted before is on disk. An acknowledgement therefore holds even after a
+// when everything the state machine accepted before is on disk. An acknowledgement therefore holds even after a
 // SIGKILL, as with a write-ahead log.
 
 import type { Clock } from '../../base/io/clock.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { PeerId } from '../peer-id.ts'
-import type { Effect, Machine } from '../protocol-machine.ts'
+import type { Effect, StateMachine } from '../state-machine.ts'
 import { type Codec, decodeOrCount } from './frame-codec.ts'
 import { type Contact, openPeerStreams, type PeerStreams, type PeerStreamsOptions } from './peer-streams.ts'
 
 export type StreamDriverOptions<Message, Event> = Pick<PeerStreamsOptions, 'node' | 'protocol' | 'meter'> & {
-  machine: Machine<Message, Event>
+  machine: StateMachine<Message, Event>
   codec: Codec<Message>
   clock: Clock
   onEvent: (event: Event) => void
-  /** The address of a peer. Frames to a peer without an address are dropped. */
+  /** Frames to a peer without an address are dropped. */
   contactOf: (peer: PeerId) => Contact | undefined
   /** Removes invalid parts of a message. Returns undefined to drop the whole message. */
   validate?: (message: Message, from: PeerId) => Promise<Message | undefined> | Message | undefined
-  /** Lets the machine react to a peer that could not be dialled. */
+  /** Lets the state machine react to a peer that could not be dialled. */
   onUnreachable?: (peer: PeerId, now: number) => readonly Effect<Message, Event>[]
   /** Returns undefined if nothing is left to write. */
   settled?: () => Promise<void> | undefined
-  /** Frames per second and peer; the rest is dropped. */
+  /** Further frames of a peer are dropped. */
   framesPerSecondMax?: number
-  /** Frames validated at the same time, shared fairly among peers; the rest is dropped. */
+  /** Peers share these concurrent validations fairly. Further frames are dropped. */
   validationsMax?: number
 }
 
 export type StreamDriver<Message, Event> = {
-  /** Carries out the effects that a command of the machine returned. */
+  /** Carries out the effects that a command of the state machine returned. */
   run(effects: readonly Effect<Message, Event>[]): void
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-// Runs a protocol machine on a UDP socket: decodes frames, carries out effects, keeps one timer for the next
+// Runs a state machine on a UDP socket: decodes frames, carries out effects, keeps one timer for the next
 // deadline.
 //
 // The driver is independent of the protocol. An invalid datagram is counted and never throws out of the socket
@@ -8,26 +8,26 @@ import type { Clock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import { FrameBudget, type FrameBudgetOptions } from '../frame-budget.ts'
 import type { Address } from '../peer-address.ts'
-import type { Effect, Machine } from '../protocol-machine.ts'
+import type { Effect, StateMachine } from '../state-machine.ts'
 import { type Codec, decodeOrCount } from './frame-codec.ts'
 import type { UdpSocket } from './udp-socket.ts'
 
 export type DriverOptions<Message, Event> = {
   udp: UdpSocket
-  machine: Machine<Message, Event, Address>
+  machine: StateMachine<Message, Event, Address>
   codec: Codec<Message>
   clock: Clock
   meter: Meter
   onEvent: (event: Event) => void
-  /** Checks that cost next to nothing and run before a budget is used. Returns false to drop the frame. */
+  /** Runs cheap checks before a budget is used. Returns false to drop the frame. */
   isPlausible?: (bytes: Uint8Array, from: Address) => boolean
-  /** Whether a verified member has this address. Members have a budget of their own. */
+  /** Verified members have a budget of their own. */
   isMember?: (from: Address) => boolean
   budget?: FrameBudgetOptions
 }
 
 export type Driver<Message, Event> = {
-  /** Carries out the effects that a command of the machine returned. */
+  /** Carries out the effects that a command of the state machine returned. */
   run(effects: readonly Effect<Message, Event, Address>[]): void
   /** Stops the timer, waits until queued frames are sent, and closes the socket. */
   close(): Promise<void>

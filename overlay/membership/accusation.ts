@@ -11,11 +11,11 @@ import { type PeerId, publicKeyOf } from '../peer-id.ts'
 import type { Sign, Verify } from '../signature.ts'
 
 export type Accusation = {
-  /** The accused member. */
+  /** This member is accused. */
   readonly id: PeerId
   readonly incarnation: number
   readonly accuser: PeerId
-  /** The accuser's signature over the three fields above. */
+  /** The accuser signs the three fields above. */
   readonly signature: Uint8Array
 }
 

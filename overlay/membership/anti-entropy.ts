@@ -21,10 +21,7 @@ export class AntiEntropy {
   readonly #requests = new MemberSync()
   #bootstraps: Address[] = []
   #syncAt: number
-  /**
-   * Interval to the next comparison. It doubles from `joinRetryMs` to `syncIntervalMs`, because most members
-   * are learnt early.
-   */
+  /** The interval doubles from `joinRetryMs` to `syncIntervalMs`, because most members are learnt early. */
   #syncGapMs: number
 
   constructor(options: MembershipOptions, state: MemberState, frames: FrameBuilder, now: number) {
@@ -82,7 +79,7 @@ export class AntiEntropy {
     return this.#frames.send(from, { kind: 'synced', sequence, more }, [...first, ...members])
   }
 
-  /** Whether this frame answers a request of this peer. */
+  /** Returns whether this frame answers a request of this peer. */
   expects({ kind, sequence }: Message, from: Address): boolean {
     return kind === 'synced' && this.#requests.isOpen(sequence, from)
   }

@@ -8,7 +8,7 @@
 import type { PeerId } from '../peer-id.ts'
 
 export class BroadcastQueue<Item extends { readonly id: PeerId }> {
-  /** Index: number of transmissions. Within a bucket the oldest comes first. */
+  /** The index of a bucket is the number of transmissions. Within a bucket the oldest update comes first. */
   readonly #buckets: Map<PeerId, Item>[] = []
   readonly #bucketOf = new Map<PeerId, number>()
   readonly #lambda: number

@@ -27,11 +27,11 @@ type Probe = {
   readonly address: Address
   readonly sequence: number
   readonly sentAt: number
-  /** When to ask helpers; `Infinity` after that. */
+  /** Helpers are asked at this time. It is `Infinity` afterwards. */
   helpAt: number
   helpers: readonly PeerId[]
   readonly nacks: Set<PeerId>
-  /** `skipped`: not answered, but helpers were not asked, so the result does not count. */
+  /** A `skipped` probe had no answer, but helpers were not asked, so it does not count. */
   state: 'open' | 'answered' | 'failed' | 'skipped'
   /** This process paused during the probe, so the measured round trip is invalid. */
   isInvalid: boolean
@@ -81,7 +81,7 @@ export class FailureDetector {
     return effects
   }
 
-  /** This process paused: measurements in progress are invalid. */
+  /** Marks the measurements in progress as invalid, because this process paused. */
   invalidate(): void {
     if (this.#probe) this.#probe.isInvalid = true
     this.#indirectPings.dropMeasurements()
@@ -92,7 +92,7 @@ export class FailureDetector {
     if (this.#probe) this.#probe.helpAt += byMs
   }
 
-  /** Whether this frame answers a request of this peer. Such a frame is fresh whatever its stamp. */
+  /** Returns whether this frame answers a request of this peer. Such a frame is fresh whatever its stamp. */
   expects({ kind, sequence, sender }: Message, from: Address): boolean {
     if (kind !== 'ack') return false
     return (
@@ -130,7 +130,6 @@ export class FailureDetector {
     return effects
   }
 
-  /** Processes a helper's result. */
   onHelperResult(message: HelpFrame, now: number): MembershipEffect[] {
     const probe = this.#probe
     const { kind, sequence, sender, target } = message
@@ -208,7 +207,7 @@ export class FailureDetector {
     return effects
   }
 
-  /** If not, a member that is farther away than most can look silent to every helper, and answer a moment later. */
+  /** While its round trip is unknown, a distant member can look silent to every helper and answer a moment later. */
   #isRttKnown(id: PeerId): boolean {
     const { predictRttMs } = this.#options
     return predictRttMs === undefined || predictRttMs(id) !== undefined

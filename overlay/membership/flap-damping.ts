@@ -16,9 +16,9 @@ import type { PeerId } from '../peer-id.ts'
 import type { Accusation } from './accusation.ts'
 
 export type DampingTuning = {
-  /** Number of distinct accusers, after decay, from which a member is damped. */
+  /** A member is damped from this number of distinct accusers, after decay. */
   dampingHigh: number
-  /** Number of accusers, after decay, below which it is restored. */
+  /** It is restored below this number. */
   dampingLow: number
   dampingHalfLifeMs: number
 }
@@ -30,7 +30,7 @@ const accusersMax = 32
 
 export class Damping {
   readonly #tuning: DampingTuning
-  /** The last accusation of each accuser, by accused member. */
+  /** The outer key is the accused member, and the inner key is the accuser. */
   readonly #accusers = new Map<PeerId, Map<PeerId, LastAccusation>>()
   readonly #damped = new Set<PeerId>()
 
@@ -42,9 +42,7 @@ export class Damping {
     return this.#damped.has(id)
   }
 
-  /**
-   * Whether this accusation counts: the accuser is not damped, and the accusation is newer than its last one.
-   */
+  /** An accusation counts if its accuser is not damped and has made no newer one. */
   isNew({ id, accuser, incarnation }: Accusation): boolean {
     const last = this.#accusers.get(id)?.get(accuser)
     return !this.#damped.has(accuser) && (last === undefined || incarnation > last.incarnation)
@@ -63,7 +61,7 @@ export class Damping {
     return true
   }
 
-  /** Members that are restored now; each is returned once. Call once per probe period. */
+  /** Returns each member once when it is restored. Call it once per probe period. */
   restored(now: number): PeerId[] {
     const quiet = [...this.#damped].filter(id => this.#score(id, now) < this.#tuning.dampingLow)
     for (const id of quiet) this.#damped.delete(id)

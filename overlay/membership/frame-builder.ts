@@ -6,7 +6,7 @@
 import { integerBelow, type Random } from '../../base/random.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
-import type { Effect } from '../protocol-machine.ts'
+import type { Effect } from '../state-machine.ts'
 import {
   accusationsPerFrameMax,
   frameBytes,
@@ -44,7 +44,7 @@ export class FrameBuilder {
     this.#sequence = integerBelow(random, 2 ** 32) // unpredictable, because an answer must repeat it
   }
 
-  /** Must be called with the current time before frames are built. */
+  /** Call it with the current time before frames are built. */
   tick(now: number): void {
     this.#stamp = Math.max(this.#stamp, Math.floor(now))
   }
@@ -54,19 +54,19 @@ export class FrameBuilder {
     return this.#sequence
   }
 
-  /** A frame with exactly these updates. */
+  /** Builds a frame with exactly these updates. */
   send(to: Address, body: Body, updates: readonly Update[] = []): MembershipEffect {
     return { do: 'send', to: { host: to.host, port: to.port }, message: this.#frame(to, body, updates) }
   }
 
-  /** The smallest frame of its kind. */
+  /** Builds the smallest frame of its kind. */
   bare(to: Address, body: Body): MembershipEffect {
     const message = this.#frame(to, body, [])
     const small = 'coordinate' in message ? { ...message, coordinate: noCoordinate } : message
     return { do: 'send', to: { host: to.host, port: to.port }, message: small }
   }
 
-  /** A frame to a member with as many queued updates as fit into `bytesMax`. */
+  /** Builds a frame to a member with as many queued updates as fit into `bytesMax`. */
   gossip(id: PeerId, to: Address, body: Body, bytesMax = frameBytesMax): MembershipEffect {
     let message = this.#frame(to, body, [])
     // The ping of an unknown sender can be shorter than this peer's coordinate.

@@ -24,15 +24,15 @@ import type { Accusation } from './accusation.ts'
 import { accusersMax, type Member, statuses, type Update } from './member.ts'
 
 type Frame = {
-  /** The sender; its status is `alive` or `left`. */
+  /** Its status is `alive` or `left`. */
   readonly sender: Member
-  /** The receiver; other peers refuse the frame. */
+  /** Peers at other addresses refuse the frame. */
   readonly to: Address
-  /** Increases with every frame of the sender and is at least its clock in ms; 48 bits. */
+  /** The stamp has 48 bits. It increases with every frame of the sender, and is at least the sender's clock in ms. */
   readonly stamp: number
-  /** Chosen by the requester and repeated in the answer; 32 bits. */
+  /** The requester chooses these 32 bits, and the answer repeats them. */
   readonly sequence: number
-  /** Updates about other members. */
+  /** The updates are about other members. */
   readonly updates: readonly Update[]
 }
 

@@ -54,7 +54,7 @@ export class IndirectPings {
     return false
   }
 
-  /** The ping that this answer completes. */
+  /** Returns the ping that this answer completes. */
   find(sequence: number, from: PeerId, address: Address): IndirectPing | undefined {
     const ping = this.#bySequence.get(sequence)
     return ping?.target === from && sameAddress(ping.address, address) ? ping : undefined
@@ -64,7 +64,7 @@ export class IndirectPings {
     this.#bySequence.delete(sequence)
   }
 
-  /** Pings without an answer, whose requesters must be notified; each is returned once. */
+  /** Returns each unanswered ping once, so that its requester can be notified. */
   unanswered(now: number): Help[] {
     if (this.#nackAt > now) return []
     const due: Help[] = []

@@ -21,7 +21,7 @@ export class Awareness {
     this.#score = Math.min(this.#scoreMax, this.#score + by)
   }
 
-  /** Multiplier of intervals and timeouts: 1 when healthy, `scoreMax` + 1 at most. */
+  /** Intervals and timeouts are multiplied by this. It is 1 when healthy, and `scoreMax` + 1 at most. */
   get multiplier(): number {
     return this.#score + 1
   }

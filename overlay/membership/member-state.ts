@@ -67,7 +67,7 @@ export class MemberState {
     return this.#self
   }
 
-  /** Size of the group, this peer included. */
+  /** The size includes this peer. */
   get size(): number {
     return this.table.liveCount + 1
   }
@@ -140,10 +140,7 @@ export class MemberState {
     return member && isLive(member) ? this.apply({ ...member, status: 'dead' }, this.#self.id, now) : []
   }
 
-  /**
-   * Updates for a frame to `to`: first a suspicion about the receiver itself (Lifeguard's buddy rule), then
-   * queued ones.
-   */
+  /** Returns first a suspicion about the receiver itself (Lifeguard's buddy rule), and then queued updates. */
   updatesFor(to: PeerId, countMax: number, bytesMax: number, bytesOf: (u: Update) => number): Update[] {
     const first = this.#tuning.notifiesSuspect ? this.suspicionAbout(to) : []
     for (const update of first) bytesMax -= bytesOf(update)
@@ -152,7 +149,7 @@ export class MemberState {
     return first.length > 0 ? [...first, ...rest] : rest
   }
 
-  /** Accusations for the room that updates left in a frame. */
+  /** Returns accusations for the room that updates left in a frame. */
   accusations(countMax: number, bytesMax: number): Accusation[] {
     return this.#accusations.take(countMax, bytesMax, () => accusationBytes, this.size)
   }

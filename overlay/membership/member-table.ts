@@ -14,11 +14,11 @@ export type ApplyResult = { before: Member | undefined; member: Member } | 'know
 
 export class MemberTable {
   readonly #members = new Map<PeerId, Member>()
-  /** Time at which each dead or departed member was lost, oldest first. */
+  /** The map has the dead and departed members, oldest first. */
   readonly #lostAt = new Map<PeerId, number>()
-  /** Members that answered a request at their current address, which is therefore not spoofed. */
+  /** These members answered a request at their current address, which is therefore not spoofed. */
   readonly #verified = new Map<PeerId, string>()
-  /** Number of verified members by address: several can run behind one. */
+  /** Several verified members can run behind one address, so they are counted. */
   readonly #verifiedAddresses = new Map<string, number>()
   readonly #membersMax: number
   readonly #verify: Verify
@@ -45,7 +45,6 @@ export class MemberTable {
     return this.#verified.has(id)
   }
 
-  /** Whether a verified member has this address. */
   isVerifiedAddress(address: Address): boolean {
     return this.#verifiedAddresses.has(addressKey(address))
   }
@@ -58,17 +57,16 @@ export class MemberTable {
     this.#verifiedAddresses.set(key, (this.#verifiedAddresses.get(key) ?? 0) + 1)
   }
 
-  /** Every known member in any state. */
   all(): Member[] {
     return [...this.#members.values()]
   }
 
-  /** Dead and departed members. */
+  /** Returns the dead and departed members. */
   lost(): Member[] {
     return [...this.#lostAt.keys()].map(id => this.#members.get(id)!)
   }
 
-  /** Alive and suspected members. Returns the same array until something changes. */
+  /** Returns the alive and suspected members. The array stays the same until something changes. */
   live(): readonly Member[] {
     return (this.#live ??= this.all().filter(isLive))
   }
@@ -104,7 +102,7 @@ export class MemberTable {
     return true
   }
 
-  /** Up to `countMax` members after `after` in the order of ids, and whether more follow. */
+  /** Returns the members after `after` in the order of ids, and whether more follow. */
   slice(after: PeerId | '', countMax: number): { members: Member[]; more: boolean } {
     this.#sorted ??= [...this.#members.keys()].sort()
     const start = firstAfter(this.#sorted, after)
@@ -114,13 +112,13 @@ export class MemberTable {
   }
 
   /**
-   * The start of a random slice of `count` members. Each member is in it with a probability of at least count /
+   * Returns the start of a random slice of `count` members. Each member is in it with a probability of at least count /
    * (size + count - 1). `chance` is in [0, 1).
    */
   randomStart(count: number, chance: number): PeerId | '' {
     this.#sorted ??= [...this.#members.keys()].sort()
-    const place = Math.floor(chance * (this.#sorted.length + count - 1)) - (count - 1)
-    return this.#sorted[place - 1] ?? ''
+    const index = Math.floor(chance * (this.#sorted.length + count - 1)) - (count - 1)
+    return this.#sorted[index - 1] ?? ''
   }
 
   /** Removes members that were lost before `beforeAt`. */

@@ -13,7 +13,7 @@ import { type Address, hostBytes } from '../peer-address.ts'
 import { type PeerId, publicKeyOf } from '../peer-id.ts'
 import type { Sign, Verify } from '../signature.ts'
 
-/** In order of precedence within one incarnation. */
+/** Within one incarnation, a later status in this list overrides an earlier one. */
 export const statuses = ['alive', 'suspect', 'dead', 'left'] as const
 export type MemberStatus = (typeof statuses)[number]
 
@@ -21,19 +21,16 @@ export const incarnationMax = 0xffff_ffff
 
 export type Member = Address & {
   readonly id: PeerId
-  /** Seconds since 1970 at the member's start, plus one for each refutation; 32 bits. */
+  /** It has 32 bits, starts at the seconds since 1970, and increases with each refutation. */
   readonly incarnation: number
   readonly status: MemberStatus
-  /**
-   * The member's own signature over all other fields. It covers the status only as far as the member has left
-   * or not.
-   */
+  /** The member signs all other fields. Of the status, it signs only whether it has left. */
   readonly signature: Uint8Array
 }
 
 /** The state of a member as it is broadcast. */
 export type Update = Member & {
-  /** Short ids of the members that found it silent, at most `accusersMax`; only with `suspect`. */
+  /** A `suspect` update has the short ids of up to `accusersMax` members that found the member silent. */
   readonly accusers?: readonly number[]
 }
 

@@ -10,11 +10,11 @@ import type { Member } from './member.ts'
 export type Refusal = 'forged' | 'full' | 'source' | 'misdirected' | 'replayed' | 'stranger'
 
 export type MembershipEvent =
-  /** `refreshed`: alive again or at another address. `refuted`: this peer was suspected and refuted it. */
+  /** A `refreshed` member is alive again or has another address. `refuted` means that this peer refuted a suspicion. */
   | { kind: 'joined' | 'suspected' | 'failed' | 'left' | 'refreshed' | 'refuted'; member: Member }
-  /** Removed from the routing view because of many accusers, or added to it again. */
+  /** The member was removed from the routing view because of many accusers, or added to it again. */
   | { kind: 'damped' | 'restored'; member: Member }
-  /** The member answered a ping: round trip and its coordinate, 0 to 64 opaque bytes. */
+  /** The member answered a ping. Its coordinate is 0 to 64 opaque bytes. */
   | { kind: 'sampled'; member: Member; rttMs: number; coordinate: Uint8Array }
   /** The member pinged this peer and sent its coordinate. */
   | { kind: 'placed'; member: Member; coordinate: Uint8Array }

@@ -12,32 +12,26 @@ export type MembershipTuning = DampingTuning & {
    */
   probeIntervalMs: number
   /**
-   * How long to wait for an answer before asking helpers, if the round trip is unknown. Use at least one high
-   * percentile of the round trips, and at most half of the interval: the indirect probe (two round trips and a
-   * nack) must end before the period does.
+   * Helpers are asked after this time if the round trip is unknown. Use at least a high percentile of the round trips,
+   * and at most half of the interval: the indirect probe (two round trips and a nack) must end before the period does.
    */
   probeTimeoutMs: number
-  /** Lower bound of the timeout, however short the predicted round trip. */
+  /** The timeout is never shorter, whatever round trip is predicted. */
   probeTimeoutMinMs: number
-  /** k of SWIM. Each helper divides the probability of a false suspicion by about (1 - p⁴). */
+  /** This is k of SWIM. Each helper divides the probability of a false suspicion by about (1 - p⁴). */
   helpersMax: number
-  /**
-   * α of Lifeguard: the minimum suspicion timeout is α·log10(n) intervals. 0 declares a silent member dead at
-   * once.
-   */
+  /** The minimum suspicion timeout is α·log10(n) intervals (Lifeguard). 0 declares a silent member dead at once. */
   suspicionAlpha: number
-  /** β of Lifeguard: the maximum suspicion timeout, as a multiple of the minimum. */
+  /** The maximum suspicion timeout is β times the minimum (Lifeguard). */
   suspicionBeta: number
-  /**
-   * K of Lifeguard: number of further accusers that reduce the timeout from maximum to minimum; 0 as in SWIM.
-   */
+  /** This many further accusers reduce the timeout from its maximum to its minimum (K of Lifeguard). SWIM has 0. */
   confirmationsMax: number
   /**
-   * S of Lifeguard: the maximum health score, by which interval and timeout are multiplied (plus one); 0 as in
-   * SWIM.
+   * The health score reaches at most this (S of Lifeguard). Interval and timeout are multiplied by the score plus one.
+   * SWIM has 0.
    */
   awarenessMax: number
-  /** Lifeguard's buddy rule: a frame to a suspected member carries the suspicion first. */
+  /** A frame to a suspected member carries the suspicion first (Lifeguard's buddy rule). */
   notifiesSuspect: boolean
   /**
    * Enables what goes beyond the papers: a death reported by others is a suspicion, suspects with few accusers
@@ -45,42 +39,39 @@ export type MembershipTuning = DampingTuning & {
    * early.
    */
   isExtended: boolean
-  /** λ: each member sends an update λ·ceil(ln(n + 1)) times; 3 in the paper. */
+  /** Each member sends an update λ·ceil(ln(n + 1)) times. The paper has λ = 3. */
   transmitFactor: number
-  /** Maximum number of updates per frame; 6 in the paper. */
+  /** The paper has 6. */
   updatesPerFrameMax: number
-  /** Interval between comparisons with a random member. */
+  /** The peer compares its table with that of a random member at this interval. */
   syncIntervalMs: number
-  /** Share of the comparisons that go to a dead member or a bootstrap address, so that partitions heal. */
+  /** This share of the comparisons goes to a dead member or a bootstrap address, so that partitions heal. */
   syncLostShare: number
-  /** Interval between attempts to join while no member is known. */
+  /** The peer tries to join at this interval while it knows no member. */
   joinRetryMs: number
-  /** How long dead members are remembered. */
+  /** Dead members are remembered for this long. */
   forgetMs: number
-  /** Maximum number of known members, including dead ones; each takes about 500 bytes. */
+  /** Dead members count too. Each takes about 500 bytes. */
   membersMax: number
   bootstrapsMax: number
-  /** Maximum number of open pings outside the probe order: for others, to admit, to measure. */
+  /** This limits the open pings outside the probe order: those for others, for admission, and for measurement. */
   indirectPingsMax: number
 }
 
 export type MembershipOptions = {
   tuning: MembershipTuning
-  /**
-   * The address at which other members reach this peer, and the first incarnation: seconds since 1970 at the
-   * start.
-   */
+  /** Other members reach this peer at this address. The first incarnation is the seconds since 1970 at the start. */
   self: Address & { id: PeerId; incarnation: number }
   random: Random
   sign: Sign
   verify: Verify
-  /** The coordinate sent with each ping and ack, 0 to 64 bytes; none by default. */
+  /** Each ping and ack carries these 0 to 64 bytes. */
   coordinate?: () => Uint8Array
-  /** The expected round trip in ms, which determines the probe timeout. */
+  /** The predicted round trip determines the probe timeout. */
   predictRttMs?: (id: PeerId) => number | undefined
 }
 
-/** For up to some thousands of members in different data centres. */
+/** This suits up to some thousands of members in different data centres. */
 export const wideTuning: MembershipTuning = {
   probeIntervalMs: 1000,
   probeTimeoutMs: 300, // above the longest round trip on Earth, about 250 ms

@@ -39,7 +39,7 @@ const ack = (sender: Member, sequence: number): ProbeFrame => ({
   ...frame(sender, [], sequence),
   ...bare,
 })
-/** A machine that knows the members with these numbers. */
+/** A state machine that knows the members with these numbers. */
 function acquainted(numbers: number[], tuning = fastTuning): Membership {
   const subject = machine(tuning)
   subject.addMembers(
@@ -55,7 +55,7 @@ const kinds = (effects: MembershipEffect[]) =>
 
 const ids = (members: readonly Member[]): string[] => members.map(member => member.id).sort()
 
-/** Wakes the machine whenever it is due until `untilAt`. Returns its events and calls back for each ping. */
+/** Wakes the state machine whenever it is due until `untilAt`. Returns its events and calls back for each ping. */
 function live(
   subject: Membership,
   untilAt: number,

@@ -16,7 +16,7 @@
 import { sample } from '../../base/random.ts'
 import { type Address, sameAddress } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
-import type { Machine } from '../protocol-machine.ts'
+import type { StateMachine } from '../state-machine.ts'
 import { AntiEntropy } from './anti-entropy.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { emit, FrameBuilder, type MembershipEffect } from './frame-builder.ts'
@@ -36,7 +36,7 @@ export const unverifiedFactor = 3
 /** Members that a `synced` frame leaves out to make room for a bare ping, which is smaller than two members. */
 const sparedForPing = 2
 
-export class Membership implements Machine<Message, MembershipEvent, Address> {
+export class Membership implements StateMachine<Message, MembershipEvent, Address> {
   readonly #options: MembershipOptions
   readonly #tuning: MembershipTuning
   readonly #awareness: Awareness
@@ -45,7 +45,7 @@ export class Membership implements Machine<Message, MembershipEvent, Address> {
   readonly #detector: FailureDetector
   readonly #antiEntropy: AntiEntropy
   #isExcused = false
-  /** When this peer may announce a refutation again. */
+  /** This peer may announce a refutation again from this time on. */
   #announceAt = 0
 
   constructor(options: MembershipOptions, now: number) {
@@ -59,40 +59,36 @@ export class Membership implements Machine<Message, MembershipEvent, Address> {
     this.#antiEntropy = new AntiEntropy(options, this.#state, this.#frames, now)
   }
 
-  /** This peer as other members see it. */
+  /** Returns this peer as other members see it. */
   self(): Member {
     return this.#state.self
   }
 
-  /** Every known member except this peer, including dead ones for a while. */
+  /** Returns every known member except this peer. Dead ones are included for a while. */
   members(): readonly Member[] {
     return this.#state.table.all()
   }
 
-  /** Whether a member answered from this address, so that its frames deserve a budget of their own. */
+  /** Returns whether a member answered from this address. Its frames then have a budget of their own. */
   isMemberAddress(address: Address): boolean {
     return this.#state.table.isVerifiedAddress(address)
   }
 
-  /** Alive and suspected members without this peer. Returns the same array until something changes. */
+  /** Returns the alive and suspected members without this peer. The array stays the same until something changes. */
   live(): readonly Member[] {
     return this.#state.table.live()
   }
 
-  /**
-   * The members of `live` that routes can be built on, without flapping ones. Returns the same array until
-   * something changes.
-   */
+  /** Returns the members of `live` that do not flap. The array stays the same until something changes. */
   routable(): readonly Member[] {
     return this.#state.routable()
   }
 
-  /** The member if it is in `routable`. */
   routableMember(id: PeerId): Member | undefined {
     return this.#state.routableMember(id)
   }
 
-  /** Multiplier of this peer's timeouts because of its own health; 1 is healthy. */
+  /** Returns the factor by which this peer's own health lengthens its timeouts. 1 is healthy. */
   awareness(): number {
     return this.#awareness.multiplier
   }

@@ -28,11 +28,11 @@ export class ProbeOrder {
     this.#among.add(id)
     // Swaps with the member at that position, which moves to the end; an insertion would move all members
     // behind it.
-    const place = this.#next + integerBelow(this.#random, this.#order.length - this.#next + 1)
+    const index = this.#next + integerBelow(this.#random, this.#order.length - this.#next + 1)
     this.#order.push(id)
     const last = this.#order.length - 1
-    this.#order[last] = this.#order[place]!
-    this.#order[place] = id
+    this.#order[last] = this.#order[index]!
+    this.#order[index] = id
   }
 
   /** Probes a member before the others, if there is room. */
@@ -58,7 +58,7 @@ export class ProbeOrder {
     return undefined
   }
 
-  /** Up to `count` distinct members that can help, chosen at random. */
+  /** Returns up to `count` distinct random members that can help. */
   pick(count: number, mayHelp: (id: PeerId) => boolean): PeerId[] {
     const picked = new Set<PeerId>()
     // Nearly all members are live, so few draws miss. The bound is for a group in which most are dead.

@@ -23,7 +23,7 @@ export class ReplayProtection {
     this.#floor = floor
   }
 
-  /** Remembers fresh stamps. `old`: from an earlier incarnation, or from before the first remembered stamp. */
+  /** Remembers fresh stamps. An `old` stamp is from an earlier incarnation, or from before the first remembered one. */
   check(id: PeerId, incarnation: number, stamp: number): 'fresh' | 'old' | 'replayed' {
     if (stamp < this.#floor) return 'old'
     const window = this.#windows.get(id)

@@ -34,9 +34,9 @@ function confirmationsWanted(confirmationsMax: number, size: number): number {
 
 type Suspicion = {
   readonly startedAt: number
-  /** Size of the group when the suspicion started. */
+  /** The group had this size when the suspicion started. */
   readonly size: number
-  /** Short ids of the accusers. */
+  /** Accusers are known by their short ids. */
   readonly accusers: Set<number>
   finalPingAt: number
   endsAt: number
@@ -71,7 +71,7 @@ export class Suspicions {
     return [...suspicion.accusers]
   }
 
-  /** Whether enough members accuse it that further accusers would not shorten the timeout. */
+  /** Returns whether further accusers would no longer shorten the timeout. */
   isConfirmed(id: PeerId): boolean {
     const suspicion = this.#byId.get(id)
     return suspicion !== undefined && this.#times.confirmationsMax > 0 && isSettled(this.#times, suspicion)
@@ -90,7 +90,7 @@ export class Suspicions {
     if (this.#byId.delete(id)) this.#refresh()
   }
 
-  /** Members that must be pinged once more before their timeout ends; each is returned once. */
+  /** Returns each member once that must be pinged again before its timeout ends. */
   finalPings(now: number): PeerId[] {
     if (this.#nextAt > now) return []
     const due = [...this.#byId].filter(([, suspicion]) => suspicion.finalPingAt <= now)

@@ -6,25 +6,24 @@ import type { SignedRecord } from '../records/record.ts'
 import { countryPrefix, decodeOffer, leastLevels, type Needs, type Offer, offerPrefix } from './offer.ts'
 import { rangesFrom } from './z-order.ts'
 
-/** As `Records.between`. */
+/** It works like `Records.between`. */
 export type ReadOffers = (first: string, last: string, countMax: number) => Promise<readonly SignedRecord[]>
 
 export interface FoundOffer extends Offer {
   readonly peer: string
-  /** When the machine published it, in ms since the epoch. */
+  /** The machine published the offer at this time. */
   readonly at: number
 }
 
 export interface OfferSearch {
   readonly needs: Needs
-  /** In the order in which they are read. With none, and when these have too few, offers of all are read. */
+  /** Countries are read in this order. If there are none, or they have too few offers, all countries are read. */
   readonly countries: readonly string[]
-  /** Whether an offer counts among those that are wanted. */
   readonly fits: (offer: FoundOffer) => boolean
   readonly wanted: number
 }
 
-/** More ranges contain fewer machines that do not fit, and cost more messages. */
+/** With more ranges, fewer machines are read that do not fit, but more messages are sent. */
 const rangesPerCountry = 2
 const requestsMax = 60
 const offersPerRequest = 50

@@ -13,9 +13,9 @@ import type { PeerId } from '../peer-id.ts'
 import { shortId } from './offer.ts'
 
 export interface Measurement {
-  /** Speed of a large block over an open connection. */
+  /** It is measured with a large block over an open connection. */
   readonly bytesPerS: number
-  /** Share of the time in which the machine was alive, as far as the publisher knows it. */
+  /** The machine was alive for this share of the time, as far as the publisher knows. */
   readonly uptime: number
 }
 

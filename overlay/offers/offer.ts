@@ -16,27 +16,27 @@ import type { PeerId } from '../peer-id.ts'
 import { type Levels, letters, lettersOf, levelMax, zKey } from './z-order.ts'
 
 export interface MachineOffer {
-  /** Free processors, such as 1.5. */
+  /** This many CPUs are free, for example 1.5. */
   readonly processors: number
-  /** Free memory. */
+  /** This much memory is free. */
   readonly memoryBytes: number
-  /** INXT for a processor and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
+  /** The prices are for one CPU and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
   readonly cpuHourInxt: number
   readonly gbMonthInxt: number
 }
 
 export interface Offer extends MachineOffer {
-  /** Space for the volumes of an application. */
+  /** The volumes of an application may use this much. */
   readonly diskBytes: number
-  /** Bandwidth of an application, in each direction. */
+  /** An application may use this bandwidth in each direction. */
   readonly bytesPerS: number
-  /** As container images name it, such as `amd64`. */
+  /** The name is that of container images, such as `amd64`. */
   readonly architecture: string
-  /** Two capital letters, or empty. */
+  /** It is two capital letters, or empty. */
   readonly country: string
 }
 
-/** What an application needs at least, and the price for a month that it pays at most. */
+/** An application needs at least these resources, and pays at most this price for a month. */
 export interface Needs {
   readonly processors?: number | undefined
   readonly memoryBytes?: number | undefined

@@ -29,8 +29,8 @@ export function zKey(levels: Levels): string {
 }
 
 /**
- * At most `countMax` ranges, the highest keys first. They contain all keys whose levels reach `least`, and some others
- * in the smallest gaps: a few ranges cost less than many.
+ * Returns at most `countMax` ranges, the highest keys first. They contain all keys whose levels reach `least`, and some
+ * others in the smallest gaps, because a few ranges cost less than many.
  */
 export function rangesFrom(least: Levels, countMax: number): KeyRange[] {
   const exact = joined([...blocksFrom(0, keyBits, least)])

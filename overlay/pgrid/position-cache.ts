@@ -12,7 +12,7 @@ import type { Reference } from './view.ts'
 
 type Position = {
   readonly reference: Reference
-  /** The peer that reported it, which can be the peer itself. */
+  /** This peer reported the position, which may be its own. */
   readonly informant: PeerId
   readonly distanceMs: number
 }
@@ -22,11 +22,11 @@ const peersMax = 2
 export class PositionCache {
   readonly #partitionsMax: number
   readonly #positions = new Map<PeerId, Position>()
-  /** Least recently used first. */
+  /** The least recently used partition comes first. */
   readonly #partitions = new Map<Path, Position[]>()
-  /** Number of partitions by the length of their paths. */
+  /** This counts the partitions by the length of their paths. */
   readonly #lengths = new Uint16Array(pathBitsMax + 1)
-  /** Number of positions by informant, without those of the informants themselves. */
+  /** This counts the positions that each informant reported about other peers. */
   readonly #reported = new Map<PeerId, number>()
 
   /** A partition takes about 600 bytes. */
@@ -77,7 +77,7 @@ export class PositionCache {
     if (informant !== peer) this.#count(informant, -1)
   }
 
-  /** Peers in whose partition the key is. Those that are not `isWanted` are dropped. */
+  /** Returns the peers whose partition contains the key, and drops those that are not `isWanted`. */
   responsibleFor(key: GridKey, isWanted: (peer: PeerId) => boolean): Reference[] {
     const found: Reference[] = []
     for (let length = Math.min(key.length, pathBitsMax); length > 0; length--) {

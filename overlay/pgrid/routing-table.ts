@@ -19,41 +19,41 @@ const quarters = 9
 type Entry = {
   reference: Reference
   group: Group
-  /** See `quarterIn`. */
+  /** `quarterIn` computes it. */
   quarter: number
   /** The peer itself reported its path. */
   isFirsthand: boolean
-  /** When any peer last reported it. */
+  /** Any peer's report counts. */
   reportedAt: number
-  /** Consecutive requests without an answer. */
+  /** This counts consecutive requests without an answer. */
   misses: number
-  /** Smoothed response time; undefined before the first answer. */
+  /** The response time is smoothed, and undefined before the first answer. */
   tookMs: number | undefined
-  /** Predicted round trip, otherwise `tookMs`. */
+  /** This is the predicted round trip, or `tookMs` if there is none. */
   distanceMs: number
 }
 
 type Group = {
-  /** 0: replicas; -1: peers above or below on the same path; otherwise the level, from 1. */
+  /** 0 stands for replicas, -1 for peers above or below on the same path, and other numbers for a level. */
   readonly number: number
   readonly entries: Entry[]
-  /** Number of entries in each quarter. */
+  /** This counts the entries of each quarter. */
   readonly counts: number[]
-  /** Best first; undefined after a change. */
+  /** The best reference comes first. A change resets the list to undefined. */
   sorted: readonly Reference[] | undefined
-  /** For each quarter, the distance of the nearest peer that was refused since the last change. */
+  /** Each quarter has the distance of the nearest peer that was refused since the last change. */
   readonly refusedMs: number[]
 }
 
 export type TableBounds = {
-  /** References per level. */
+  /** The limit applies to each level. */
   refsMax: number
   replicasMax: number
-  /** Peers whose path is a prefix of this peer's path, or the other way round. */
+  /** A relative is a peer whose path is a prefix of this peer's path, or the other way round. */
   relativesMax: number
-  /** Number of unanswered requests after which a peer is dropped. */
+  /** A peer is dropped after this many unanswered requests. */
   missesMax: number
-  /** Partitions whose peers are remembered beside the references. */
+  /** The peers of this many partitions are remembered beside the references. */
   partitionsMax: number
 }
 
@@ -93,13 +93,13 @@ export class RoutingTable {
     return this.#entries.get(peer)?.reference
   }
 
-  /** Up to `countMax` random references. */
+  /** Returns up to `countMax` random references. */
   some(countMax: number, random: Random): Reference[] {
     const all = Array.from(this.#entries.values(), ({ reference }) => reference)
     return all.length <= countMax ? all : sample(random, all, countMax)
   }
 
-  /** Number of peers under a path that is longer than this peer's own. */
+  /** Counts the peers under a path that is longer than this peer's own. */
   countUnder(prefix: Path): number {
     let count = 0
     for (const { reference } of this.#groups.get(-1)?.entries ?? [])
@@ -126,7 +126,7 @@ export class RoutingTable {
       this.#replace(entry, reference, isFirsthand, now)
   }
 
-  /** `isOutdated`: the peer is not responsible for the key any more for which it was asked. */
+  /** `isOutdated` means that the peer is no longer responsible for the key that it was asked for. */
   answered(peer: PeerId, tookMs: number, isOutdated: boolean): void {
     if (isOutdated) this.#positions.drop(peer)
     const entry = this.#entries.get(peer)
@@ -163,25 +163,25 @@ export class RoutingTable {
   }
 
   /**
-   * Peers of the complementary subtree at `level`, best first. If there are none, the peers responsible for a
-   * larger subtree that includes it.
+   * Returns the peers of the complementary subtree at `level`, best first. If there are none, it returns the peers
+   * responsible for a larger subtree that includes it.
    */
   references(level: number): readonly Reference[] {
     if (this.isInhabited(level)) return this.#at(level)
     return this.#at(-1).filter(({ path }) => path.length < level && this.path.startsWith(path))
   }
 
-  /** Whether there are references at `level`. */
+  /** Returns whether there are references at `level`. */
   isCovered(level: number): boolean {
     return this.isInhabited(level) || this.references(level).length > 0
   }
 
-  /** Known peers that are responsible for a key of another partition, without those that are not `isWanted`. */
+  /** Returns the known peers that are responsible for a key of another partition and are `isWanted`. */
   responsibleFor(key: GridKey, isWanted: (peer: PeerId) => boolean): readonly Reference[] {
     return this.#positions.responsibleFor(key, isWanted)
   }
 
-  /** Whether a peer is in the complementary subtree itself and not only responsible for a larger one. */
+  /** Returns whether a peer is in the complementary subtree itself, and not only responsible for a larger one. */
   isInhabited(level: number): boolean {
     return (this.#groups.get(level)?.entries.length ?? 0) > 0
   }
@@ -190,12 +190,12 @@ export class RoutingTable {
     return this.#at(0)
   }
 
-  /** Peers above or below on the same path. */
+  /** Returns the peers above or below on the same path. */
   relatives(): readonly Reference[] {
     return this.#at(-1)
   }
 
-  /** Share of a level that did not answer the last request. */
+  /** Returns the share of a level that did not answer the last request. */
   staleShare(level: number): number {
     const entries = this.#groups.get(level)?.entries ?? []
     return entries.length === 0 ? 1 : entries.filter(({ misses }) => misses > 0).length / entries.length

@@ -61,7 +61,7 @@ export class MemoryPartition implements Partition {
     return this.#items.map(({ record }) => record)
   }
 
-  /** The index of the first record at or after `bits`. */
+  /** Returns the index of the first record at or after `bits`. */
   #first(bits: GridKey): number {
     let [low, high] = [0, this.#items.length]
     while (low < high) {

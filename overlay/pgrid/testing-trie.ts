@@ -1,5 +1,5 @@
 // A static grid for tests and measurements of queries: peers at given paths with random references, each a real
-// query machine, on a virtual network with given round trips.
+// query state machine, on a virtual network with given round trips.
 //
 // A peer that is down is silent. Other peers learn of it after `noticeMs`, or earlier from their own requests.
 
@@ -30,19 +30,18 @@ export type TriePeer = {
 
 export type TrieOptions = {
   seed: number
-  /** One for each peer. */
+  /** Each peer has one path. */
   paths: readonly Path[]
   tuning: QueryTuning
   gridKeyOf: (key: string) => GridKey
   refsMax?: number
-  /** Between two peers, by index. */
+  /** `a` and `b` are indexes of peers. */
   rttMs?: (a: number, b: number) => number
-  /** Share of frames that are lost. */
   lossShare?: number
   noticeMs?: number
   /** Each peer knows the two nearest peers of every partition, as after many exchanges. */
   isInformed?: boolean
-  /** Encode and decode every frame; slower. */
+  /** Every frame is encoded and decoded, which is slower. */
   isCoded?: boolean
 }
 
@@ -57,7 +56,7 @@ export class Trie {
   readonly #options: TrieOptions
   readonly #byId = new Map<PeerId, TriePeer>()
   readonly #bySubtree = new Map<Path, number[]>()
-  /** Latest first. */
+  /** The latest event comes first. */
   readonly #events: { at: number; action: () => void }[] = []
 
   constructor(options: TrieOptions) {
@@ -100,7 +99,6 @@ export class Trie {
     return this.#byId.get(id)!
   }
 
-  /** The peers responsible for a grid key. */
   responsibleFor(bits: GridKey): TriePeer[] {
     return this.peers.filter(({ reference }) => bits.startsWith(reference.path))
   }
@@ -119,7 +117,7 @@ export class Trie {
     this.setUp(index, true)
   }
 
-  /** Carries out the effects that a machine returned. */
+  /** Carries out the effects that a state machine returned. */
   do(peer: TriePeer, effects: readonly QueryEffect[]): void {
     for (const effect of effects) {
       if (effect.do === 'emit') {
@@ -204,7 +202,7 @@ export class Trie {
     }
   }
 
-  /** Two peers of the partition with this key. */
+  /** Returns two peers of the partition with this key. */
   #nearestOf(key: GridKey, index: number): number[] {
     let members: readonly number[] = []
     for (let bits = 1; this.#bySubtree.has(key.slice(0, bits)); bits++)
@@ -212,7 +210,7 @@ export class Trie {
     return members.toSorted((a, b) => this.#rttMs(index, a) - this.#rttMs(index, b)).slice(0, 2)
   }
 
-  /** Random peers of a subtree, spread over its next two bits. */
+  /** Returns random peers of a subtree, spread over its next two bits. */
   #spread(prefix: Path, countMax: number): number[] {
     const quarters = ['00', '01', '10', '11'].map(bits => this.#bySubtree.get(prefix + bits) ?? [])
     const all = this.#bySubtree.get(prefix) ?? []

@@ -1,5 +1,5 @@
 // The interface between the two halves of the P-Grid: `structure.ts` maintains the peer's position in the trie,
-// `queries.ts` routes queries, records and updates along it. Each is a separate machine with its own frames and
+// `queries.ts` routes queries, records and updates along it. Each is a separate state machine with its own frames and
 // can be tested and simulated alone.
 
 import type { Address } from '../peer-address.ts'
@@ -11,7 +11,7 @@ import type { GridKey, Path } from './path.ts'
 export type Reference = Address & {
   readonly peer: PeerId
   readonly path: Path
-  /** Raised by the peer at each change of path or address; the highest one counts. 48 bits. */
+  /** The peer raises these 48 bits at each change of path or address. The highest revision counts. */
   readonly revision: number
 }
 
@@ -19,21 +19,24 @@ export type Reference = Address & {
 export interface GridView {
   self(): Reference
   /**
-   * False until this peer has the records of its position; until then it is responsible for nothing, whatever
+   * Returns false until this peer has the records of its position. Until then it is responsible for nothing, whatever
    * its path.
    */
   isPlaced(): boolean
-  /** Possible first hops while this peer has no position: known members in any order. */
+  /** Returns known members in any order, for the time in which this peer has no position. */
   firstHops(): readonly Reference[]
-  /** Peers of the complementary subtree at `level` (from 1), best first: answering, then near. */
+  /**
+   * Returns the peers of the complementary subtree at `level` (from 1). Those that answer come first, the nearest
+   * first.
+   */
   references(level: number): readonly Reference[]
-  /** Known peers that are responsible for a key of another partition, in any order. */
+  /** Returns the known peers that are responsible for a key of another partition, in any order. */
   responsibleFor(key: GridKey): readonly Reference[]
-  /** Other peers with the same path, best first. */
+  /** Returns the other peers with the same path, best first. */
   replicas(): readonly Reference[]
-  /** The peer answered a request in `tookMs`. `isOutdated`: it is not responsible where it seemed to be. */
+  /** `isOutdated` means that the peer is not responsible where it seemed to be. */
   answered(peer: PeerId, tookMs: number, isOutdated: boolean): void
-  /** The peer did not answer; the structure decides about repairs. */
+  /** Reports that the peer did not answer. The structure decides about repairs. */
   silent(peer: PeerId, now: number): void
 }
 
@@ -43,12 +46,12 @@ export interface Partition {
   get(key: string, now: number): SignedRecord[]
   put(record: SignedRecord, now: number): 'stored' | 'known' | 'stale' | 'refused'
   /**
-   * Records whose grid key is in [from, to) (no `to`: to the end) in the order of grid keys; at most
-   * `countMax`.
+   * Returns the records whose grid key is in [from, to), in the order of grid keys. Without `to` there is no upper
+   * bound.
    */
   range(from: GridKey, to: GridKey | undefined, countMax: number, now: number): SignedRecord[]
-  /** Number of records whose grid key begins with `prefix`. */
+  /** Counts the records whose grid key begins with `prefix`. */
   count(prefix: Path): number
-  /** Drops records outside `prefix`: after a split, when the other side has them. */
+  /** Drops the records outside `prefix`. Call it after a split, when the other side has them. */
   keepOnly(prefix: Path): void
 }

@@ -14,35 +14,35 @@ import { isIpAddress } from '../../base/ip-address.ts'
 import { isRecordKey } from './record.ts'
 
 export interface Registration {
-  /** Name of the instance for people: 1 to 63 bytes of UTF-8. */
+  /** People see this name of the instance. It has 1 to 63 bytes of UTF-8. */
   readonly name: string
-  /** IP addresses of the machine: 1 to 4. */
+  /** The machine has 1 to 4 IP addresses. */
   readonly hosts: readonly string[]
   readonly port: number
-  /** Share of the clients among equally near machines with this name (RFC 2782). */
+  /** Equally near machines with this name share the clients by weight (RFC 2782). */
   readonly weight: number
-  /** Such as `_printer`. */
+  /** An example is `_printer`. */
   readonly subtypes: readonly string[]
-  /** The data of the TXT record in base64url: strings with their lengths. */
+  /** This is the data of the TXT record in base64url: strings with their lengths. */
   readonly text: string
-  /** How edges check the service: `none`, `tcp`, `udp`, or `http:` with a path. */
+  /** Edges check the service by `none`, `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
-  /** Networks whose clients find the service, such as `192.0.2.0/24`; none for everybody. */
+  /** Only clients in these networks, such as `192.0.2.0/24`, find the service. An empty list allows everybody. */
   readonly allow: readonly string[]
-  /** What the machine says of itself. Only `passing` services are answered. */
+  /** The machine reports this itself. Only `passing` services appear in answers. */
   readonly state: 'passing' | 'critical' | 'maintenance'
-  /** Peer id of the edge that is nearest to the machine; empty if unknown. */
+  /** This is the peer id of the edge nearest to the machine, or empty. */
   readonly edge: string
-  /** Whether the service can only be reached while that edge lives: it found the service on its local network. */
+  /** That edge found the service on its local network, so the service can be reached only while the edge lives. */
   readonly isTied: boolean
-  /** The owner's permission for the publisher (services/discovery/discovery-admission.ts). */
+  /** The owner permits the publisher to register the service (services/discovery/discovery-admission.ts). */
   readonly admission: { readonly untilAt: number; readonly signature: string }
 }
 
 export interface RegistrationKey {
-  /** The domain below the suffix: `lab.mysite`. */
+  /** The domain lacks the suffix, as in `lab.mysite`. */
   readonly domain: string
-  /** Such as `_http._tcp`. */
+  /** An example is `_http._tcp`. */
   readonly type: string
   readonly id: string
 }
@@ -82,7 +82,7 @@ export function registrationKey(domain: string, type: string, value: Registratio
   return key
 }
 
-/** Undefined for any other key. */
+/** Returns undefined for any other key. */
 export function parseRegistrationKey(key: string): RegistrationKey | undefined {
   const [, labels, type, id] = registrationPattern.exec(key.slice('service/'.length)) ?? []
   if (labels === undefined || !key.startsWith('service/')) return undefined

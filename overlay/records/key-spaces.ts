@@ -33,14 +33,14 @@ export type SpaceName = 'certificate' | 'client' | 'holder' | 'name' | 'offer' |
 export type RuleViolation = 'malformed' | 'not-its-own' | 'out-of-prefix'
 
 export type Space = {
-  /** The part after `space/`. */
+  /** The pattern must match the part after `space/`. */
   readonly keyPattern: RegExp
   readonly valueBytesMax: number
-  /** The latest expiry, from now. */
+  /** A record expires at most this long from now. */
   readonly ttlMsMax: number
-  /** Maximum number of records per key. */
+  /** A key holds at most this many records. */
   readonly perKeyMax: number
-  /** Guaranteed share of a full store; together 1. */
+  /** The space is guaranteed this share of a full store. The shares add up to 1. */
   readonly share: number
   /** Records need a registry proof, and can only be withdrawn on the chain. */
   readonly isProved?: true
@@ -66,7 +66,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     share: 0.02,
     violation: (_rest, { value }) => void decodeCertificate(value),
   },
-  /** `client/4/<bits>`, `client/6/<bits>`: the location of the clients in an address prefix. */
+  /** `client/4/<bits>` and `client/6/<bits>` hold the location of the clients in an address prefix. */
   client: {
     keyPattern: /^(4\/[01]{0,32}|6\/[01]{0,128})$/,
     valueBytesMax: 96,
@@ -89,7 +89,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     violation: (_rest, { value, publisher }) =>
       decodeProvider(value).provider === publisher ? undefined : 'not-its-own',
   },
-  /** `name/<labels from the top>`: the registry entry of a name with its proof. */
+  /** `name/<labels from the top>` holds the registry entry of a name with its proof. */
   name: {
     keyPattern: /^[a-z0-9-]{1,63}(\/[a-z0-9-]{1,63}){0,7}$/,
     valueBytesMax,
@@ -99,8 +99,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     isProved: true,
   },
   /**
-   * `offer/in/…` and `offer/machine/<peer>`: machines for hire (offers/offer.ts). `offer/seen/…`: what others
-   * measured of them. Further keys are free for later kinds of offers.
+   * `offer/in/…` and `offer/machine/<peer>` describe machines for hire (offers/offer.ts), and `offer/seen/…` holds what
+   * others measured of them. Further keys are free for later kinds of offers.
    */
   offer: {
     keyPattern: /^[!-~]{1,250}$/,
@@ -116,7 +116,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
       return isOffer && !isKeyOf(key, publisher) ? 'not-its-own' : undefined
     },
   },
-  /** `peer/<id>`: address and country of this peer. */
+  /** `peer/<id>` holds the address and the country of this peer. */
   peer: {
     keyPattern: peerPattern,
     valueBytesMax: 16,
@@ -129,8 +129,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     },
   },
   /**
-   * `service/<site>/<labels>/<type>/<id>`: a registration (dns-sd-registration.ts). `service/<type>/<domain>`: the
-   * address of the publisher, in the form of earlier versions.
+   * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). `service/<type>/<domain>`
+   * holds the address of the publisher, in the form of earlier versions.
    */
   service: {
     keyPattern: new RegExp(
@@ -143,7 +143,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     violation: (_rest, { key, value }) =>
       void (parseRegistrationKey(key) === undefined ? decodeAddress(value) : decodeRegistration(value, key)),
   },
-  /** `trust/<peer>`: what the publisher experienced with another peer. */
+  /** `trust/<peer>` holds what the publisher experienced with another peer. */
   trust: {
     keyPattern: peerPattern,
     valueBytesMax: 16,
@@ -157,7 +157,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
   },
 }
 
-/** Undefined for keys outside all spaces. */
+/** Returns undefined for keys outside all spaces. */
 export function spaceOf(key: string): SpaceName | undefined {
   const name = key.slice(0, Math.max(0, key.indexOf('/')))
   return Object.hasOwn(spaces, name) ? (name as SpaceName) : undefined

@@ -8,11 +8,11 @@
 import type { PeerId } from '../peer-id.ts'
 
 export type ScoreOptions = {
-  /** Score that leads to a ban; above what an honest peer with a bug reaches. */
+  /** A peer is banned at this score, which is above what an honest peer with a bug reaches. */
   limit?: number
   halfLifeMs?: number
   banMs?: number
-  /** Number of peers remembered; the one with the oldest incident is replaced first. */
+  /** Beyond this number, the peer with the oldest incident is forgotten. */
   peersMax?: number
 }
 
@@ -40,7 +40,6 @@ export class MisbehaviourScores {
     return (this.#peers.get(peer)?.bannedUntil ?? 0) > now
   }
 
-  /** Number of peers banned now. */
   bannedCount(now: number): number {
     return [...this.#peers.values()].filter(({ bannedUntil }) => bannedUntil > now).length
   }

@@ -33,7 +33,7 @@ function record(key: string, by = 1, changes: Partial<SignedRecord> & { text?: s
   return { key, value, publisher: peer(by), sequence: 1, expiresAt: now + 1000, signature, ...others }
 }
 
-/** For a key `offer/0110` these bits, for other keys their characters. */
+/** Returns the bits of a key such as `offer/0110`, and the characters of other keys. */
 function gridKeyOf(key: string): string {
   const rest = key.slice(key.indexOf('/') + 1)
   if (/^[01]+$/.test(rest)) return rest

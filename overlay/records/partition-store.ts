@@ -17,13 +17,13 @@ import type { Attribution } from './validate-record.ts'
 import { type DateOf, oneClock } from './wall-clock.ts'
 
 export type PartitionStoreOptions = {
-  /** For records and the index in memory together; see `entryBytes`. */
+  /** The limit covers the records and the index in memory (`entryBytes`). */
   bytesMax: number
   /** Returns undefined for records that must not be stored. */
   attributionOf: (record: SignedRecord, now: number) => Attribution | undefined
   gridKeyOf: (key: string) => GridKey
   dateOf?: DateOf
-  /** In memory by default. */
+  /** The default keeps records in memory. */
   store?: RecordStore
 }
 
@@ -54,7 +54,7 @@ export class PartitionStore implements Partition {
   readonly #dateOf: DateOf
   readonly #index = new SortedIndex<Entry>()
   readonly #quotas: Quotas<Entry>
-  /** Rows that no index entry refers to any more. */
+  /** No index entry refers to these rows any more. */
   readonly #unusedRows: number[] = []
   #nextRow = 0
 
@@ -147,10 +147,7 @@ export class PartitionStore implements Partition {
     }
   }
 
-  /**
-   * The entry to replace if the key has its maximum number of records: an expired one, or an unproved one for a
-   * proved one.
-   */
+  /** Returns the entry to replace if the key is full: an expired one, or an unproved one if the new one is proved. */
   #displaced(
     ofKey: readonly Entry[],
     space: SpaceName,
@@ -213,7 +210,9 @@ export class PartitionStore implements Partition {
   }
 }
 
-/** Above 0 if the record is newer than the known one. A renewed name is newer even if its block is the same. */
+/**
+ * Returns more than 0 if the record is newer than the known one. A renewed name is newer even if its block is the same.
+ */
 function compareAges(
   record: SignedRecord,
   attribution: Attribution,

@@ -16,7 +16,7 @@ import { type SpaceName, spaces } from './key-spaces.ts'
 export type Charged = {
   readonly space: SpaceName
   readonly owner: string
-  /** 0: only its publisher vouches for it. */
+  /** 0 means that only the publisher vouches for the record. */
   readonly proofHeight: number
   readonly bytes: number
 }
@@ -104,7 +104,7 @@ export class Quotas<Entry extends Charged & Linked<Entry>> {
     return proved === undefined ? undefined : this.#largest(proved, true, newcomer)
   }
 
-  /** The key space that exceeds its share most, the new entry included, among those with something to evict. */
+  /** Returns the key space that exceeds its share most, the new entry included, among those with something to evict. */
   #mostOver(newcomer: Charged, isProved: boolean): SpaceName | undefined {
     let most = 0
     let found: SpaceName | undefined
@@ -123,7 +123,8 @@ export class Quotas<Entry extends Charged & Linked<Entry>> {
   }
 
   /**
-   * The oldest entry of the largest owner; undefined if the owner of the new entry would be at least as large.
+   * Returns the oldest entry of the largest owner, or undefined if the owner of the new entry would be at least as
+   * large.
    */
   #largest(space: SpaceName, isProved: boolean, newcomer: Charged): Entry | undefined {
     const account = this.#accounts.get(space)!

@@ -14,12 +14,12 @@ import { type PeerId, peerIdOf, publicKeyBytes, publicKeyOf } from '../peer-id.t
 import { type Sign, signatureBytes, type Verify } from '../signature.ts'
 
 export type SignedRecord = {
-  /** Printable ASCII. Its order is preserved, so prefix and range queries are possible. */
+  /** A key is printable ASCII. The grid preserves its order, so prefix and range queries are possible. */
   readonly key: string
-  /** Empty: withdrawn. */
+  /** An empty value withdraws the record. */
   readonly value: Uint8Array
   readonly publisher: PeerId
-  /** Milliseconds since 1970 at the publisher, raised by at least one each time. */
+  /** The publisher uses its milliseconds since 1970, and raises the number by at least one each time. */
   readonly sequence: number
   readonly expiresAt: number
   readonly signature: Uint8Array

@@ -8,26 +8,22 @@ export interface Records {
    * acknowledged it.
    */
   put(record: SignedRecord): Promise<number>
-  /**
-   * Valid records under the key, newest first; empty if there are none. Never rejects because of failing peers.
-   */
+  /** Returns the valid records under the key, newest first. It never rejects because of failing peers. */
   get(key: string): Promise<SignedRecord[]>
   /**
-   * At most `countMax` valid records whose key begins with `prefix`, in the order of their grid keys. Records
-   * of peers that did not answer are missing.
+   * Returns valid records whose key begins with `prefix`, in the order of their grid keys. Records of peers that did
+   * not answer are missing.
    */
   range(prefix: string, countMax: number): Promise<SignedRecord[]>
-  /** As `range`, of keys that begin with `first` or `last`, and those between them. */
+  /** Works like `range`, for keys that begin with `first` or `last` or lie between them. */
   between(first: string, last: string, countMax: number): Promise<SignedRecord[]>
   /**
-   * Publishes `value` under `key` in this peer's name and keeps it published: it is renewed after half of
-   * `lifeMs` and when responsible nodes change. Resolves to the number of nodes that acknowledged the first
-   * attempt.
+   * Publishes `value` under `key` in this peer's name and keeps it published: it is renewed after half of `ttlMs` and
+   * when responsible nodes change. Resolves to the number of nodes that acknowledged the first attempt.
    */
   publish(key: string, value: Uint8Array, ttlMs: number): Promise<number>
-  /** Withdraws what `publish` published. */
   withdraw(key: string): Promise<number>
-  /** Must be called when members join or leave. */
+  /** Call it when members join or leave. */
   membersChanged(): void
   close(): void
 }

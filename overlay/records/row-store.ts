@@ -11,7 +11,7 @@ export type Row = { readonly row: number; readonly record: SignedRecord; readonl
 /** The fields of a row that the index needs. */
 export type Listed = Pick<SignedRecord, 'key' | 'publisher' | 'sequence' | 'expiresAt'> & {
   readonly row: number
-  /** Size of the encoded record. */
+  /** This is the size of the encoded record. */
   readonly sizeBytes: number
   readonly attribution: Attribution
 }
@@ -22,7 +22,7 @@ export function listed({ row, record, attribution }: Row): Listed {
 }
 
 export interface RecordStore {
-  /** Rows of an earlier run. Damaged records are detected when they are read. */
+  /** Returns the rows of an earlier run. Damaged records are detected when they are read. */
   load(): Iterable<Listed>
   /**
    * Replaces the row. Returns true if the record survives the end of this process, false if there is no room.

@@ -20,7 +20,7 @@ export function packGridKey(bits: GridKey): string {
 
 const codes = new Uint8Array(keyBitsMax / 8 + 1)
 
-/** About the square root of 100,000, so that finding the array and moving entries in it cost the same. */
+/** This is about the square root of 100,000, so that finding the array and moving entries in it cost the same. */
 const chunkMax = 512
 
 type Position = { chunk: number; at: number }
@@ -74,7 +74,7 @@ export class SortedIndex<Entry extends IndexKey> {
     return found
   }
 
-  /** Entries in order from `from` up to but not including `to`. */
+  /** Yields the entries in order from `from` up to but not including `to`. */
   *between(from: GridKey, to: GridKey | undefined): Generator<Entry> {
     const end = to === undefined ? undefined : packGridKey(to)
     for (const entry of this.#from(startOf(from))) {
@@ -83,7 +83,7 @@ export class SortedIndex<Entry extends IndexKey> {
     }
   }
 
-  /** Number of entries whose grid key begins with `prefix`. */
+  /** Counts the entries whose grid key begins with `prefix`. */
   count(prefix: Path): number {
     const next = boundAfter(prefix)
     const before = this.#countBefore(startOf(prefix))
@@ -103,7 +103,7 @@ export class SortedIndex<Entry extends IndexKey> {
       for (let j = i === chunk ? at : 0; j < this.#chunks[i]!.length; j++) yield this.#chunks[i]![j]!
   }
 
-  /** The position of the first entry that is not before `wanted`, or the end of the last array. */
+  /** Returns the position of the first entry that is not before `wanted`, or the end of the last array. */
   #positionOf(wanted: IndexKey): Position {
     const last = this.#chunks.length - 1
     const chunk = Math.min(

@@ -16,11 +16,11 @@ import { type DateOf, oneClock } from './wall-clock.ts'
 
 export type Attribution = {
   /**
-   * 0: only the publisher vouches for the record. Otherwise the height of the proving block, or 1 if the chain
-   * vouches for the publisher.
+   * This is the height of the proving block. It is 1 if the chain vouches for the publisher, and 0 if only the
+   * publisher vouches for the record.
    */
   readonly proofHeight: number
-  /** The owner whose quota the record uses. */
+  /** The record uses the quota of this owner. */
   readonly owner: string
 }
 
@@ -36,22 +36,17 @@ export type ValidationResult =
   | { readonly kind: 'good'; readonly attribution: Attribution }
   | { readonly kind: 'bad'; readonly reason: Reason }
 
-/** False: proved wrong. Undefined: cannot be decided here, for example because the block header is unknown. */
+/** False means proved wrong. Undefined means that it cannot be decided here, for example without the block header. */
 export type ProofResult = { readonly height: number; readonly owner: string } | false | undefined
 
 export type ValidationOptions = {
   verify: Verify
-  /**
-   * Whether the registry confirms the record. Called for `name/` records with a valid signature. Never rejects.
-   */
+  /** Checks whether the registry confirms a `name/` record whose signature is valid. It never rejects. */
   checkProof: (record: SignedRecord) => ProofResult | Promise<ProofResult>
-  /**
-   * Whether the chain knows this publisher, for example as an edge with a stake. Its records are evicted after
-   * those of unknown peers.
-   */
+  /** Records of a publisher that the chain knows, such as an edge with a stake, are evicted after those of others. */
   isKnownPublisher?: (publisher: PeerId) => boolean
   dateOf?: DateOf
-  /** Number of valid records remembered, about 200 bytes each. */
+  /** Each remembered valid record takes about 200 bytes. */
   rememberedMax?: number
 }
 
@@ -97,7 +92,7 @@ export class RecordValidator {
     return proof instanceof Promise ? proof.then(toResult) : toResult(proof)
   }
 
-  /** Undefined for an invalid record, and for a name that has not been validated before. */
+  /** Returns undefined for an invalid record, and for a name that has not been validated before. */
   resultOf(record: SignedRecord, now: number): Attribution | undefined {
     const result = this.validate(record, now)
     return !(result instanceof Promise) && result.kind === 'good' ? result.attribution : undefined

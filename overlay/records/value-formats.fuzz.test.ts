@@ -47,7 +47,7 @@ const certificate = fc.oneof(
 )
 const peerValue = fc
   .tuple(address, fc.constantFrom(undefined, 'DE', 'AT'))
-  .map(([place, country]) => ({ ...place, ...(country && { country }) }))
+  .map(([address, country]) => ({ ...address, ...(country && { country }) }))
 const level = fc.nat(15).map(exponent => 2 ** exponent - 1)
 const audit = fc.record(
   {

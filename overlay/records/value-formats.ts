@@ -20,32 +20,29 @@ import { type PeerId, peerIdOf, publicKeyBytes, publicKeyOf } from '../peer-id.t
 
 export type ProviderValue = {
   readonly provider: PeerId
-  /** False while the provider is still fetching the content. */
+  /** It is false while the provider is still fetching the content. */
   readonly isComplete: boolean
-  /**
-   * The provider's coordinate, encoded by `coordinates/` and opaque here. Empty or absent before it has a
-   * position.
-   */
+  /** `coordinates/` encodes it. It is empty or absent before the provider has a position. */
   readonly coordinate?: Uint8Array
 }
 export type ClientValue = {
-  /** The bits of the address prefix as text; at most 32 for IPv4 and 128 for IPv6. */
+  /** The address prefix is written as bits: at most 32 for IPv4 and 128 for IPv6. */
   readonly prefix: string
-  /** The shortest round trip in ms that the publisher measured to these clients: 0.1 to 6553.5, in tenths. */
+  /** This is the shortest round trip that the publisher measured to these clients, from 0.1 to 6553.5 in tenths. */
   readonly rttMs: number
-  /** The publisher's coordinate, encoded by `coordinates/` and opaque here. */
+  /** `coordinates/` encodes the publisher's coordinate. */
   readonly coordinate: Uint8Array
 }
 
 export type PeerReport = {
-  /** Answers whose data was verified. */
+  /** This counts the answers whose data was verified. */
   readonly verified: number
   readonly unanswered: number
-  /** Answers with wrong data; 3 stands for more, too. */
+  /** This counts the answers with wrong data, up to 3. */
   readonly wrong: number
-  /** Ports that clients need and cannot reach, as bits; `reputation/port-observers.ts` defines them. */
+  /** Each bit stands for a port that clients need and cannot reach (`reputation/port-observers.ts`). */
   readonly closedPorts: number
-  /** The result of an audit, which is hidden at first (`reputation/audit-rounds.ts`). */
+  /** The result is hidden at first (`reputation/audit-rounds.ts`). */
   readonly audit?: AuditResult | undefined
 }
 
@@ -54,7 +51,7 @@ export const auditBytes = 12
 
 export type AuditResult = {
   readonly kind: (typeof auditKinds)[number]
-  /** The hash of a commitment, or the nonce of a result. */
+  /** The bytes are the hash of a commitment, or the nonce of a result. */
   readonly bytes: Uint8Array
 }
 
@@ -130,7 +127,7 @@ export function decodeAddress(bytes: Uint8Array): Address {
 }
 
 export type PeerValue = Address & {
-  /** Two-letter code of ISO 3166-1. */
+  /** The code has two letters (ISO 3166-1). */
   readonly country?: string
 }
 
@@ -145,7 +142,9 @@ export function decodePeer(bytes: Uint8Array): PeerValue {
   return { ...decodeAddress(bytes.subarray(0, addressBytes)), ...(country !== '' && { country }) }
 }
 
-/** What the publisher experienced with another peer. Amounts are powers of two minus 1, so they rarely change. */
+/**
+ * Encodes what the publisher experienced with another peer. Amounts are powers of two minus 1, so they rarely change.
+ */
 export function encodeReport(report: PeerReport): Uint8Array {
   const { verified, unanswered, wrong, closedPorts, audit } = report
   assert(closedPorts >= 0 && closedPorts < 8, 'there are three ports')

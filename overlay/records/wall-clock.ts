@@ -8,5 +8,5 @@
 /** The date in ms since the epoch at a time of the steady clock. */
 export type DateOf = (now: number) => number
 
-/** For simulations, which have a single clock. */
+/** Simulations have a single clock. */
 export const oneClock: DateOf = now => now

@@ -13,7 +13,7 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { PeerId } from '../peer-id.ts'
 import { type AuditResult, auditBytes, type PeerReport } from '../records/value-formats.ts'
 
-/** From the start of a round: the last commitment that counts, and the first result without all commitments. */
+/** From the start of a round, commitments count for `commitMs`. After `revealMs`, results no longer wait for them. */
 export const commitMs = 12_000
 const revealMs = 16_000
 /** After this, a new commitment opens another round. */
@@ -44,9 +44,9 @@ export function commitmentOf(
 
 interface Round {
   openedAt: number
-  /** The first one of each edge, in hexadecimal digits. */
+  /** Only the first commitment of each edge is kept, in hexadecimal digits. */
   commitments: Map<PeerId, string>
-  /** Results that count. */
+  /** Only results that count are kept. */
   results: Map<PeerId, 'wrong' | 'right'>
 }
 
@@ -89,17 +89,17 @@ export class AuditRounds {
     }
   }
 
-  /** Whether the result of this edge counts. */
+  /** Returns whether the result of this publisher counts. */
   counts(publisher: PeerId, about: PeerId): boolean {
     return this.#rounds.get(about)?.results.has(publisher) ?? false
   }
 
-  /** Whether auditors should request data of the peer now. */
+  /** Returns whether auditors should request data of the peer now. */
   isOpen(peer: PeerId, now: number): boolean {
     return now - (this.#rounds.get(peer)?.openedAt ?? Number.NEGATIVE_INFINITY) < commitMs
   }
 
-  /** Whether it is too late to copy a result. */
+  /** A result may be revealed when it is too late for others to copy it. */
   mayReveal(peer: PeerId, edges: readonly PeerId[], now: number): boolean {
     const round = this.#rounds.get(peer)
     if (round === undefined) return false
@@ -108,7 +108,7 @@ export class AuditRounds {
     return now - round.openedAt >= revealMs || auditorsOf(peer, edges).every(hasAnswered)
   }
 
-  /** Whether most auditors of the peer received wrong data. */
+  /** A peer is excluded if most of its auditors received wrong data. */
   isExcluded(peer: PeerId, edges: readonly PeerId[]): boolean {
     const results = this.#rounds.get(peer)?.results
     if (results === undefined || results.size === 0) return false

@@ -19,9 +19,9 @@ export interface Report extends PeerReport {
 }
 
 export interface CombinedReport {
-  /** 0 to 1; 0.6 for an edge that nobody knows. */
+  /** The score is from 0 to 1. An edge that nobody knows has 0.6. */
   readonly score: number
-  /** Number of edges that report wrong data, and that miss answers. */
+  /** These count the edges that report wrong data, and those that miss answers. */
   readonly wrongReports: number
   readonly unansweredReports: number
 }
@@ -35,13 +35,13 @@ export function combineReports(
   vetted: readonly PeerId[],
   reports: readonly Report[],
 ): ReadonlyMap<PeerId, CombinedReport> {
-  const places = new Map(edges.map((peer, i) => [peer, i]))
+  const indexes = new Map(edges.map((peer, i) => [peer, i]))
   const known: { readonly from: number; readonly to: number; readonly report: Report }[] = []
   const wrong = new Int32Array(edges.length)
   const unanswered = new Int32Array(edges.length)
   for (const report of reports) {
-    const from = places.get(report.publisher)
-    const to = places.get(report.about)
+    const from = indexes.get(report.publisher)
+    const to = indexes.get(report.about)
     if (from === undefined || to === undefined) continue
     known.push({ from, to, report })
     if (report.unanswered > report.verified) unanswered[to]!++
@@ -53,14 +53,14 @@ export function combineReports(
       add(from, to, report.verified, slow + wrongDataWeight * report.wrong)
     }
   })
-  const seeds = vetted.flatMap(peer => places.get(peer) ?? [])
+  const seeds = vetted.flatMap(peer => indexes.get(peer) ?? [])
   const opposition = oppositionShares(ratings, globalScores(ratings, seeds).scores)
-  const reportOf = (place: number): CombinedReport => {
+  const reportOf = (index: number): CombinedReport => {
     return {
-      score: 1 - opposition[place]!,
-      wrongReports: wrong[place]!,
-      unansweredReports: unanswered[place]!,
+      score: 1 - opposition[index]!,
+      wrongReports: wrong[index]!,
+      unansweredReports: unanswered[index]!,
     }
   }
-  return new Map(edges.map((peer, place) => [peer, reportOf(place)]))
+  return new Map(edges.map((peer, index) => [peer, reportOf(index)]))
 }

@@ -10,10 +10,10 @@ import { credibleShares } from './credibility.ts'
 import { distance, highest, type Ratings, trustShares, uniform, walk } from './ratings.ts'
 
 export interface GlobalScores {
-  /** The sum is 1. */
+  /** The scores add up to 1. */
   readonly scores: Float64Array
   readonly powerNodes: readonly number[]
-  /** Number of rounds, each a step with look-ahead. */
+  /** Each iteration is a step with look-ahead. */
   readonly iterations: number
 }
 

@@ -13,15 +13,15 @@ interface Result {
   isRevealed: boolean
 }
 
-/** What a report says about an audit. Wrong answers are not published before the result is. */
+/** This is the part of a report about an audit. Wrong answers are not published before the result is. */
 type PublishedResult = Pick<PeerReport, 'audit' | 'wrong'>
 
 export interface OwnResults {
   add(about: PeerId, isWrong: boolean, now: number): void
-  /** Whether this edge takes part in the present round about the peer. */
+  /** Returns whether this edge takes part in the present round about the peer. */
   has(about: PeerId): boolean
   peers(): PeerId[]
-  /** Whether results wait for those of others. */
+  /** Returns whether results wait for those of other edges. */
   isPending(): boolean
   /** `wrong` is the present number of wrong answers; a result is withdrawn with the last one. */
   published(about: PeerId, wrong: number, edges: readonly PeerId[], now: number): PublishedResult

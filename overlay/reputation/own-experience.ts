@@ -20,7 +20,7 @@ type Entry = { readonly counts: Map<EvidenceKind, { amount: number; at: number }
 
 export const wrongDataWeight = 100
 const halfLifeMs = 3_600_000
-/** How long a peer that sent wrong data is excluded. */
+/** A peer that sent wrong data is excluded for this long. */
 const excludedMs = 600_000
 const peersMax = 4096
 /** If so many peers seem to send wrong data, this peer's memory or network is at fault. */
@@ -48,7 +48,7 @@ export class LocalEvidence {
     })
   }
 
-  /** What other peers learn. */
+  /** Returns what this edge publishes about the peer. */
   reportOf(peer: PeerId, now: number): Omit<PeerReport, 'closedPorts'> {
     const entry = this.#peers.get(peer)
     const amount = (kind: EvidenceKind): number => (entry ? amountOf(entry, kind, now) : 0)
@@ -56,7 +56,7 @@ export class LocalEvidence {
     return { verified: amount('verified-data'), unanswered: amount('no-answer'), wrong }
   }
 
-  /** False if most peers seem to have done so. */
+  /** Returns false if most peers seem to have sent wrong data. */
   hasSentWrongData(peer: PeerId, now: number): boolean {
     return this.#isRecentlyWrong(this.#peers.get(peer), now) && !this.#isOwnFault(now)
   }

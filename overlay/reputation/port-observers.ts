@@ -21,7 +21,7 @@ export function closedPortsIn(bits: number): CheckedPort[] {
 }
 
 export interface Ring {
-  /** The edges that `peer` observes. */
+  /** Returns the edges that `peer` observes. */
   observedBy(peer: PeerId): readonly PeerId[]
   observersOf(peer: PeerId): readonly PeerId[]
 }

@@ -4,12 +4,12 @@
 // and a pass over all ratings takes about a millisecond.
 
 export interface Ratings {
-  /** Number of peers, which are numbered from 0. */
+  /** The peers are numbered from 0. */
   readonly size: number
   readonly starts: Int32Array
-  /** The rated peer. */
+  /** These are the rated peers. */
   readonly targets: Int32Array
-  /** Amount of satisfactory and of unsatisfactory transactions, as the rater states them. */
+  /** The rater states these amounts of satisfactory and of unsatisfactory transactions. */
   readonly good: Float64Array
   readonly bad: Float64Array
 }
@@ -41,21 +41,21 @@ export function createRatings(size: number, forEach: RatingSource): Ratings {
 
 /** Works in place. */
 function withoutDuplicates({ size, starts, targets, good, bad }: Ratings): Ratings {
-  /** Position of each target in the current row. */
-  const places = new Int32Array(size).fill(-1)
+  /** This holds the index of each target in the current row. */
+  const indexes = new Int32Array(size).fill(-1)
   let end = 0
   for (let i = 0; i < size; i++) {
     const [from, to] = [starts[i]!, starts[i + 1]!]
     const start = (starts[i] = end)
     for (let at = from; at < to; at++) {
       const target = targets[at]!
-      const known = places[target]!
+      const known = indexes[target]!
       if (known >= start) {
         good[known]! += good[at]!
         bad[known]! += bad[at]!
         continue
       }
-      places[target] = end
+      indexes[target] = end
       targets[end] = target
       good[end] = good[at]!
       bad[end++] = bad[at]!

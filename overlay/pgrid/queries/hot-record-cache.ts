@@ -77,7 +77,7 @@ export class HotRecordCache {
     this.#forwardedTtlMs = forwardedTtlMs
   }
 
-  /** Number of popular keys, and the bytes of both caches. */
+  /** Returns the number of popular keys, and the bytes of both caches. */
   usage(): { keys: number; bytes: number } {
     return { keys: this.#popular.size, bytes: this.#popular.bytes + this.#forwarded.bytes }
   }

@@ -20,7 +20,7 @@ import { routeTo } from './route.ts'
 /** `level` is that of the last distribution: a less popular key keeps its copies until they are renewed. */
 type KeyPopularity = { rate: number; level: number; spreadAt: number }
 
-/** In intervals. Copies live for four and are renewed after two, so one lost distribution has no effect. */
+/** Copies live for four intervals and are renewed after two, so one lost distribution has no effect. */
 const copyIntervals = 4
 const renewIntervals = 2
 /** Minimum time between two distributions of a frequently changed record. */
@@ -38,15 +38,15 @@ const recordsPerCopyMax = 32
 const copiesPerRequest = 8
 /** A key with fewer requests per interval is never popular. */
 const rateSpreadMin = 2
-/** Below this rate a key is forgotten: one look-up three intervals ago. */
+/** A key is forgotten below this rate, which equals one look-up three intervals ago. */
 const rateMin = 0.1
 
 export class Popularity {
   readonly #context: QueryContext
   readonly #cache: HotRecordCache
-  /** Requests in this interval. At its end those of this peer's own keys are added to `#popular`. */
+  /** This counts the requests of the interval. At its end, those for this peer's own keys are added to `#popular`. */
   readonly #counts = new Map<string, number>()
-  /** Keys whose replication this peer decides. */
+  /** This peer decides how these keys are replicated. */
   readonly #popular = new Map<string, KeyPopularity>()
   readonly #changed = new Set<string>()
   readonly #budget: RateLimiter
@@ -72,7 +72,7 @@ export class Popularity {
       this.#counts.set(key, (this.#counts.get(key) ?? 0) + count)
   }
 
-  /** A record under this key was stored here. */
+  /** Call it when a record under this key was stored here. */
   changed(key: string): void {
     if (this.#popular.has(key)) this.#changed.add(key)
   }

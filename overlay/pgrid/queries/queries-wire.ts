@@ -20,20 +20,20 @@ export type Outcome = (typeof outcomes)[number]
 
 /** The fields of a routed query. */
 export type HopFields = {
-  /** Chosen by the requester of this hop and repeated in the answer; 48 bits. */
+  /** The requester of this hop chooses these 48 bits, and the answer repeats them. */
   readonly id: number
-  /** Leading bits of the key, or of the subtree of a range, that the receiver must share. */
+  /** The receiver must share this many leading bits of the key, or of the subtree of a range. */
   readonly matched: number
-  /** Frames that may still be sent for this query. 16 bits. */
+  /** This many frames may still be sent for the query. The field has 16 bits. */
   readonly budget: number
-  /** How long the requester waits. 16 bits. */
+  /** The requester waits for this long. The field has 16 bits. */
   readonly waitMs: number
 }
 
 export type LookupRequest = HopFields & {
   readonly kind: 'lookup'
   readonly key: string
-  /** Answer only from records stored here. */
+  /** The receiver must answer from its own records. */
   readonly isFinal: boolean
   /**
    * The requester is a replica without a closer reference, so the query must not be sent to a replica again.
@@ -47,14 +47,14 @@ export type PutRequest = HopFields & {
 }
 export type RangeRequest = HopFields & {
   readonly kind: 'range'
-  /** The subtree that the receiver must cover; `matched` is its length. */
+  /** The receiver must cover this subtree. `matched` is its length. */
   readonly prefix: Path
   readonly from: GridKey
-  /** Empty: to the end. */
+  /** If it is empty, the range has no upper bound. */
   readonly to: GridKey | ''
   readonly countMax: number
   /**
-   * One subtree after the other until there are enough records (min-max traversal), instead of all at once
+   * Subtrees are read one after the other until there are enough records (min-max traversal), instead of all at once
    * (shower).
    */
   readonly isInOrder: boolean
@@ -64,21 +64,19 @@ export type Answer = {
   readonly kind: 'answer'
   readonly id: number
   readonly outcome: Outcome
-  /** Number of hops from the peer that answers. */
+  /** The hops are counted from the peer that answers. */
   readonly hops: number
-  /**
-   * Time since the query arrived, so that the requester can separate the round trip from the processing time.
-   */
+  /** The query arrived this long ago. The requester subtracts it to get the round trip. */
   readonly heldMs: number
   readonly records: readonly SignedRecord[]
   readonly storedBy: readonly PeerId[]
-  /** For a range: where it was cut; empty if it is complete. */
+  /** A range was cut at this key. It is empty if the range is complete. */
   readonly next: GridKey | ''
-  /** For a range: number of partitions that answered, and whether these are all. */
+  /** This many partitions answered a range query. */
   readonly partitions: number
   readonly isComplete: boolean
 }
-/** To replicas: store this record and pass it on to replicas with a rank in [from, to). */
+/** Asks a replica to store this record and to pass it on to the replicas with a rank in [from, to). */
 export type Update = {
   readonly kind: 'update'
   readonly id: number
@@ -121,9 +119,9 @@ export type Trade = {
 export type Copy = {
   readonly kind: 'copy'
   readonly level: number
-  /** Number of bits from which on the receiver distributes it further. */
+  /** The receiver distributes the copy to the subtrees below this number of bits. */
   readonly matched: number
-  /** Sent to the replicas of a peer that has already distributed it. */
+  /** The copy goes to the replicas of a peer that has already distributed it. */
   readonly isLast: boolean
   readonly key: string
   readonly records: readonly SignedRecord[]
@@ -131,7 +129,7 @@ export type Copy = {
 /** Request counts of keys, on the way to the responsible nodes. */
 export type Hits = {
   readonly kind: 'hits'
-  /** Look-ups that the sender started since its last report. */
+  /** The sender started this many look-ups since its last report. */
   readonly lookups: number
   readonly counts: readonly (readonly [key: string, count: number])[]
 }

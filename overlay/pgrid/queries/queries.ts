@@ -7,9 +7,9 @@
 
 import { integerBelow, type Random } from '../../../base/random.ts'
 import type { PeerId } from '../../peer-id.ts'
-import type { Machine } from '../../protocol-machine.ts'
 import type { SignedRecord } from '../../records/record.ts'
 import { type DateOf, oneClock } from '../../records/wall-clock.ts'
+import type { StateMachine } from '../../state-machine.ts'
 import type { GridKey } from '../path.ts'
 import { MovedPeers } from '../structure/moved-peers.ts'
 import { Reconciliation } from '../structure/reconcile.ts'
@@ -26,7 +26,7 @@ import { Puts } from './store-record.ts'
 
 export type QueriesOptions = Omit<QueryContext, 'newId' | 'remoteQueries'> & { dateOf?: DateOf }
 
-export class Queries implements Machine<QueryMessage, QueryEvent> {
+export class Queries implements StateMachine<QueryMessage, QueryEvent> {
   readonly #router: QueryRouter
   readonly #lookups: Lookups
   readonly #puts: Puts
@@ -88,13 +88,13 @@ export class Queries implements Machine<QueryMessage, QueryEvent> {
     return this.#do(begun, now)
   }
 
-  /** Members or replicas changed. New replicas are compared immediately. */
+  /** Call it when members or replicas have changed. New replicas are compared immediately. */
   replicasChanged(now: number): QueryEffect[] {
     this.#reconciliation.replicasChanged(now)
     return this.wake(now)
   }
 
-  /** The driver could not deliver a frame to this peer. */
+  /** Call it when the driver could not deliver a frame to this peer. */
   peerLost(peer: PeerId, now: number): QueryEffect[] {
     return this.#do(this.#router.lost(peer, now), now)
   }
@@ -122,7 +122,7 @@ export class Queries implements Machine<QueryMessage, QueryEvent> {
     )
   }
 
-  /** Records cached for other partitions. */
+  /** Counts the records that are cached for other partitions. */
   cacheUsage(): { keys: number; bytes: number } {
     return this.#cache.usage()
   }

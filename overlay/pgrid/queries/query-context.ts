@@ -1,70 +1,68 @@
-// Shared by all parts of the query machine: position in the trie, stored records, randomness, and the options
+// Shared by all parts of the query state machine: position in the trie, stored records, randomness, and the options
 // with the reason for each value.
 
 import type { Random } from '../../../base/random.ts'
 import type { Address } from '../../peer-address.ts'
 import type { PeerId } from '../../peer-id.ts'
-import type { Effect } from '../../protocol-machine.ts'
 import type { SignedRecord } from '../../records/record.ts'
+import type { Effect } from '../../state-machine.ts'
 import type { GridKey } from '../path.ts'
 import type { GridView, Partition } from '../view.ts'
 import type { Outcome, QueryMessage } from './queries-wire.ts'
 import type { RemoteQueryLimit } from './remote-query-limit.ts'
 
 export type QueryTuning = {
-  /** Time limit of a look-up, which then ends as `unreachable`. 3 s are ten round trips around the Earth. */
+  /** A look-up ends as `unreachable` after this time. 3 s are ten round trips around the Earth. */
   lookupMs: number
   rangeMs: number
   /**
-   * Slack added to one and a half predicted round trips before another peer is asked as well; covers a busy
-   * event loop.
+   * Another peer is asked after one and a half predicted round trips plus this time, which covers a busy event loop.
    */
   slackMs: number
-  /** Additional time for each further hop, which often needs a new connection. */
+  /** Each further hop adds this time, because it often needs a new connection. */
   hopMs: number
-  /** Upper bound of the predicted time until an answer: six round trips over the longest route on Earth. */
+  /** The predicted time until an answer is capped at six round trips over the longest route on Earth. */
   answerMsMax: number
-  /** How long to wait for the second of two responsible nodes after the first answered. */
+  /** After the first of two responsible nodes has answered, the second has this much time. */
   secondAnswerMs: number
   /**
-   * Maximum number of frames that a look-up can cause. Each attempt passes on half: 512 allow nine attempts, or
-   * nine hops of three or more bits.
+   * A look-up causes at most this many frames. Each attempt passes on half, so 512 allow nine attempts, or nine hops of
+   * three or more bits.
    */
   budget: number
-  /** Maximum number of partitions that a range query can visit. */
+  /** A range query visits at most this many partitions. */
   rangeBudget: number
-  /** Maximum number of open queries, including those of other peers. */
+  /** The queries of other peers count too. */
   openQueriesMax: number
-  /** Number of replicas that must have a record before `stored` is emitted; two can fail at the same time. */
+  /** `stored` is emitted when this many replicas have a record, so that two can fail at the same time. */
   acknowledgementsWanted: number
-  /** Number of replicas to which each receiver passes on a record. */
+  /** Each receiver passes a record on to this many replicas. */
   fanOut: number
-  /** Interval between comparisons with a replica. */
+  /** The peer compares its records with those of a replica at this interval. */
   compareIntervalMs: number
-  /** Number of new replicas compared completely; further ones receive the records from these. */
+  /** This many new replicas are compared completely. Further ones receive the records from these. */
   newReplicasMax: number
-  /** Maximum number of records per comparison; a list of 512 has 7 KiB. */
+  /** A comparison covers at most this many records. A list of 512 has 7 KiB. */
   sliceRecordsMax: number
-  /** Interval at which request counts are reported and replication levels are chosen. */
+  /** Request counts are reported, and replication levels are chosen, at this interval. */
   popularityIntervalMs: number
   /**
-   * Share of all look-ups that justifies a copy on every peer; half of it justifies one on every second peer,
-   * and so on. Beehive's closed form with base 4 and one hop on average gives 1.5e-4 for 2,300 names per peer
-   * (`sim/grid/`). Here the first hop resolves more bits, and 1e-3 gave a mean of 1.05 hops with 220 names per
-   * peer.
+   * A key with this share of all look-ups is copied to every peer, one with half of it to every second peer, and so on.
+   * Beehive's closed form with base 4 and one hop on average gives 1.5e-4 for 2,300 names per peer (`sim/grid/`). Here
+   * the first hop resolves more bits, and 1e-3 gave a mean of 1.05 hops with 220 names per peer.
    */
   everywhereShare: number
-  /** Maximum number of popular keys cached for other partitions; 1.2 MB with 300 bytes each. */
+  /** The popular keys of other partitions take 1.2 MB at 300 bytes each. */
   popularKeysMax: number
   cacheBytesMax: number
-  /** Forwarded answers in the cache. They live only briefly, because they are not updated. */
+  /** Forwarded answers are cached only briefly, because they are not updated. */
   forwardedKeysMax: number
   forwardedTtlMs: number
-  /** Maximum number of copies accepted from one peer per second. */
+  /** The limit applies to each sender. */
   copiesPerSecond: number
 }
 
-/** For peers in different data centres. */
+/** This suits peers in different data centres. */
 export const wideQueries: QueryTuning = {
   lookupMs: 3000,
   rangeMs: 6000,
@@ -90,13 +88,13 @@ export const wideQueries: QueryTuning = {
 }
 
 export type QueryEvent =
-  /**
-   * The end of a look-up. `records` has the newest record of each publisher without withdrawals, newest first.
-   */
+  /** A look-up has ended. `records` has the newest record of each publisher without withdrawals, newest first. */
   | { kind: 'found'; id: number; outcome: Outcome; records: readonly SignedRecord[]; hops: number }
-  /** The end of a put: peers that certainly have the record; there may be more. */
+  /** A put has ended. The peers in `storedBy` certainly have the record, and others may. */
   | { kind: 'stored'; id: number; outcome: Outcome; storedBy: readonly PeerId[] }
-  /** `next`: where to continue, '' at the end. Incomplete if a partition did not answer. */
+  /**
+   * A range query has ended. It continues at `next`, unless that is ''. It is incomplete if a partition did not answer.
+   */
   | {
       kind: 'ranged'
       id: number
@@ -116,11 +114,11 @@ export type QueryContext = {
   readonly partition: Partition
   readonly random: Random
   readonly tuning: QueryTuning
-  /** Maps a record key to its grid key; `key.ts`, or a function of a test. */
+  /** Only tests use another function than that of `key.ts`. */
   readonly gridKeyOf: (key: string) => GridKey
-  /** Predicted time until an answer: a round trip, or several if a connection must be opened. */
+  /** Predicts the time until an answer: one round trip, or several if a connection must be opened. */
   readonly answerMs: (peer: PeerId) => number
-  /** 48 random bits, so that only peers on the path can forge an answer. */
+  /** Returns 48 random bits, so that only peers on the path can forge an answer. */
   readonly newId: () => number
   readonly remoteQueries: RemoteQueryLimit
 }

@@ -17,7 +17,7 @@ import { emit, type QueryContext, type QueryEffect, send } from './query-context
 export interface RoutedQuery {
   /** Builds the frame for one attempt. */
   frame(hop: { id: number; budget: number; waitMs: number }): QueryMessage
-  /** Estimated number of further hops after this peer. */
+  /** Estimates the number of hops after this peer. */
   remainingHops(peer: Reference): number
   /**
    * Processes an answer. `done`: no other peer is needed. `soon`: peers already asked may still answer within a
@@ -25,15 +25,15 @@ export interface RoutedQuery {
    * useless, ask the next peer.
    */
   take(answer: Answer, from: PeerId): 'done' | 'soon' | 'wait' | 'more'
-  /** Called once, when the query is done, when all peers were asked, or at the time limit. */
+  /** It is called once: when the query is done, when all peers were asked, or at the time limit. */
   end(now: number): QueryEffect[]
 }
 
 export type QueryRoute = {
   readonly query: RoutedQuery
-  /** Best first. */
+  /** The best candidate comes first. */
   readonly candidates: readonly Reference[]
-  /** Number of peers asked at the start. */
+  /** This many peers are asked at the start. */
   readonly width: number
   readonly budget: number
   readonly endsAt: number
@@ -51,10 +51,10 @@ type PendingQuery = {
 type Attempt = {
   readonly pending: PendingQuery
   readonly peer: PeerId
-  /** Estimated number of further hops. */
+  /** This many further hops are expected. */
   readonly hops: number
   readonly sentAt: number
-  /** When to ask another peer as well; `Infinity` after that. */
+  /** Another peer is asked at this time. It is `Infinity` afterwards. */
   nextRequestAt: number
   readonly endsAt: number
 }
@@ -63,14 +63,14 @@ type Attempt = {
 const budgetShare = 1 / 2
 /** The receiver gets a tenth less time, so that its answer still arrives in time. */
 const waitShare = 0.9
-/** How long a peer that timed out is asked last. */
+/** A peer that timed out is asked last for this long. */
 const timedOutMs = 60_000
 
 export class QueryRouter {
   readonly #context: QueryContext
   readonly #attempts = new Map<number, Attempt>()
   readonly #pending = new Set<PendingQuery>()
-  /** Peers that timed out, with the time. */
+  /** The values are the times at which the peers timed out. */
   readonly #timedOut = new Map<PeerId, number>()
   #nextAt = Number.POSITIVE_INFINITY
 
@@ -123,7 +123,7 @@ export class QueryRouter {
     return pending.attempts > 0 ? effects : [...effects, ...this.#end(pending, now)]
   }
 
-  /** The driver could not deliver to this peer. Its queries are sent to the next peer immediately. */
+  /** Sends the queries of a peer that the driver cannot reach to the next peer immediately. */
   lost(peer: PeerId, now: number): QueryEffect[] {
     const effects: QueryEffect[] = []
     for (const [id, attempt] of this.#attempts)

@@ -93,7 +93,7 @@ export class Ranges {
       : this.#atOnce(all, subtrees, finish, now)
   }
 
-  /** This peer's own records in the range. */
+  /** Returns this peer's own records in the range. */
   #own({ countMax, from, to }: Task, path: Path, now: number): Result {
     const { gridKeyOf, partition } = this.#context
     const end = boundAfter(path)

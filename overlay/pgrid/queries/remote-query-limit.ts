@@ -2,7 +2,7 @@
 
 import type { PeerId } from '../../peer-id.ts'
 
-/** Per peer: a busy neighbour with 100 queries per second, each open for a second. */
+/** This allows a busy neighbour 100 queries per second that are each open for a second. */
 const perPeerMax = 128
 
 export class RemoteQueryLimit {

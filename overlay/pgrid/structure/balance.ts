@@ -29,7 +29,7 @@ export class Balance {
     }
   }
 
-  /** The level to whose other side this peer should move; 0: stay. */
+  /** Returns the level to whose other side this peer should move, or 0 if it should stay. */
   choose(random: Random): number {
     const chances = this.#levels.map(({ own, other, samples }, i) => ({
       level: i + 1,
@@ -39,7 +39,7 @@ export class Balance {
     return chances.find(({ chance }) => random.next() < chance)?.level ?? 0
   }
 
-  /** The level that lacks most peers, reported to new peers; 0: none. */
+  /** Returns the level that lacks most peers, or 0. It is reported to new peers. */
   crowded(): number {
     let worst = { level: 0, lack: 0 }
     this.#levels.forEach(({ own, other, samples }, i) => {

@@ -19,7 +19,7 @@ export class DeadPartitions {
   }
 
   /**
-   * The new path if it is time to leave `path`. For the last level, `isEmpty` also covers two partitions with
+   * Returns the new path if it is time to leave `path`. For the last level, `isEmpty` also covers two partitions with
    * too few peers. `peers` is the number of peers in this partition.
    */
   newPath(
@@ -42,7 +42,7 @@ export class DeadPartitions {
     return undefined
   }
 
-  /** Whether any level currently has no reference. */
+  /** A level is dead while it has no reference. */
   get isAnyDead(): boolean {
     return this.#emptySince.size > 0
   }

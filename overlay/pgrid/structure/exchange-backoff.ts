@@ -3,7 +3,6 @@
 import type { Random } from '../../../base/random.ts'
 
 export class ExchangeBackoff {
-  /** Time of the next exchange. */
   dueAt: number
   readonly #shortestMs: number
   readonly #longestMs: number
@@ -18,12 +17,12 @@ export class ExchangeBackoff {
     this.dueAt = now + random.next() * shortestMs
   }
 
-  /** Few exchanges since the last change: peers are still choosing their positions. */
+  /** There were few exchanges since the last change, so peers are still choosing their positions. */
   get isForming(): boolean {
     return this.#gapMs <= 2 * this.#shortestMs
   }
 
-  /** Whether an exchange may continue with references of the partner. */
+  /** An exchange continues with references of the partner only while this is true. */
   get mayContinue(): boolean {
     return this.#gapMs <= 4 * this.#shortestMs
   }
@@ -33,7 +32,7 @@ export class ExchangeBackoff {
     this.#gapMs = Math.min(2 * this.#gapMs, this.#longestMs)
   }
 
-  /** Something has changed, so exchanges are useful again. */
+  /** Call it after a change, which makes exchanges useful again. */
   reset(now: number): void {
     this.resetInterval()
     this.dueAt = Math.min(this.dueAt, now + this.#random.next() * this.#shortestMs)

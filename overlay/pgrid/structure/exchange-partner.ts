@@ -16,14 +16,14 @@ import type { StructureMessage } from './structure-wire.ts'
 export type ExchangeRequest = Extract<StructureMessage, { kind: 'exchange' }>
 export type ExchangeAnswer = Extract<StructureMessage, { kind: 'exchange-answer' }>
 
-/** `wantsPlace`: take over the partner's position instead of deciding both positions. */
-export type Partner = { readonly peer: PeerId; readonly isRandom: boolean; readonly wantsPlace: boolean }
+/** `wantsPosition`: take over the partner's position instead of deciding both positions. */
+export type Partner = { readonly peer: PeerId; readonly isRandom: boolean; readonly wantsPosition: boolean }
 
 /** An exchange that this peer started and that is not answered yet. `steps`: exchanges that led to it. */
 export type Exchange = Partner & {
   readonly call: number
   readonly mine: PeerState
-  /** In units of 2^-32. */
+  /** The unit is 2^-32. */
   readonly chance: number
   readonly steps: number
   readonly beganAt: number
@@ -33,14 +33,14 @@ export type Exchange = Partner & {
 export function partnerOf(
   table: RoutingTable,
   members: readonly { readonly id: PeerId }[],
-  { wantsPlace, isForming }: { wantsPlace: boolean; isForming: boolean },
+  { wantsPosition, isForming }: { wantsPosition: boolean; isForming: boolean },
   random: Random,
 ): Partner | undefined {
   const close = closeTo(table)
-  if (!wantsPlace && close.length > 0 && (isForming || random.next() < 0.5))
-    return { peer: close[integerBelow(random, close.length)]!.peer, isRandom: false, wantsPlace }
+  if (!wantsPosition && close.length > 0 && (isForming || random.next() < 0.5))
+    return { peer: close[integerBelow(random, close.length)]!.peer, isRandom: false, wantsPosition }
   const member = members.find(({ id }) => table.get(id) === undefined) ?? members[0]
-  return member && { peer: member.id, isRandom: true, wantsPlace }
+  return member && { peer: member.id, isRandom: true, wantsPosition }
 }
 
 /**
@@ -64,7 +64,7 @@ export function isNeededBy(theirs: PeerState, mine: PeerState, nMin: number, ran
   return random.next() < (mine.peers - theirs.peers) / (2 * mine.peers)
 }
 
-/** What a peer stores and which peers it knows under a path. */
+/** Returns what a peer stores and which peers it knows under a path. */
 export function localStateAt(
   path: Path,
   table: RoutingTable,

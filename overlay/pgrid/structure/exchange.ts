@@ -15,16 +15,16 @@ import { coin, eagerSplit, estimatedSplit, fairShare, type Partition } from './s
 /** A peer as it describes itself to its partner. */
 export type PeerState = {
   readonly path: Path
-  /** Records that it stores under its path followed by 0, and followed by 1. */
+  /** The peer stores this many records under its path followed by 0, and followed by 1. */
   readonly zeros: number
   readonly ones: number
-  /** Estimated number of peers at its path or below, itself included. */
+  /** It estimates that this many peers are at its path or below, itself included. */
   readonly peers: number
-  /** Known peers that have continued to 0, and to 1. */
+  /** It knows this many peers that have continued to 0, and to 1. */
   readonly below: readonly [zeros: number, ones: number]
 }
 
-/** How peers at the path of `undecided` should split; undefined: not at all. */
+/** Returns how the peers at the path of `undecided` should split, or undefined if they should not. */
 export type SplitRule = (undecided: PeerState) => Partition | undefined
 
 /** The paths after the exchange. `chance` is in [0, 1). */
@@ -87,11 +87,10 @@ function together(a: PeerState, b: PeerState): PeerState {
 }
 
 export type DataRule = {
-  /** Minimum number of peers per path. */
+  /** Each path keeps at least this many peers. */
   nMin: number
-  /** Number of records above which a path should split. */
+  /** A path should split above this number of records. */
   deltaMax: number
-  /** Maximum number of bits of a path. */
   bitsMax: number
   /** Groups up to this size are known completely. */
   replicasMax: number
@@ -122,7 +121,7 @@ export function byDepth(depth: number): SplitRule {
   return ({ path }) => (path.length < depth ? halves : undefined)
 }
 
-/** How many of `peers` remain with a peer that moved from its path to `after`, one bit longer. */
+/** Returns how many of `peers` remain with a peer that moved from its path to `after`, which is one bit longer. */
 export function peersAfter(state: PeerState, after: Path, nMin: number): number {
   const { path, zeros, ones, peers } = state
   if (after.length === path.length) return peers

@@ -36,7 +36,7 @@ export class Members {
     return this.#list.all().filter(({ id }) => id !== this.#self)
   }
 
-  /** Up to `countMax` random members without those in `excluded`. */
+  /** Returns up to `countMax` random members that are not in `excluded`. */
   some(countMax: number, random: Random, excluded: ReadonlySet<PeerId> = new Set()): Member[] {
     const drawn = sample(random, this.#list.all(), countMax + excluded.size + 1)
     return drawn.filter(({ id }) => id !== this.#self && !excluded.has(id)).slice(0, countMax)

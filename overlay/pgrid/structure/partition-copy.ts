@@ -30,7 +30,7 @@ export class PartitionCopy {
     return this.#asked !== undefined
   }
 
-  /** When the copied peer counts as silent. */
+  /** The copied peer counts as silent from this time on. */
   get endsAt(): number {
     return this.#asked?.endsAt ?? Number.POSITIVE_INFINITY
   }
@@ -61,7 +61,7 @@ export class PartitionCopy {
     return this.#ask(self.peer, pull.path, joint, { from, skip }, now)
   }
 
-  /** The peer that did not answer in time. */
+  /** Returns the peer if it did not answer in time. */
   silent(now: number): PeerId | undefined {
     if (this.#asked === undefined || this.endsAt > now) return undefined
     const { of } = this.#asked

@@ -30,13 +30,12 @@ type Slice = { readonly from: GridKey; readonly to: GridKey | '' }
 type Comparison = {
   readonly id: number
   readonly peer: PeerId
-  /** Compare to the end of the partition without pauses. */
+  /** The comparison goes on to the end of the partition without pauses. */
   readonly isWhole: boolean
   slice: Slice
   isTrading: boolean
   /**
-   * Number of differences before the last trade in this slice. It must decrease; otherwise the comparison moves
-   * on.
+   * The slice had this many differences before the last trade. If the number does not fall, the comparison moves on.
    */
   differing: number
   endsAt: number
@@ -51,14 +50,14 @@ export class Reconciliation {
   readonly #context: QueryContext
   readonly #onStored: (record: SignedRecord) => void
   #comparison: Comparison | undefined
-  /** Start of the next comparison. */
+  /** The next comparison starts at this key. */
   #cursor: GridKey = ''
   #path = ''
   #nextAt = 0
-  /** The replicas at the last comparison; any other replica is new. */
+  /** These were the replicas at the last comparison. Any other replica is new. */
   #compared = new Set<PeerId>()
   #newReplicaBucket: TokenBucket | undefined
-  /** New replicas that must be compared completely. */
+  /** These replicas must be compared completely. */
   #newReplicas: PeerId[] = []
 
   constructor(context: QueryContext, onStored: (record: SignedRecord) => void) {
@@ -66,7 +65,7 @@ export class Reconciliation {
     this.#onStored = onStored
   }
 
-  /** The replicas may have changed. New ones are compared immediately. */
+  /** New replicas are compared immediately. */
   replicasChanged(now: number): void {
     this.#nextAt = Math.min(this.#nextAt, now)
   }
@@ -196,16 +195,16 @@ export class Reconciliation {
       this.#onStored(record)
   }
 
-  /** From `at` to the end of the largest subtree around it that does not have too many records. */
+  /** Returns the slice from `at` to the end of the largest subtree around it that does not have too many records. */
   #sliceAt(at: GridKey): Slice {
     const { partition, tuning, view } = this.#context
-    const place = at.padEnd(pathBitsMax, '0')
+    const padded = at.padEnd(pathBitsMax, '0')
     let bits = view.self().path.length
-    while (bits < pathBitsMax && partition.count(place.slice(0, bits)) > tuning.sliceRecordsMax) bits++
-    return { from: at, to: boundAfter(place.slice(0, bits)) ?? '' }
+    while (bits < pathBitsMax && partition.count(padded.slice(0, bits)) > tuning.sliceRecordsMax) bits++
+    return { from: at, to: boundAfter(padded.slice(0, bits)) ?? '' }
   }
 
-  /** This peer's records of a slice, as many as fit into one list, and where they end. */
+  /** Returns as many of this peer's records of a slice as fit into one list, and where they end. */
   #records(
     { from, to }: Slice,
     now: number,
@@ -270,7 +269,7 @@ function difference(
   return { lacking, wantedIds: [...sequences.keys()].map(name => Buffer.from(name, 'hex')) }
 }
 
-/** As many records as fit into one frame. */
+/** Returns as many records as fit into one frame. */
 function cut(records: readonly SignedRecord[]): SignedRecord[] {
   let room = recordsBytesMax - wantedIdsBytes
   return records.filter(record => (room -= recordBytes(record)) >= 0)

@@ -25,7 +25,7 @@ const how = { random: seededRandom(1), timeoutMs: 10 }
 
 /** A plain list; `full` rejects every record. */
 function partitionOf(records: SignedRecord[], full = false): Partition & { records: SignedRecord[] } {
-  const place = ({ key }: SignedRecord): GridKey => gridKeyOf(key)
+  const bitsOf = ({ key }: SignedRecord): GridKey => gridKeyOf(key)
   const partition = {
     records,
     get: (key: string) => partition.records.filter(one => one.key === key),
@@ -36,12 +36,12 @@ function partitionOf(records: SignedRecord[], full = false): Partition & { recor
     },
     range: (from: GridKey, to: GridKey | undefined, countMax: number) =>
       partition.records
-        .filter(one => place(one) >= from && (to === undefined || place(one) < to))
-        .sort((a, b) => (place(a) < place(b) ? -1 : 1))
+        .filter(one => bitsOf(one) >= from && (to === undefined || bitsOf(one) < to))
+        .sort((a, b) => (bitsOf(a) < bitsOf(b) ? -1 : 1))
         .slice(0, countMax),
-    count: (prefix: Path) => partition.records.filter(one => place(one).startsWith(prefix)).length,
+    count: (prefix: Path) => partition.records.filter(one => bitsOf(one).startsWith(prefix)).length,
     keepOnly(prefix: Path) {
-      partition.records = partition.records.filter(one => place(one).startsWith(prefix))
+      partition.records = partition.records.filter(one => bitsOf(one).startsWith(prefix))
     },
   }
   return partition

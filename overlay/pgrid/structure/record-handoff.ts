@@ -66,7 +66,7 @@ export class RecordHandoff {
     this.#partition = partition
   }
 
-  /** When the last receiver counts as silent. */
+  /** The last receiver counts as silent from this time on. */
   get endsAt(): number {
     return this.#sent?.endsAt ?? Number.POSITIVE_INFINITY
   }
@@ -75,7 +75,7 @@ export class RecordHandoff {
     return path !== '' && this.#partition.count('') > this.#partition.count(path)
   }
 
-  /** The next batch; undefined if nothing can be handed over. */
+  /** Returns the next batch, or undefined if nothing can be handed over. */
   next(
     path: Path,
     references: (level: number) => readonly Reference[],
@@ -110,7 +110,7 @@ export class RecordHandoff {
     return true
   }
 
-  /** The receiver that did not answer in time. */
+  /** Returns the receiver if it did not answer in time. */
   silent(now: number): PeerId | undefined {
     if (this.endsAt > now) return undefined
     const { to } = this.#sent!

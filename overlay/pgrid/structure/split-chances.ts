@@ -15,11 +15,11 @@
 
 /** The probabilities of an exchange, each in [0, 1]. */
 export type Partition = {
-  /** Two undecided peers: both decide, for opposite sides. */
+  /** With this probability, two undecided peers that meet take opposite sides. */
   readonly both: number
-  /** The side that both take otherwise; undefined: they wait. */
+  /** Otherwise both take this side, or they wait if it is undefined. */
   readonly alike?: '0' | '1'
-  /** An undecided peer meets side 1 (side 0): it takes side 0 (side 1). */
+  /** With this probability, an undecided peer that meets side 1 takes side 0. `toOne` is the reverse. */
   readonly toZero: number
   readonly toOne: number
 }
@@ -59,9 +59,9 @@ export function coin(share: number): Partition {
 }
 
 /**
- * For a share estimated from `samples` records. The probabilities are not linear in the share, so their mean
- * over estimates differs from their value at the mean. The difference over one standard deviation is
- * subtracted.
+ * Returns the split for a share that was estimated from `samples` records. The probabilities are not linear in the
+ * share, so their mean over estimates differs from their value at the mean. The difference over one standard deviation
+ * is subtracted.
  */
 export function estimatedSplit(share: number, samples: number, exact = splitChances): Partition {
   const spread = Math.min(Math.sqrt((share * (1 - share)) / samples), share, 1 - share)

@@ -8,42 +8,40 @@ import type { MemberList } from './members.ts'
 
 export type StructureTuning = {
   /**
-   * Minimum number of peers per partition. With five copies, losing a third of all peers at once loses one
-   * partition in 243.
+   * Each partition has at least this many peers. With five, losing a third of all peers at once loses one partition in
+   * 243.
    */
   nMin: number
-  /** Number of records above which a partition splits if there are enough peers for two. */
+  /** A partition splits above this number of records, if there are enough peers for two. */
   deltaMax: number
   /**
-   * References per level; 10 in EPFL's implementation. With ten, five levels hold while 30 % of the peers are
-   * online: (1 - .7^10)^5 = .87.
+   * EPFL's implementation keeps 10 references per level. With ten, five levels hold while 30 % of the peers are online:
+   * (1 - .7^10)^5 = .87.
    */
   refsMax: number
   replicasMax: number
   relativesMax: number
-  /** Partitions of which a few peers are remembered, so that a query takes one hop; 600 kB. */
+  /** A few peers of this many partitions are remembered, so that a query takes one hop. They take 600 kB. */
   partitionsMax: number
   /**
-   * Exchanges that follow from one, each with a closer peer; 3 in EPFL's implementation, and the optimum of the
-   * 2001 paper is 2.
+   * This many exchanges follow from one, each with a closer peer. EPFL's implementation has 3, and the 2001 paper finds
+   * 2 best.
    */
   recursionMax: number
-  /**
-   * Interval between exchanges while they are useful. Useless ones double it, up to `idleExchangeIntervalMs`.
-   */
+  /** Exchanges have this interval while they are useful. Useless ones double it, up to `idleExchangeIntervalMs`. */
   exchangeIntervalMs: number
   idleExchangeIntervalMs: number
-  /** How long to wait for an answer. */
   answerTimeoutMs: number
   /**
-   * How long a subtree must have no known peer before others take it over. Use much more than membership needs
-   * to settle; look-ups in this subtree fail meanwhile.
+   * Other peers take over a subtree that has had no known peer for this long. Use much more than membership needs to
+   * settle. Look-ups in the subtree fail meanwhile.
    */
   deadPartitionMs: number
   /** Peers that were not reported for this long are forgotten. */
   referenceTtlMs: number
   /**
-   * Interval between decisions to move to a partition with too few peers; 2 minutes in EPFL's implementation.
+   * A peer decides at this interval whether to move to a partition with too few peers. EPFL's implementation has 2
+   * minutes.
    */
   balanceIntervalMs: number
   missesMax: number
@@ -51,13 +49,13 @@ export type StructureTuning = {
 
 export type StructureOptions = {
   tuning: StructureTuning
-  /** The address at which other peers reach this one. */
+  /** Other peers reach this one at this address. */
   self: Address & { readonly peer: PeerId }
   random: Random
   partition: Partition
   /** Only live members are used as references. */
   members: MemberList
-  /** Predicted round trip; undefined if unknown. */
+  /** Returns the predicted round trip. */
   rttMs?: (peer: PeerId) => number | undefined
 }
 

@@ -17,17 +17,17 @@ import { frameBytesMax, malformed, Reader, tooLarge, uintBytes } from '../fields
 import { type GridKey, keyBitsMax, type Path, pathBitsMax } from '../path.ts'
 import type { Reference } from '../view.ts'
 
-/** How both sides of an exchange describe themselves. */
+/** Both sides of an exchange describe themselves with this. */
 type Exchange = {
   readonly zeros: number
   readonly ones: number
-  /** Estimated number of peers at its path or below, itself included. */
+  /** The sender estimates that this many peers are at its path or below, itself included. */
   readonly peers: number
-  /** Known peers that have continued to 0, and to 1. */
+  /** It knows this many peers that have continued to 0, and to 1. */
   readonly below: readonly [zeros: number, ones: number]
   /** It has no position yet and wants that of the other peer. */
   readonly isNew: boolean
-  /** Other peers that it knows, at most `knownMax`. */
+  /** It names up to `knownMax` other peers. */
   readonly known: readonly Reference[]
 }
 
@@ -38,19 +38,19 @@ type Exchange = {
 export type Cursor = { readonly from: GridKey; readonly skip: number }
 
 type Body =
-  /** `chance`: the random number that both sides use, in units of 2^-32. */
+  /** Both sides use the random number `chance`, whose unit is 2^-32. */
   | (Exchange & { readonly kind: 'exchange'; readonly chance: number })
-  /** `isBusy`: nothing is decided. `crowded`: the level whose other side has too few peers; 0 for none. */
+  /** A busy peer decides nothing. `crowded` is the level whose other side has too few peers, or 0. */
   | (Exchange & { readonly kind: 'exchange-answer'; readonly isBusy: boolean; readonly crowded: number })
   /** The sender has a new position. */
   | { readonly kind: 'moved' }
-  /** Records that belong to the receiver and not to the sender any more. */
+  /** These records now belong to the receiver instead of the sender. */
   | { readonly kind: 'handoff'; readonly records: readonly SignedRecord[] }
-  /** The ids (`versionIdOf`) of the records that are now stored. */
+  /** The records with these ids (`versionIdOf`) are now stored. */
   | { readonly kind: 'accepted'; readonly versionIds: readonly string[] }
   /** Requests the records under `path`, starting `skip` records after the first one at `from`. */
   | (Cursor & { readonly kind: 'pull'; readonly path: Path })
-  /** With the position of the next page, which is meaningless in the last one. */
+  /** The cursor points to the next page, and means nothing in the last one. */
   | (Cursor & {
       readonly kind: 'pulled'
       readonly isLast: boolean
@@ -58,7 +58,7 @@ type Body =
     })
 
 export type StructureMessage = Body & {
-  /** Chosen by the requester and repeated in the answer; 32 bits. */
+  /** The requester chooses these 32 bits, and the answer repeats them. */
   readonly call: number
   readonly self: Reference
 }
@@ -66,7 +66,7 @@ export type StructureMessage = Body & {
 const kinds = ['exchange', 'exchange-answer', 'moved', 'handoff', 'accepted', 'pull', 'pulled'] as const
 const nameBytes = 8
 
-/** At most 256 · (45 + 8) = 13.3 KiB. A grid of 2^20 partitions with 10 references per level has 200. */
+/** These take 256 · (45 + 8) = 13.3 KiB. A grid of 2^20 partitions with 10 references per level has 200. */
 export const knownMax = 256
 /** Records per frame; 56 KiB leave room for the other fields of a frame of 64 KiB. */
 export const batchMax = 256
@@ -80,7 +80,7 @@ export function versionIdOf(record: SignedRecord): string {
   return Buffer.from(record.signature.subarray(0, nameBytes)).toString('hex')
 }
 
-/** As many of the first records as fit into one frame. */
+/** Returns as many of the first records as fit into one frame. */
 export function batchOf(records: readonly SignedRecord[]): readonly SignedRecord[] {
   let bytes = 0
   const end = records.findIndex(record => (bytes += recordBytes(record)) > batchBytesMax)

@@ -11,7 +11,7 @@
 
 import { integerBelow, sample } from '../../../base/random.ts'
 import type { PeerId } from '../../peer-id.ts'
-import type { Effect, Machine } from '../../protocol-machine.ts'
+import type { Effect, StateMachine } from '../../state-machine.ts'
 import { commonBits, type GridKey, type Path, pathBitsMax, sibling } from '../path.ts'
 import { nearest, RoutingTable } from '../routing-table.ts'
 import type { GridView, Reference } from '../view.ts'
@@ -43,7 +43,7 @@ export type StructureEvent =
 
 export type StructureEffect = Effect<StructureMessage, StructureEvent>
 type Effects = StructureEffect[]
-type ExchangeOptions = Partial<Pick<Exchange, 'wantsPlace' | 'isRandom' | 'steps'>>
+type ExchangeOptions = Partial<Pick<Exchange, 'wantsPosition' | 'isRandom' | 'steps'>>
 type Accepted = Extract<StructureMessage, { kind: 'accepted' }>
 type Pulled = Extract<StructureMessage, { kind: 'pulled' }>
 type Body = StructureMessage extends infer M ? (M extends StructureMessage ? Omit<M, 'self'> : never) : never
@@ -57,7 +57,7 @@ const firstHopsMax = 8
 /** Share of a level that must be silent before it is repaired (correction on failure, Aberer 2004). */
 const staleShareMax = 0.7
 
-export class Structure implements Machine<StructureMessage, StructureEvent>, GridView {
+export class Structure implements StateMachine<StructureMessage, StructureEvent>, GridView {
   #self: Reference
   #peers = 1
   #isPlaced = false
@@ -91,7 +91,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     this.#handoffAt = now + tuning.idleExchangeIntervalMs
   }
 
-  /** False while this peer does not have the records of its position; other peers then answer better. */
+  /** Returns false while this peer lacks the records of its position. Other peers then answer better. */
   isPlaced(): boolean {
     return this.#isPlaced || this.#members.count === 0
   }
@@ -129,7 +129,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     if (this.#table.staleShare(level) >= staleShareMax) this.#backoff.reset(now)
   }
 
-  /** Membership changed: dead peers are removed, and new ones are contacted soon. Call `wakeAt` afterwards. */
+  /** Removes dead peers, and contacts new ones soon. Call `wakeAt` afterwards. */
   membersChanged(now: number): StructureEffect[] {
     const isPoorer = this.#forget(now)
     const isSmall = this.#members.count <= this.#tuning.replicasMax
@@ -210,14 +210,14 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
       this.#balanceAt = now + (0.5 + random.next()) * this.#tuning.balanceIntervalMs
       const level = this.replicas().length >= this.#tuning.nMin ? this.#balance.choose(random) : 0
       const there = level > 0 ? sample(random, this.references(level), 1)[0] : undefined
-      if (there) return [...effects, this.#ask(there.peer, { wantsPlace: true }, now)]
+      if (there) return [...effects, this.#ask(there.peer, { wantsPosition: true }, now)]
     }
     if (this.#backoff.dueAt > now) return effects
     this.#forget(now)
     const { isForming } = this.#backoff
     this.#backoff.started(now)
     const members = this.#members.some(candidatesMax, random, this.#newPeersAsked)
-    const partner = partnerOf(this.#table, members, { wantsPlace: !this.#isPlaced, isForming }, random)
+    const partner = partnerOf(this.#table, members, { wantsPosition: !this.#isPlaced, isForming }, random)
     if (partner !== undefined) effects.push(this.#ask(partner.peer, partner, now))
     return effects
   }
@@ -240,12 +240,12 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
       mine,
       chance,
       beganAt: now,
-      wantsPlace: false,
+      wantsPosition: false,
       isRandom: false,
       steps: 0,
       ...how,
     }
-    const { wantsPlace: isNew } = this.#exchange
+    const { wantsPosition: isNew } = this.#exchange
     return this.#send(peer, {
       kind: 'exchange',
       call,
@@ -279,7 +279,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     if (exchange?.call !== message.call || exchange.peer !== message.self.peer) return [refused('unasked')]
     this.#exchange = undefined
     this.#table.answered(exchange.peer, now - exchange.beganAt, false)
-    if (exchange.wantsPlace) return this.#takePlace(message, exchange, now)
+    if (exchange.wantsPosition) return this.#takePosition(message, exchange, now)
     if (exchange.isRandom && !message.isNew) this.#balance.see(this.#self.path, message.self.path)
     if (message.isBusy) return []
     const theirs = stateOf(message)
@@ -288,7 +288,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     const { a } = decide(mine, theirs, exchange.chance / 2 ** 32, this.#rule)
     const effects = this.#decided(mine, a, theirs, now)
     if (isNeededBy(theirs, mine, this.#tuning.nMin, this.#options.random))
-      return [...effects, this.#ask(exchange.peer, { wantsPlace: true }, now)]
+      return [...effects, this.#ask(exchange.peer, { wantsPosition: true }, now)]
     return [...effects, ...this.#continue(message, exchange, now)]
   }
 
@@ -318,7 +318,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     return next ? [this.#ask(next.peer, { steps: steps + 1 }, now)] : []
   }
 
-  #takePlace(message: ExchangeAnswer, { steps }: Exchange, now: number): Effects {
+  #takePosition(message: ExchangeAnswer, { steps }: Exchange, now: number): Effects {
     const { random } = this.#options
     const { self, isNew, crowded, known } = message
     if (isNew) {
@@ -334,7 +334,7 @@ export class Structure implements Machine<StructureMessage, StructureEvent>, Gri
     )
     const elsewhere = steps < this.#tuning.recursionMax ? sample(random, there, 1)[0] : undefined
     if (crowded > 0 && elsewhere)
-      return [this.#ask(elsewhere.peer, { wantsPlace: true, steps: steps + 1 }, now)]
+      return [this.#ask(elsewhere.peer, { wantsPosition: true, steps: steps + 1 }, now)]
     if (this.#isPlaced && self.path === this.#self.path) return []
     return [this.#send(self.peer, this.#copy.begin(self, now))]
   }

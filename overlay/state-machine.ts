@@ -1,7 +1,7 @@
 // The interface of every peer protocol: a state machine that returns effects. A driver or the simulator carries
 // them out.
 //
-// A machine has no clock, timer, socket or promise: `now` is an argument, deadlines are fields, and `wakeAt`
+// A state machine has no clock, timer, socket or promise: `now` is an argument, deadlines are fields, and `wakeAt`
 // returns the earliest deadline (quinn and str0m have the same design). One driver therefore runs every
 // protocol, one simulator tests every protocol, and a test of one minute runs in a millisecond.
 //
@@ -16,10 +16,10 @@ export type Effect<Message, Event, Destination = PeerId> =
   | { do: 'send'; to: Destination; message: Message }
   | { do: 'emit'; event: Event }
 
-export interface Machine<Message, Event, Destination = PeerId> {
+export interface StateMachine<Message, Event, Destination = PeerId> {
   receive(message: Message, from: Destination, now: number): Effect<Message, Event, Destination>[]
-  /** Must be called when `wakeAt` has passed. Calling it earlier is harmless. */
+  /** Call it when `wakeAt` has passed. Calling it earlier is harmless. */
   wake(now: number): Effect<Message, Event, Destination>[]
-  /** The time in ms at which `wake` is due; `Infinity` if nothing is pending. */
+  /** Returns the time in ms at which `wake` is due, or `Infinity` if nothing is pending. */
   wakeAt(): number
 }
