@@ -13,14 +13,9 @@ import { textResponse } from '../services/functions/binding-messages.ts'
 import { type FunctionProcess, startProcess } from '../services/functions/io/function-process.ts'
 import { openSandbox } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
-import {
-  codeLimits,
-  loadProgram,
-  type Program,
-  type SiteFiles,
-  startCpuMs,
-} from '../services/functions/load-program.ts'
+import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
 import { optionsFile } from '../services/functions/options-file.ts'
+import type { SiteFiles } from '../services/site-files.ts'
 import { durationText, type Terminal } from './terminal.ts'
 
 const mib = 1024 * 1024

@@ -1,9 +1,7 @@
 // The composition root: starts the parts of an edge in the order of their dependencies, and stops them in reverse.
-// Only this file knows all parts.
+// daemon/services.ts lists the services.
 //
-//   chain ──────► names, edges ─┐                 ┌─► content, certificates ───► HTTP
-//   membership ─► live edges ───┼─► network ──────┤
-//   records ────► providers ────┘                 └─► clients, domains, zones ─► DNS
+//   chain, overlay ─► network ─► content ─► zones, certificates ─► services ─► HTTP, DNS
 //
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
@@ -16,11 +14,11 @@ import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
 import { restoreReserve } from '../content/io/disk-space.ts'
+import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../edge/semantics/message.ts'
-import type { PeerId } from '../overlay/peer-id.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
-import { openDiscovery } from '../services/discovery/discovery.ts'
-import { openHosting } from '../services/hosting/io/edge-hosting.ts'
+import type { Names } from '../resolver/zone/registered-names.ts'
+import type { Service } from '../services/host.ts'
 import { openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { openCertificates } from './certificates/certificates.ts'
@@ -31,12 +29,13 @@ import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
+import { createHost } from './create-host.ts'
 import { createDnsResponder, createNames, openDns } from './dns/dns.ts'
 import { createPendingCheck } from './dns/edge-authorization.ts'
 import { openDomains } from './domains/domains.ts'
 import type { EdgeContext, ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
-import { type HttpSources, openHttp } from './http/http.ts'
+import { openHttp } from './http/http.ts'
 import { receiptRoute } from './http/receipt-route.ts'
 import { createCidSubdomains } from './http/roots-with-subdomain.ts'
 import { selectionRoutes } from './http/selection-routes.ts'
@@ -54,13 +53,14 @@ import { startAudits } from './reputation/schedule-audits.ts'
 import { openAdmission } from './selection/admitted-edges.ts'
 import { requestLoadOf } from './selection/load-exchange.ts'
 import { openEdgeSelector } from './selection/select-edges.ts'
+import { openServices } from './services.ts'
 import { createStatus } from './status.ts'
 import { openUsageStore } from './usage/io/usage-store.ts'
 import { openZones } from './zones/open-owner-zones.ts'
 
 export interface Edge {
   readonly peer: string
-  /** As they are now. */
+  /** The settings in force, which `reload` changes. */
   readonly settings: Settings
   /**
    * Leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`, finishes running requests, and writes
@@ -122,10 +122,23 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
   }
 }
 
-async function start(
-  context: ServiceContext,
-  lifecycle: Lifecycle,
-): Promise<{ peer: PeerId; leave: () => void }> {
+async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Overlay> {
+  const core = await joinNetwork(context)
+  const naming = await openNaming(context, core)
+  const health = watchHealth(context, core, naming)
+  lifecycle.status = health.status
+  const sites = await openSites(context, core, naming)
+  await openListeners(context, { ...core, ...naming, ...health, ...sites })
+  await registerEdge(context, core.chain, core.overlay)
+  return core.overlay
+}
+
+type Core = Awaited<ReturnType<typeof joinNetwork>>
+type Naming = Awaited<ReturnType<typeof openNaming>>
+type Parts = Core & Naming & ReturnType<typeof watchHealth> & Awaited<ReturnType<typeof openSites>>
+
+/** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
+async function joinNetwork(context: ServiceContext) {
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const proofs = createProofs(context, chain, await openHeaders(context, chain))
@@ -148,75 +161,95 @@ async function start(
     sign: overlay.sign,
     ownLoad: createLoadMeter(context),
   })
+  return { events, chain, overlay, network, reputation, content, clients }
+}
+
+/** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
+async function openNaming(context: ServiceContext, { events, network, content }: Core) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
-  const pages = createCidSubdomains(network, previews, context.settings)
-  const discovery = await openDiscovery(context, network, clients)
-  const names = createNames(network, pages, discovery.service)
+  const subdomains = createCidSubdomains(network, previews, context.settings)
+  // The services need the zones, so their own records are added later. No listener is open until then.
+  let serviceRecords: Names['service']
+  const names = createNames(network, subdomains, (label, site, name) => serviceRecords?.(label, site, name))
   const domains = await openDomains(context, network, names)
-  const zones = await openZones(context, network, content, domains, events)
-  domains.onChange(() => zones.reconcile())
-  network.addReferences(() => zones.roots())
-  const allZones = discovery.withZones(names, domains, () => domains.zones(zones.zones()))
-  const hosts = { zones: allZones, isPending: createPendingCheck(context.settings, domains, zones) }
-  const certificates = await openCertificates(context, network, domains, hosts, pages)
-  const reachability = observePorts(context, network, reputation.reports)
-  const status = (lifecycle.status = createStatus(context, network, content, {
-    closedPorts: reachability.own,
-    isExcluded: () => reputation.of(overlay.peer).excluded,
-    domains: domains.status,
-    zones: () => zones.status(),
-    certificates: certificates?.status,
-  }))
-  const payments = await openPayments(context, chain, network, reputation)
-  const { admittedTo, countryOf } = openAdmission(context, network, content, payments.prices)
-  const sources = {
-    network,
-    clients,
-    names,
-    zones: allZones,
-    withRefusalHook: domains.withRefusalHook,
-    admittedTo,
+  const ownerZones = await openZones(context, network, content, domains, events)
+  domains.onChange(() => ownerZones.reconcile())
+  network.addReferences(() => ownerZones.roots())
+  let currentZones = () => domains.zones(ownerZones.zones())
+  const zones = () => currentZones()
+  const addRecordsOf = ({ dns }: Service): void => {
+    serviceRecords = dns?.records
+    currentZones = dns?.withZones(currentZones, names) ?? currentZones
   }
-  const respond = discovery.withDevices(await createDnsResponder(context, sources))
-  const hosting = await openHosting(context, network, content, { payments, countryOf, reputation })
+  const isPending = createPendingCheck(context.settings, domains, ownerZones)
+  const certificates = await openCertificates(context, network, domains, { zones, isPending }, subdomains)
+  const { labelOf } = domains
+  return {
+    previews,
+    subdomains,
+    names,
+    domains,
+    labelOf,
+    ownerZones,
+    zones,
+    isPending,
+    certificates,
+    addRecordsOf,
+  }
+}
+
+function watchHealth(context: ServiceContext, { network, content, reputation }: Core, naming: Naming) {
+  const reachability = observePorts(context, network, reputation.reports)
+  const status = createStatus(context, network, content, {
+    closedPorts: reachability.own,
+    isExcluded: () => reputation.of(network.overlay.peer).excluded,
+    domains: naming.domains.status,
+    zones: () => naming.ownerZones.status(),
+    certificates: naming.certificates?.status,
+  })
+  return { reachability, status }
+}
+
+/** Opens what an edge does for the owners of sites: payments, admission and the services. */
+async function openSites(context: ServiceContext, core: Core, naming: Naming) {
+  const { chain, network, content, reputation } = core
+  const payments = await openPayments(context, chain, network, reputation)
+  const admission = openAdmission(context, network, content, payments.prices)
+  const origins = createOriginRules(context, {
+    suffix: context.settings['edge.suffix'],
+    isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
+    isSite: host => naming.labelOf(host) !== undefined,
+  })
+  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins })
+  const services = await openServices(host)
+  naming.addRecordsOf(services)
+  return { ...admission, payments, origins, services, logs: host.sites.logs }
+}
+
+async function openListeners(context: ServiceContext, parts: Parts): Promise<void> {
+  const { chain, network, content, clients, domains, services, admittedTo, reachability } = parts
+  const own = await createDnsResponder(context, { ...parts, withRefusalHook: domains.withRefusalHook })
+  const respond = services.dns?.wrap(own) ?? own
   await openHttp(context, {
-    hosting,
-    payments,
-    discovery,
+    ...parts,
     routes: {
-      ...selectionRoutes(context, network, clients, { respond, admittedTo, reputationOf: reputation.of }),
+      ...selectionRoutes(context, network, clients, {
+        respond,
+        admittedTo,
+        reputationOf: parts.reputation.of,
+      }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
       ...reverseConnectionRoute(content.suppliers),
-      ...discovery.routes,
-      ...hosting.routes,
     },
-    subdomains: pages,
-    preview: previews?.add,
-    zones: allZones,
-    isPending: hosts.isPending,
-    admittedTo,
-    network,
-    content,
-    certificates,
-    labelOf: domains.labelOf,
+    preview: parts.previews?.add,
     onRoundTrip: clients.rttMeasured,
     onDomainsChange: domains.onChange,
-    onPublished: publicationsOf(events),
-    reputation,
-    onZoneReplaced: action => void events.on('zone', action),
-    status,
     changeBlocks: chain.changeBlocks,
-    sign: signerFor(context, chain, overlay),
+    sign: signerFor(context, chain, network.overlay),
   })
   await openDns(context, respond, clients)
   const isMapped = await openPortMapping(context)
   openReverseConnections(context, network, content, () => isMapped && !reachability.own().includes('HTTP'))
-  await registerEdge(context, chain, overlay)
-  return overlay
-}
-
-function publicationsOf(events: EdgeEvents): HttpSources['onPublished'] {
-  return action => void events.on('chain', ({ labels }) => action(labels))
 }
 
 function signerFor(context: EdgeContext, chain: ChainPart, { publicKey }: Overlay): SignBlock {

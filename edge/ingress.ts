@@ -62,7 +62,7 @@ export interface IngressOptions {
   readonly pull?: OriginPull | undefined
   /** Without it the files of functions are served as any other. */
   readonly functions?: SiteFunctions | undefined
-  readonly findTunnelled?: FindTunnelledService
+  readonly findTunnelled?: FindTunnelledService | undefined
   readonly meter: Meter
   /** Responses to ACME HTTP-01 challenges. */
   readonly challenges?: AcmeChallenges

@@ -1,4 +1,4 @@
-// Reads the files of functions from the blocks of a published site.
+// Reads files from the blocks of a published site.
 
 import type { CID } from 'multiformats/cid'
 import { concatBytes } from '../base/bytes.ts'
@@ -8,7 +8,19 @@ import { parseCid } from '../content/dag/cid.ts'
 import { listDirectory } from '../content/dag/list-directory.ts'
 import { readFile } from '../content/dag/read-file.ts'
 import { resolvePath } from '../content/dag/resolve-path.ts'
-import type { SiteFiles } from './functions/load-program.ts'
+
+export interface SiteFiles {
+  /**
+   * A file, or all files below a folder, by their path within the site; empty if there is none. Faults: content/*,
+   * net/unreachable, bytes/too-large.
+   */
+  read(
+    root: string,
+    path: string,
+    limits: { readonly bytesMax: number; readonly filesMax: number },
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, Uint8Array>>
+}
 
 export type GetSiteBlock = (cid: CID, root: CID, signal: AbortSignal) => Promise<Uint8Array>
 

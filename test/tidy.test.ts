@@ -37,13 +37,14 @@ const mayImport: Record<string, readonly string[]> = {
   content: ['base'],
   overlay: ['base'],
   'registry-contract': ['base'],
-  services: [...parts, 'daemon'],
+  services: parts,
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
   daemon: parts,
   client: ['base', 'config', 'content', 'edge/sites', 'registry-contract', 'resolver'],
   cli: [...parts, 'daemon', 'client'],
   dashboard: ['base', 'client'],
 }
+const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
@@ -65,12 +66,25 @@ describe('rules of the source', () => {
     for (const { path, text, folder } of sources) {
       const allowed = mayImport[folder]
       if (allowed === undefined) continue
-      for (const [, target] of text.matchAll(/(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g)) {
+      for (const [, target] of text.matchAll(relativeImports)) {
         const other = normalize(join(dirname(path), target!))
         const isAllowed = [folder, ...allowed].some(start => other.startsWith(`${start}/`))
         if (!isAllowed && other !== 'package.json') findings.push(`${path} imports ${other}`)
       }
     }
+    expectNone(findings)
+  })
+
+  test('services do not import each other, but functions use the key-value store', () => {
+    const serviceOf = (path: string) => /^services\/(?!io\/)([^/]+)\//.exec(path)?.[1]
+    const findings = sources.flatMap(({ path, text, folder }) =>
+      [...(folder === 'services' ? text.matchAll(relativeImports) : [])].flatMap(([, target]) => {
+        const other = normalize(join(dirname(path), target!))
+        const [from, to] = [serviceOf(path), serviceOf(other)]
+        const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'cache')
+        return isAllowed ? [] : [`${path} imports ${other}`]
+      }),
+    )
     expectNone(findings)
   })
 

@@ -3,12 +3,12 @@
 
 import { supplyPath } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { ReverseConnections } from '../../content/fetch/reverse-connections.ts'
 import { serveOverOwnConnection, supplyProtocol } from '../../content/io/reverse-connection.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { Network } from '../live-network.ts'
 import type { ContentPart } from './content.ts'
 

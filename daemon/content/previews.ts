@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import { isFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { openStateFile } from '../io/state-file.ts'
 import type { Network } from '../live-network.ts'
 
 export interface Preview {

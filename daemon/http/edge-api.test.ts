@@ -105,7 +105,6 @@ function openEdge() {
     },
     usage: { read: () => assert.fail('nobody asks'), days: () => [] },
     functionLog: () => assert.fail('nobody asks'),
-    secrets: { set: () => assert.fail('nobody asks'), list: () => assert.fail('nobody asks') },
     holders: lookUp,
     records: lookUp,
     certificate: async () => assert.fail('nobody asks'),

@@ -12,7 +12,6 @@ import {
 } from '../../base/api/edge.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Route, RouteRequest, Routes } from '../../edge/dependencies.ts'
-import { createSecretRoutes, type SecretRouteOptions } from '../../services/functions/secret-route.ts'
 import { createClientLimits } from './api-rate-limits.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
@@ -21,11 +20,7 @@ import { createLogRoute, type LogRouteOptions } from './log-route.ts'
 import { createUploadRoutes, type UploadsOptions } from './upload-routes.ts'
 import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
 
-export interface RoutesOptions
-  extends UploadsOptions,
-    UsageRouteOptions,
-    LogRouteOptions,
-    SecretRouteOptions {
+export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions {
   readonly status: () => EdgeStatus
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
@@ -58,6 +53,5 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...createUploadRoutes(options, granted),
     ...createUsageRoute(options, granted),
     ...createLogRoute(options, granted),
-    ...createSecretRoutes(options, granted, limits),
   }
 }

@@ -12,15 +12,12 @@ import type { Routes, Sites } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { defaultLimits, type HttpLimits } from '../../edge/io/http-limits.ts'
+import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { HttpServer } from '../../edge/io/server.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
-import type { Zone } from '../../resolver/zone/zone.ts'
-import type { Admission } from '../../services/cache/io/edge-values.ts'
-import type { Discovery } from '../../services/discovery/discovery.ts'
-import { openTunnels, type Tunnels } from '../../services/discovery/io/tunnels.ts'
-import { openEdgeFunctions } from '../../services/functions/io/edge-functions.ts'
-import type { Hosting } from '../../services/hosting/io/edge-hosting.ts'
+import type { Service } from '../../services/host.ts'
+import type { SiteLogs } from '../../services/site-logs.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
@@ -30,8 +27,6 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { PaymentPart } from '../payments/payments.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
-import type { Reputation } from '../reputation/reputation.ts'
-import type { AdmittedTo } from '../selection/admitted-edges.ts'
 import { openCountries } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
 import { countTraffic, siteOfHost } from '../usage/traffic-usage.ts'
@@ -39,7 +34,7 @@ import { countCountries } from '../usage/visitor-countries.ts'
 import { createRoutes } from './edge-api.ts'
 import { dagsOver } from './gateway-dags.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
-import { type OriginPolicy, openOrigins } from './origins.ts'
+import { openOrigins } from './origins.ts'
 import { withLimitLog } from './refused-requests-log.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
 import type { CidSubdomains } from './roots-with-subdomain.ts'
@@ -58,21 +53,13 @@ export interface HttpSources {
   readonly subdomains: CidSubdomains | undefined
   /** As in UploadsOptions. */
   readonly preview: UploadsOptions['preview']
-  /** The zones that DNS answers from. */
-  readonly zones: () => readonly Zone[]
-  /** Whether the zone of the owner of a host is not served yet. */
-  readonly isPending: (host: string) => boolean
-  readonly admittedTo: AdmittedTo
-  readonly onZoneReplaced: Admission['onZoneReplaced']
-  /** Calls `action` with the names whose entry on chain has changed. */
-  readonly onPublished: (action: (labels: Iterable<string>) => void) => void
-  readonly reputation: Pick<Reputation, 'observe'>
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
   /** Signs blocks for other edges. */
   readonly sign: GatewayOptions['sign'] & {}
-  readonly hosting: Pick<Hosting, 'origin' | 'log'>
-  readonly discovery: Pick<Discovery, 'carried'>
+  readonly services: Service
+  readonly logs: SiteLogs
+  readonly origins: OriginRules
   /** Further routes of the edge's own interface. */
   readonly routes: Routes
   readonly payments: PaymentPart
@@ -82,17 +69,13 @@ export interface HttpSources {
 
 /** Throws Fault `net/port-taken`. */
 export async function openHttp(context: ServiceContext, sources: HttpSources): Promise<void> {
-  const { network, content, certificates, subdomains } = sources
+  const { network, content, certificates, subdomains, services } = sources
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
-  const origins = originPolicy(context, sources)
-  const carried = openTunnels(context, network, sources.payments, sources.discovery)
-  const functions = await openEdgeFunctions(context, network, content, { ...sources, origins, certificates })
   const routes = createRoutes({
     status: sources.status,
     usage: context.usage,
-    functionLog: bothLogs(functions.log, sources.hosting.log),
-    secrets: functions.secrets,
+    functionLog: (site, after) => sources.logs.read(site, after),
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
     publishersOf(label) {
@@ -122,16 +105,15 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     // Load balancers and health checks may use the address where the edge listens.
     ownHosts: [...addressesOf(settings), ...expandWildcards(listenAddresses(settings))],
     sites,
-    pull: openOrigins(context, origins, sources.hosting.origin),
-    functions: functions.functions,
-    findTunnelled: carried.find,
+    pull: openOrigins(context, sources.origins, services.application),
+    functions: services.functions,
+    findTunnelled: services.tunnels?.find,
     content: contentFor(context, content),
     routes: {
       ...routes,
       ...sources.routes,
-      ...carried.routes,
       ...sources.payments.routes,
-      ...functions.routes,
+      ...services.routes,
       ...createPortCheck(),
       ...registryRoutes,
     },
@@ -147,7 +129,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     edgeName: settings['edge.address'],
   })
   countStorage(context, network, content.pinnedSites)
-  const onResponse = await openTrafficCount(context, sites, carried.siteOf)
+  const onResponse = await openTrafficCount(context, sites, host => services.tunnels?.siteOf(host))
   const common = { ingress, log, meter: withLimitLog(meter, log), onResponse }
   const { serve, changed } = httpThreads(settings, common)
   network.onChange(changed)
@@ -175,22 +157,6 @@ async function listen(
     servers.push(await serve({ address, limits, port: settings['http.port'] }))
     if (secure === undefined || settings['http.tlsPort'] === 0) continue
     servers.push(await serve({ address, limits, port: settings['http.tlsPort'], secure }))
-  }
-}
-
-/** A name has functions or an application, and thus lines in one of them. */
-function bothLogs(functions: Hosting['log'], applications: Hosting['log']): Hosting['log'] {
-  return (site, after) => {
-    const lines = applications(site, after)
-    return lines.length > 0 ? lines : functions(site, after)
-  }
-}
-
-function originPolicy({ settings }: EdgeContext, { network, labelOf }: HttpSources): OriginPolicy {
-  return {
-    suffix: settings['edge.suffix'],
-    isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
-    isSite: host => labelOf(host) !== undefined,
   }
 }
 
@@ -262,7 +228,7 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
 async function openTrafficCount(
   { settings, usage, log }: ServiceContext,
   sites: Sites,
-  siteOfService: Tunnels['siteOf'],
+  siteOfService: (host: string) => string | undefined,
 ): Promise<ReturnType<typeof countTraffic>> {
   const countryOf = await openCountries(settings['clients.countries'], log)
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)

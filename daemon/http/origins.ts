@@ -6,8 +6,8 @@ import type { Settings } from '../../config/all-settings.ts'
 import { createStore } from '../../edge/cache/response-store.ts'
 import { createSiteStores } from '../../edge/cache/site-stores.ts'
 import { createBodyFiles } from '../../edge/io/body-files.ts'
-import { createOrigin, type OriginOptions } from '../../edge/io/origin/origin-client.ts'
-import { createGuard, type Guard } from '../../edge/io/origin/public-address.ts'
+import { createOrigin } from '../../edge/io/origin/origin-client.ts'
+import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
 import { createOriginPull, type OriginPull } from '../../edge/proxy/origin-pull.ts'
 import { queueSlots, withSlots } from '../../edge/proxy/request-slots.ts'
@@ -30,7 +30,7 @@ type Part = Omit<EdgeContext, 'folder' | 'onReload'> & { readonly folder?: strin
 /** A reverse proxy for one origin chosen by the operator: any address, and the whole cache. */
 export function openProxy(url: string, context: Part): Handler {
   const { settings, stack } = context
-  const client = createOrigin({ url, ...clientOptions(settings) })
+  const client = createOrigin({ url, ...originTimeouts(settings) })
   stack.defer(() => client.close())
   const { arrivingBytesMax, storedBytesMax, ...options } = proxyOptions(context)
   const origin = queued(client, settings)
@@ -45,72 +45,19 @@ function queued(origin: Origin, settings: Settings): Origin {
   return withSlots(origin, acquire, { after: realClock.after, what: 'too many requests are in progress' })
 }
 
-export interface OriginPolicy {
-  /** Names under this suffix are no origins. */
-  readonly suffix: string
-  /** Whether a host is a domain of a site of this network. */
-  readonly isSite: (host: string) => boolean
-  /** Whether an address belongs to an edge of this network. */
-  readonly isOurs: (address: string) => boolean
-}
-
-export interface OriginRules {
-  readonly guard: Guard
-  /** Why this edge does not contact an origin; undefined if it does. */
-  readonly refuses: (origin: string) => string | undefined
-}
-
-/**
- * Which servers sites may name, and functions may ask. Throws Fault 'config/invalid' for invalid networks and ports.
- */
-export function createOriginRules(
-  { settings, onReload }: Pick<EdgeContext, 'settings' | 'onReload'>,
-  { suffix, isSite, isOurs }: OriginPolicy,
-): OriginRules {
-  const createPolicy = () => {
-    const spans = listed(settings['origin.ports']).map(span => span.split('-').map(Number))
-    return {
-      guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs }),
-      isOpen: (port: number): boolean => spans.some(([from, to = from]) => from! <= port && port <= to!),
-    }
-  }
-  let policy = createPolicy()
-  onReload(() => {
-    policy = createPolicy()
-  })
-  return {
-    guard: {
-      resolve: host => policy.guard.resolve(host),
-      permits: address => policy.guard.permits(address),
-    },
-    refuses(text) {
-      const { hostname, port, protocol } = new URL(text)
-      const host = hostname.replace(/\.$/, '')
-      if (host === suffix || host.endsWith(`.${suffix}`) || isSite(host)) return 'it belongs to this network'
-      return policy.isOpen(Number(port) || (protocol === 'https:' ? 443 : 80))
-        ? undefined
-        : 'its port is not allowed'
-    },
-  }
-}
-
 /** Applications of the network, as origins of sites. */
 export type OpenApplication = (name: string) => Origin & { close(): Promise<void> }
 
-/**
- * Undefined if the operator switched origins off and there are no applications. Throws Fault 'config/invalid' for
- * invalid networks and ports.
- */
+/** Undefined if the operator switched origins off and there are no applications. */
 export function openOrigins(
-  context: Part & Pick<EdgeContext, 'onReload'>,
-  { suffix, isSite, isOurs }: OriginPolicy,
+  context: Part,
+  { guard, refuses }: OriginRules,
   openApplication?: OpenApplication,
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
   if (isOff && openApplication === undefined) return undefined
-  const { guard, refuses } = createOriginRules(context, { suffix, isSite, isOurs })
-  const options = clientOptions(settings)
+  const options = originTimeouts(settings)
   const left = new AbortController()
   stack.defer(() => left.abort())
   const { storedBytesMax, ...common } = proxyOptions(context)
@@ -149,18 +96,6 @@ export function openOrigins(
 function applicationIn(url: string): string | undefined {
   const { hostname } = new URL(url)
   return hostname.endsWith(applicationHost) ? hostname.slice(0, -applicationHost.length) : undefined
-}
-
-function listed(text: string): string[] {
-  return text === '' ? [] : text.split(',')
-}
-
-export function clientOptions(settings: Settings): Omit<OriginOptions, 'url'> {
-  return {
-    connectMs: settings['origin.connectMs'],
-    headMs: settings['origin.headMs'],
-    idleMs: settings['origin.idleMs'],
-  }
 }
 
 function proxyOptions({ settings, meter, log, folder }: Part) {

@@ -9,8 +9,8 @@
 
 import { open, stat } from 'node:fs/promises'
 import { type Clock, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import type { Log } from '../../base/io/log.ts'
-import { startInterval } from './interval.ts'
 import { isOpenForWriting } from './open-for-writing.ts'
 
 /** With many files the interval grows, so that checks stay below a few per cent of a core. */

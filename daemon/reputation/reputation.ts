@@ -4,6 +4,7 @@
 // (docs/internals/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
 
 import { dateOf, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { AuditRounds, auditorsOf } from '../../overlay/reputation/audit-rounds.ts'
@@ -11,7 +12,6 @@ import type { CombinedReport } from '../../overlay/reputation/combine-reports.ts
 import { createOwnResults } from '../../overlay/reputation/own-audit-results.ts'
 import { type Evidence, type EvidenceKind, LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { Network } from '../live-network.ts'
 import { type Assessment, createAssessment } from './edge-scores.ts'
 import { createPublication } from './publish-audit-results.ts'

@@ -7,12 +7,12 @@
 
 import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { integerBelow } from '../../base/random.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { createAuditor } from './audit-edge.ts'

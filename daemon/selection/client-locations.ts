@@ -2,6 +2,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import {
@@ -23,7 +24,6 @@ import { decodeClient } from '../../overlay/records/value-formats.ts'
 import type { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
 export interface ClientSources {

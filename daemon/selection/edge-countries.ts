@@ -1,12 +1,12 @@
 // The countries that edges state in their address records, as far as they are plausible.
 
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { distanceMs, isPlaced } from '../../overlay/coordinates/coordinate.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { decodePeer } from '../../overlay/records/value-formats.ts'
 import { plausibleCountries } from '../../resolver/selection/edge-policy.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { Overlay } from '../overlay/overlay.ts'
 
 const readMs = 60_000

@@ -24,6 +24,7 @@ import { fileStamp, scanFiles, scanFolder, skipText } from '../../content/io/sca
 import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
 import type { LogLine } from '../../services/functions/io/function-process.ts'
@@ -115,8 +116,11 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     ownHosts: [],
     sites: { find: () => ({ root: formatCid(root), sequence }), labelOfDomain: () => label },
     pull: openOrigins(
-      { ...options, onReload() {} },
-      { suffix: 'invalid', isOurs: () => false, isSite: () => false },
+      options,
+      createOriginRules(
+        { settings, onReload() {} },
+        { suffix: 'invalid', isOurs: () => false, isSite: () => false },
+      ),
     ),
     content,
     routes: {},

@@ -1,12 +1,12 @@
 // Counts the bytes that this edge stores for each site, times hours.
 
 import { dateOf, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { UsageMeter } from '../../base/usage.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
 import type { ServiceContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 import type { Network } from '../live-network.ts'
 
 const lookMs = 60_000

@@ -7,6 +7,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { passphraseVariable } from '../../base/io/environment-variables.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import type { Log } from '../../base/io/log.ts'
 import { configuredPassphrase } from '../../base/io/passphrase.ts'
 import { openKeyFolder, readKeys } from '../../resolver/dnssec/io/key-folder.ts'
@@ -22,7 +23,6 @@ import { keySets } from '../../resolver/dnssec/sign-zone.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import type { Rrset } from '../../resolver/zone/rrset.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { startInterval } from '../io/interval.ts'
 import type { ReadZone, ZoneFile } from './zone-files.ts'
 
 export interface OnlineSigning extends Disposable {

@@ -1,7 +1,7 @@
 // How much a site may store at an edge: the sites of one owner share a quarter of its space, so that an owner of many
 // sites leaves space for all others.
 
-import { labelOfValues } from '../functions/schedule-store.ts'
+import { labelOfSpace } from './value-spaces.ts'
 
 interface ShareOptions {
   /** Space for all owners together. */
@@ -24,10 +24,10 @@ export function createOwnerShares({ bytesMax, ownerOf, sites, now }: ShareOption
   return site => {
     if (now() - countedAt >= countMs) {
       countedAt = now()
-      const labels = [...new Set(sites().map(labelOfValues))]
+      const labels = [...new Set(sites().map(labelOfSpace))]
       const byOwner = Object.groupBy(labels, owner)
       counts = new Map(Object.entries(byOwner).map(([name, own]) => [name, own!.length]))
     }
-    return Math.floor(bytesMax / ownersMin / (counts.get(owner(labelOfValues(site))) ?? 1))
+    return Math.floor(bytesMax / ownersMin / (counts.get(owner(labelOfSpace(site))) ?? 1))
   }
 }

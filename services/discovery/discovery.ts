@@ -5,30 +5,19 @@
 //                                  └─► P-Grid ─► edges that start, or missed it
 
 import { join } from 'node:path'
-import { dateOf, realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
-import type { Settings } from '../../config/all-settings.ts'
-import { labelBelow } from '../../daemon/dns/edge-authorization.ts'
-import type { ServedDomains } from '../../daemon/domains/served-domains.ts'
-import { addressesOf, type EdgeContext } from '../../daemon/edge-context.ts'
-import { startInterval } from '../../daemon/io/interval.ts'
-import { openStateFile } from '../../daemon/io/state-file.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
-import type { EdgeSelector } from '../../daemon/selection/select-edges.ts'
-import type { Routes } from '../../edge/dependencies.ts'
 import { createGuard } from '../../edge/io/origin/public-address.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import type { LinkService } from '../../resolver/multicast/find-local-services.ts'
-import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { foldCase, nameBytesMax, nameText, parseName } from '../../resolver/wire/name.ts'
 import { createServiceZone } from '../../resolver/zone/dns-sd-zones.ts'
 import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import type { Host, Peer, Service } from '../host.ts'
 import { type Acceptance, createAcceptance, failureRecord, reportOf } from './accept-registrations.ts'
 import { type ClosedDomain, withAccessLists } from './access-lists.ts'
 import { type Catalogue, createCatalogue } from './choose-instances.ts'
@@ -40,6 +29,7 @@ import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
 import { probe } from './io/health-check.ts'
 import { createLocalNetworks } from './io/local-networks.ts'
 import { createExchange, type Exchange } from './io/send-registrations.ts'
+import { openTunnels } from './io/tunnels.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { type Checks, createChecks } from './run-health-checks.ts'
 import { parseSrpNames, SrpNames } from './srp-names.ts'
@@ -47,239 +37,216 @@ import { withSrp } from './srp-registrar.ts'
 import { Changes } from './wait-for-changes.ts'
 import { withZonesBelow } from './zones-with-services.ts'
 
-export interface Discovery {
-  readonly routes: Routes
-  readonly service: NonNullable<Names['service']>
-  readonly carried: Catalogue['carried']
-  /** Refuses clients that may not see the services of a domain, and registers devices by SRP. */
-  withDevices(respond: Respond): Respond
-  /** Adds zones with the services of sites whose zones are signed by their owners. */
-  withZones(names: Names, domains: ZoneDomains, zones: () => readonly Zone[]): () => readonly Zone[]
-}
-
-type ZoneDomains = Pick<ServedDomains, 'labelOf'>
-
 const roundIntervalMs = 1000
-/** Reading all services from the P-Grid, for news that was missed. */
+/** The edge reads all registrations from the P-Grid this often, in case it missed one. */
 const repairIntervalMs = 60_000
 const firstRepairMs = 1000
 
-interface Parts {
-  readonly network: Network
-  readonly table: ServiceTable<RegisteredInstance>
-  readonly reports: FailureReports
-  readonly changes: Changes
-  readonly exchange: Exchange
-  readonly catalogue: Catalogue
-}
-
-const now = (): number => dateOf(realClock.now())
-
-export async function openDiscovery(
-  context: EdgeContext,
-  network: Network,
-  clients: Pick<EdgeSelector, 'describe'>,
-): Promise<Discovery> {
-  const { settings, stack, log, folder } = context
-  const { overlay } = network
-  const changes = new Changes(Math.floor(realClock.now()))
-  const table = new ServiceTable<RegisteredInstance>({
-    ...defaultLimits,
-    onChange(site) {
-      changes.siteChanged(site)
-      rounds.wake()
+export async function openDiscovery(host: Host): Promise<Service> {
+  const { settings, peers, clock } = host
+  const discovery = new Discovery(host)
+  const { catalogue, changes, acceptance } = discovery
+  const withSrpRegistrar = await openDevices(host, acceptance)
+  const { routes, tunnels } = openTunnels(host, catalogue.carried)
+  return {
+    tunnels,
+    dns: {
+      records: createServiceAnswers(catalogue, site => changes.index(site), clock.now),
+      withZones: (zones, names) => discovery.withZones(zones, names),
+      wrap: respond => withSrpRegistrar(withAccessLists(respond, () => discovery.closedDomains())),
     },
-  })
-  const reports = new FailureReports()
-  const publishersOf = (site: string): readonly string[] | undefined => {
-    const name = network.name(site)
-    return name && [name.owner, name.delegate]
-  }
-  const catalogue = createCatalogue({
-    table,
-    reports,
-    publishersOf,
-    livePeers: memoize(network.members, members => members.map(({ peer }) => peer)),
-    rttMs: rttMsOf(network, clients),
-  })
-  const exchange = createExchange(context, network)
-  const acceptance = createAcceptance({
-    table,
-    reports,
-    changes,
-    publishersOf,
-    send: exchange.send,
-    date: now,
-    isEdge: peer => network.members().some(edge => edge.peer === peer),
-  })
-  network.onChange(() => {
-    acceptance.namesChanged()
-    changes.allChanged()
-  })
-  const rounds = startRepairs(context, { network, table, reports, changes, exchange, catalogue }, acceptance)
-  const submit = async (record: SignedRecord): Promise<void> => {
-    acceptance.accept(record, false)
-    await overlay.records.put(record)
-  }
-  const srpNames = await openSrpNames(context)
-  const identity = { id: overlay.peer, sign: overlay.sign }
-  const proxy = { file: join(folder, proxyFileName), identity: async () => identity, submit, log }
-  const devices = stack.use(
-    startProxy({ ...proxy, edge: () => overlay.peer, isTied: true, own: [srpService(settings)] }),
-  )
-  return {
-    carried: catalogue.carried,
-    withDevices: respond =>
-      withSrp(withAccessLists(respond, createClosedDomains(table, changes, settings['edge.suffix'])), {
+    routes: {
+      ...routes,
+      ...discoveryRoutes({
         suffix: settings['edge.suffix'],
-        edge: overlay.peer,
-        registrars: devices.registrars,
-        names: srpNames,
-        isLocal: createLocalNetworks(),
-        now,
-        log,
+        catalogue,
+        changes,
+        edge: peers.self,
+        accept: acceptance.accept,
+        store: record => peers.records.put(record),
+        now: clock.now,
+        after: clock.after,
       }),
-    withZones: (names, domains, zones) =>
-      withZonesBelow({
-        zones,
-        version: () => changes.total,
-        labelOf(apex) {
-          const host = nameText(apex).slice(0, -1)
-          return domains.labelOf(host) ?? labelBelow(settings['edge.suffix'], host)
-        },
-        domainsOf: label => catalogue.available(label).map(({ domain }) => domain),
-        create: (site, label, domain) =>
-          createServiceZone({
-            site,
-            label,
-            domain,
-            names,
-            suffix: foldCase(parseName(settings['edge.suffix'])),
-            servers: serversOf(network),
-            ttls: defaultTtls,
-          }),
-      }),
-    service: createServiceAnswers(catalogue, site => changes.index(site), realClock.now),
-    routes: discoveryRoutes({
-      suffix: settings['edge.suffix'],
-      catalogue,
-      changes,
-      edge: overlay.peer,
-      accept: acceptance.accept,
-      store: record => overlay.records.put(record),
-      now: realClock.now,
-      after: realClock.after,
-    }),
+    },
   }
 }
 
-async function openSrpNames({ folder, log }: EdgeContext): Promise<SrpNames> {
-  const codec = { parse: parseSrpNames, text: (): string => names.text() }
-  const file = await openStateFile(join(folder, 'srp-names.json'), codec, log)
-  const names: SrpNames = new SrpNames(file.restored, file.write)
-  return names
-}
+/** The registered services. Leases expire, health checks run and missed records are read in the background. */
+export class Discovery {
+  readonly changes: Changes
+  readonly catalogue: Catalogue
+  readonly acceptance: Acceptance
+  readonly #host: Host
+  readonly #table: ServiceTable<RegisteredInstance>
+  readonly #reports = new FailureReports()
+  readonly #checks: Checks
+  #cancelRound: (() => void) | undefined
+  #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
 
-/** Where devices register: they ask for the SRV record of this type (RFC 9665 §3.1.1). */
-function srpService(settings: Settings): LinkService {
-  const addresses = [...addressesOf(settings)]
-  const place = { port: settings['dns.port'], addresses }
-  return { name: 'SRP', type: '_dnssd-srp._tcp', subtypes: [], text: [new Uint8Array(0)], ...place }
-}
-
-function serversOf({ liveEdges }: Network): Servers {
-  const addressOf = ({ address, ipv6 }: LiveEdge): EdgeAddress => ({
-    ipv4: address,
-    ...(ipv6 !== '' && { ipv6 }),
-  })
-  return {
-    servers: memoize(liveEdges, edges =>
-      edges.map(edge => ({ name: serverName(edge.peerKey), address: addressOf(edge) })),
-    ),
-  }
-}
-
-/** Domains with a service that not everybody may find; the same array until a service changes. */
-function createClosedDomains(
-  table: ServiceTable<RegisteredInstance>,
-  changes: Changes,
-  suffix: string,
-): () => readonly ClosedDomain[] {
-  let total = -1
-  let closed: readonly ClosedDomain[] = []
-  return () => {
-    if (total === changes.total) return closed
-    total = changes.total
-    const isName = (domain: string): boolean => domain.length + suffix.length + 2 <= nameBytesMax
-    const limited = [...table.all()].filter(({ allow, domain }) => allow.length > 0 && isName(domain))
-    closed = [...Map.groupBy(limited, ({ domain }) => domain)].map(([domain, own]) => {
-      const name = foldCase(parseName(`${domain}.${suffix}`))
-      return { name, networks: [...new Set(own.flatMap(({ allow }) => allow))] }
+  /** Tests replace `exchange` and `check`, which use sockets. */
+  constructor(host: Host, exchange: Exchange = createExchange(host), check = probe) {
+    const { sites, peers, clock, date } = host
+    const changes = new Changes(Math.floor(clock.now()))
+    const table = new ServiceTable<RegisteredInstance>({
+      ...defaultLimits,
+      onChange: site => {
+        changes.siteChanged(site)
+        this.#scheduleRound()
+      },
     })
-    return closed
+    const common = { table, reports: this.#reports, publishersOf: sites.publishersOf }
+    this.#host = host
+    this.#table = table
+    this.changes = changes
+    this.catalogue = createCatalogue({
+      ...common,
+      livePeers: memoize(peers.members, members => members.map(({ peer }) => peer)),
+      rttMs: peers.rttMs,
+    })
+    this.acceptance = createAcceptance({
+      ...common,
+      changes,
+      send: exchange.send,
+      date,
+      isEdge: peer => peers.members().some(edge => edge.peer === peer),
+    })
+    this.#checks = this.#createChecks(exchange, check)
+    peers.onChange(() => {
+      this.acceptance.namesChanged()
+      changes.allChanged()
+    })
+    const what = 'reading the services of the P-Grid'
+    const logBug = (err: unknown): void => host.log.error({ err }, `${what} failed`)
+    host.stack.defer(clock.after(firstRepairMs, () => void this.#repair().catch(logBug)))
+    host.every(repairIntervalMs, what, () => this.#repair())
+    host.stack.defer(() => this.#cancelRound?.())
   }
-}
 
-function rttMsOf({ overlay }: Network, clients: Pick<EdgeSelector, 'describe'>) {
-  return (edge: string, client: ClientPrefix | undefined): number | undefined =>
-    client === undefined ? overlay.rttMs(edge) : clients.describe(client).distanceTo(edge).rttMs
-}
+  /** Adds zones with the services of the sites whose zones are signed by their owners. */
+  withZones(zones: () => readonly Zone[], names: Names): () => readonly Zone[] {
+    const { settings, sites, peers } = this.#host
+    const suffix = foldCase(parseName(settings['edge.suffix']))
+    const servers: Servers = {
+      servers: memoize(peers.live, edges =>
+        edges.map(edge => ({ name: serverName(edge.peerKey), address: addressOf(edge) })),
+      ),
+    }
+    return withZonesBelow({
+      zones,
+      version: () => this.changes.total,
+      labelOf: apex => sites.labelOf(nameText(apex).slice(0, -1)),
+      domainsOf: label => this.catalogue.available(label).map(({ domain }) => domain),
+      create: (site, label, domain) =>
+        createServiceZone({ site, label, domain, names, suffix, servers, ttls: defaultTtls }),
+    })
+  }
 
-/** Reads services that this edge missed, and ends leases and checks services while there are some. */
-function startRepairs(context: EdgeContext, parts: Parts, { restore }: Acceptance): { wake: () => void } {
-  const { network, table, reports, changes } = parts
-  function* restored(records: readonly SignedRecord[]): Generator<void, void> {
+  /** Returns the domains with a service that only some clients may find. */
+  closedDomains(): readonly ClosedDomain[] {
+    const version = this.changes.total
+    if (this.#closed?.version === version) return this.#closed.domains
+    const suffix = this.#host.settings['edge.suffix']
+    const isName = (domain: string): boolean => domain.length + suffix.length + 2 <= nameBytesMax
+    const limited = [...this.#table.all()].filter(({ allow, domain }) => allow.length > 0 && isName(domain))
+    const domains = [...Map.groupBy(limited, ({ domain }) => domain)].map(([domain, own]) => ({
+      name: foldCase(parseName(`${domain}.${suffix}`)),
+      networks: [...new Set(own.flatMap(({ allow }) => allow))],
+    }))
+    this.#closed = { version, domains }
+    return domains
+  }
+
+  /** Works in slices, because each new record costs two signature checks. */
+  async #repair(): Promise<void> {
+    const records = await this.#host.peers.records.range('service/', defaultLimits.instancesMax)
+    await runInSlices(this.#restore(records))
+  }
+
+  *#restore(records: readonly SignedRecord[]): Generator<void, void> {
     for (const record of records) {
-      restore(record)
+      this.acceptance.restore(record)
       yield
     }
   }
-  // Each new record costs the check of two signatures.
-  const repair = async (): Promise<void> =>
-    runInSlices(restored(await network.overlay.records.range('service/', defaultLimits.instancesMax)))
-  const checks = createServiceChecks(context, parts)
-  let cancelRound: (() => void) | undefined
-  const round = (): void => {
-    cancelRound = undefined
-    table.expire(now())
-    if (reports.expire(now())) changes.allChanged()
-    checks.round()
-    wake()
+
+  /** An edge without services has no timer. */
+  #scheduleRound(): void {
+    if (this.#table.size > 0)
+      this.#cancelRound ??= this.#host.clock.after(roundIntervalMs, () => this.#round())
   }
-  const wake = (): void => {
-    if (table.size > 0) cancelRound ??= realClock.after(roundIntervalMs, round)
+
+  #round(): void {
+    const date = this.#host.date()
+    this.#cancelRound = undefined
+    this.#table.expire(date)
+    if (this.#reports.expire(date)) this.changes.allChanged()
+    this.#checks.round()
+    this.#scheduleRound()
   }
-  const logBug = (err: unknown): void =>
-    context.log.error({ err }, 'reading the services of the P-Grid failed')
-  const cancelFirst = realClock.after(firstRepairMs, () => void repair().catch(logBug))
-  const endRepair = startInterval(repairIntervalMs, repair, logBug)
-  context.stack.defer(async () => {
-    for (const end of [cancelFirst, endRepair, () => cancelRound?.()]) end()
-  })
-  return { wake }
+
+  #createChecks(exchange: Exchange, check: typeof probe): Checks {
+    const { settings, peers, clock, date } = this.#host
+    const createPermits = () => {
+      const networks = settings['origin.privateNetworks']
+      return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
+    }
+    let permits = createPermits()
+    this.#host.onReload(() => {
+      permits = createPermits()
+    })
+    return createChecks({
+      observed: () =>
+        [...this.#table.all()].filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self)),
+      permits: address => permits(address),
+      probe: check,
+      now: clock.now,
+      onReport: failing => {
+        const record = failureRecord(failing, { peer: peers.self, sign: peers.sign }, date())
+        this.#reports.apply(reportOf(record))
+        this.changes.allChanged()
+        exchange.send(record)
+      },
+    })
+  }
 }
 
-function createServiceChecks(context: EdgeContext, parts: Parts): Checks {
-  const { network, table, reports, changes, catalogue, exchange } = parts
-  const { overlay } = network
-  const createPermits = () => {
-    const networks = context.settings['origin.privateNetworks']
-    return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
+/** Publishes the devices of local networks. The returned function adds their registration by SRP to a responder. */
+async function openDevices(host: Host, acceptance: Acceptance): Promise<(respond: Respond) => Respond> {
+  const { settings, stack, log, folder, peers } = host
+  const file = await host.openStateFile('srp-names.json', { parse: parseSrpNames, text: () => names.text() })
+  const names: SrpNames = new SrpNames(file.restored, file.write)
+  const { registrars } = stack.use(
+    startProxy({
+      file: join(folder, proxyFileName),
+      identity: async () => ({ id: peers.self, sign: peers.sign }),
+      async submit(record) {
+        acceptance.accept(record, false)
+        await peers.records.put(record)
+      },
+      log,
+      edge: () => peers.self,
+      isTied: true,
+      own: [srpService(host)],
+    }),
+  )
+  const isLocal = createLocalNetworks()
+  const suffix = settings['edge.suffix']
+  return respond =>
+    withSrp(respond, { suffix, edge: peers.self, registrars, names, isLocal, now: host.date, log })
+}
+
+/** Devices find their registrar by the SRV record of this type (RFC 9665 §3.1.1). */
+function srpService({ settings, addresses }: Host): LinkService {
+  return {
+    name: 'SRP',
+    type: '_dnssd-srp._tcp',
+    subtypes: [],
+    text: [new Uint8Array(0)],
+    port: settings['dns.port'],
+    addresses: [...addresses.announced],
   }
-  let permits = createPermits()
-  context.onReload(() => {
-    permits = createPermits()
-  })
-  return createChecks({
-    observed: () => [...table.all()].filter(({ id }) => catalogue.observersOf(id).includes(overlay.peer)),
-    permits: address => permits(address),
-    probe,
-    now: realClock.now,
-    onReport(failing) {
-      const record = failureRecord(failing, overlay, now())
-      reports.apply(reportOf(record))
-      changes.allChanged()
-      exchange.send(record)
-    },
-  })
+}
+
+function addressOf({ address, ipv6 }: Peer): EdgeAddress {
+  return { ipv4: address, ...(ipv6 !== '' && { ipv6 }) }
 }

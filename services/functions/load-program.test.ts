@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
+import type { SiteFiles } from '../site-files.ts'
 import { stripTypes } from './io/strip-types.ts'
-import { loadProgram, type Program, ProgramTable, type SiteFiles } from './load-program.ts'
+import { loadProgram, type Program, ProgramTable } from './load-program.ts'
 import { parseOptions } from './options-file.ts'
 
 const { signal } = new AbortController()

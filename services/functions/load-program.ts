@@ -4,6 +4,7 @@
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { SiteFiles } from '../site-files.ts'
 import {
   type FunctionOptions,
   isEnvName,
@@ -23,19 +24,6 @@ import {
 import { type Invokes, parseRoutes, routesBytesMax, routesFile } from './routes-file.ts'
 
 /** Reads the files of published sites. */
-export interface SiteFiles {
-  /**
-   * A file, or all files below a folder, by their path within the site; empty if there is none. Faults: content/*,
-   * net/unreachable, bytes/too-large.
-   */
-  read(
-    root: string,
-    path: string,
-    limits: { readonly bytesMax: number; readonly filesMax: number },
-    signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, Uint8Array>>
-}
-
 /** Returns the JavaScript of TypeScript modules, by path. Fault config/invalid with the error of their author. */
 export type StripTypes = (sources: ReadonlyMap<string, string>) => Promise<ReadonlyMap<string, string>>
 

@@ -3,8 +3,8 @@
 import { LRUCache } from 'lru-cache'
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { clientOptions, type OriginRules } from '../../daemon/http/origins.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
+import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { endToEnd } from '../../edge/proxy/origin-messages.ts'
 import type { Binding } from './binding-messages.ts'
 
@@ -22,7 +22,7 @@ export function createOutbound(
   const requestsMax = settings['functions.requestsMax']
   let active = 0
   const open = (origin: string): ReturnType<typeof createOrigin> => {
-    const server = servers.get(origin) ?? createOrigin({ url: origin, ...clientOptions(settings), guard })
+    const server = servers.get(origin) ?? createOrigin({ url: origin, ...originTimeouts(settings), guard })
     servers.set(origin, server)
     return server
   }

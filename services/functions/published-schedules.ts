@@ -6,7 +6,7 @@
 import { fromUtf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import type { SiteFiles } from './load-program.ts'
+import type { SiteFiles } from '../site-files.ts'
 import { optionsBytesMax, optionsFile, parseOptions } from './options-file.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 

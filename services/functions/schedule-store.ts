@@ -2,6 +2,7 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
+import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
 import type { ValueStore } from '../cache/value-store.ts'
 
 export interface ScheduleStore {
@@ -13,30 +14,26 @@ export interface ScheduleStore {
   claim(label: string, cron: string, at: number): Promise<boolean>
 }
 
-/** No label has a space. */
-const ending = ' schedules'
 /** Sites without visitors and runs for this time are forgotten. */
 const keptMs = 400 * 86_400_000
-
-/** The label of a site whose values an edge asks for. */
-export const labelOfValues = (site: string): string => site.split(' ', 1)[0]!
-/** Where the values and the schedules of a site are. */
-export const sitesOf = (label: string): readonly string[] => [label, label + ending]
 
 export function scheduleStore(values: ReplicatedValues, store: ValueStore, now: () => number): ScheduleStore {
   const expiring = { metadata: undefined }
   return {
     register: label =>
-      values.put(label + ending, 'registered', utf8(''), { ...expiring, expiresAt: now() + keptMs }),
-    keeps: label => values.placeOf(label + ending) >= 0,
+      values.put(spaceOf(label, 'schedules'), 'registered', utf8(''), {
+        ...expiring,
+        expiresAt: now() + keptMs,
+      }),
+    keeps: label => values.placeOf(spaceOf(label, 'schedules')) >= 0,
     sites: () =>
       store.sites().flatMap(site => {
-        const place = site.endsWith(ending) ? values.placeOf(site) : -1
-        return place < 0 ? [] : [{ label: labelOfValues(site), place }]
+        const place = isSpaceOf('schedules', site) ? values.placeOf(site) : -1
+        return place < 0 ? [] : [{ label: labelOfSpace(site), place }]
       }),
     async claim(label, cron, at) {
       let isFirst = false
-      await values.change(label + ending, cron, last => {
+      await values.change(spaceOf(label, 'schedules'), cron, last => {
         isFirst = last === undefined || Number(Buffer.from(last.value!).toString()) < at
         return isFirst ? { ...expiring, value: utf8(`${at}`), expiresAt: at + keptMs } : undefined
       })

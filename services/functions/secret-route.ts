@@ -3,11 +3,10 @@
 
 import { type SecretListResponse, secretsPath } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
-import type { ClientLimits } from '../../daemon/http/api-rate-limits.ts'
-import type { GrantCheck } from '../../daemon/http/check-grant.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { Callers } from '../host.ts'
 
 export interface SecretRouteOptions {
   readonly secrets: {
@@ -22,8 +21,7 @@ const boxBytesMax = 64 * 1024
 
 export function createSecretRoutes(
   { secrets }: SecretRouteOptions,
-  granted: GrantCheck,
-  { countSignature }: Pick<ClientLimits, 'countSignature'>,
+  { granted, countSignature }: Callers,
 ): Routes {
   return {
     [`GET ${secretsPath}/<name>`]: {

@@ -3,12 +3,14 @@ import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { mayHandOver } from '../cache/cache.ts'
 import { answerFrom } from '../cache/edge-messages.ts'
 import { openSqliteStore } from '../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../cache/replicated-values.ts'
+import { spaceOf } from '../cache/value-spaces.ts'
 import type { ValueStore } from '../cache/value-store.ts'
 import { type SiteSecret, secretText } from './site-secret.ts'
-import { createSecretCheck, createSiteSecrets, mayHandOver, secretSite, withSecrets } from './site-secrets.ts'
+import { createSecretCheck, createSiteSecrets, withSecrets } from './site-secrets.ts'
 
 const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
 
@@ -51,7 +53,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
   return { state, edges }
 }
 
-const site = secretSite('mysite')
+const site = spaceOf('mysite', 'secrets')
 
 test('every edge reads a secret, also one that is admitted later, and no disk shows it', async () => {
   const { state, edges } = await network(['a', 'b', 'c', 'd'])

@@ -8,11 +8,12 @@ import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import type { Question } from '../cache/edge-messages.ts'
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
+import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
 import type { StoredValue, ValueStore } from '../cache/value-store.ts'
+import type { Host } from '../host.ts'
 import { noSecrets, type SecretValues } from './options-file.ts'
-import { parseSecret, type SiteSecret, signerOfSecret } from './site-secret.ts'
+import { parseSecret, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 
 /** Encryption for this edge alone. */
 export interface OwnSeal {
@@ -21,11 +22,7 @@ export interface OwnSeal {
   readonly open: (box: Uint8Array) => Uint8Array
 }
 
-/** No label has a space. */
-const ending = ' secrets'
-/** Where the secrets of a site are among the values of all sites. */
-export const secretSite = (label: string): string => label + ending
-export const isSecretSite = (site: string): boolean => site.endsWith(ending)
+const isSecretSite = (space: string): boolean => isSpaceOf('secrets', space)
 const storeKey = 'all'
 /** Secrets of a site. */
 const secretsMax = 64
@@ -69,7 +66,7 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
     }
   }
   const sealed = async (site: string, key: string, value: StoredValue): Promise<StoredValue> => {
-    const label = site.slice(0, -ending.length)
+    const label = labelOfSpace(site)
     const all = merge(decode((await get(site, key))?.value), decode(value.value), one => isSigned(label, one))
     return { ...value, value: seal(encode(all)), expiresAt: undefined }
   }
@@ -89,12 +86,13 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
   }
 }
 
-/**
- * Whether an edge may ask this although its owner does not admit it: one that stores secrets from before gives them to
- * those that are admitted now. It can invent none, as they are signed, and learns none.
- */
-export function mayHandOver(site: string, kind: Question['kind']): boolean {
-  return isSecretSite(site) && (kind === 'put' || kind === 'list')
+/** Returns `withSecrets` for the keys and the names of an edge. */
+export function secretsInStore({ peers, sites }: Host): (store: ValueStore) => ValueStore {
+  const seal: OwnSeal = {
+    seal: text => peers.seal(peers.self, text, secretsPurpose),
+    open: box => peers.open(box, secretsPurpose),
+  }
+  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf))
 }
 
 /** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */
@@ -177,7 +175,7 @@ export function createSiteSecrets(
   now: () => number,
 ): SiteSecrets {
   const read = async (label: string): Promise<SiteSecret[] | undefined> => {
-    const found = await values.get(secretSite(label), storeKey)
+    const found = await values.get(spaceOf(label, 'secrets'), storeKey)
     return found && decode(found.value).filter(one => isSigned(label, one))
   }
   const readValues = async (label: string): Promise<SecretValues | undefined> => {
@@ -195,7 +193,7 @@ export function createSiteSecrets(
       if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
       if (secret.at > now() + aheadMsMax)
         throw refused('its date is in the future: is one of the clocks wrong?')
-      await values.change(secretSite(label), storeKey, current => {
+      await values.change(spaceOf(label, 'secrets'), storeKey, current => {
         const before = decode(current?.value)
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {

@@ -8,20 +8,20 @@ import {
   appsPath,
 } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { tunnelOver } from '../../edge/io/origin/websocket-tunnel.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
+import type { Peers } from '../host.ts'
 import { acceptChannel, type ChannelKeys } from '../io/secure-channel.ts'
 import { channelProtocol, channelTo } from '../io/secure-socket.ts'
 import type { FindApplication } from './applications.ts'
 import type { InstanceStates } from './instance-states.ts'
-import type { Host } from './io/run-applications.ts'
+import type { Runner } from './io/run-applications.ts'
 
 /** Edges close idle connections before that. */
 const idleMs = 600_000
 
-export function applicationRoute(network: Network, find: FindApplication, states: InstanceStates): Routes {
+export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return {
     [`GET ${applicationsPath}/<name>`]: {
       bytesMax: 0,
@@ -32,9 +32,9 @@ export function applicationRoute(network: Network, find: FindApplication, states
         const { root, application } = found
         await states.refresh(name, application.machines)
         const machines = application.machines.map(peer => {
-          const edge = network.members().find(one => one.peer === peer)?.address ?? peer
+          const edge = peers.members().find(one => one.peer === peer)?.address ?? peer
           const answer = states.answerOf(name, peer) ?? { state: 'silent' as const, root: '', why: '' }
-          return { peer, edge, rttMs: network.overlay.rttMs(peer) ?? null, ...answer }
+          return { peer, edge, rttMs: peers.rttMs(peer) ?? null, ...answer }
         })
         const json: ApplicationResponse = { name, root, count: application.count, machines }
         return { status: 200, json }
@@ -45,31 +45,31 @@ export function applicationRoute(network: Network, find: FindApplication, states
 
 export const notHere: AppResponse = { state: 'refused', root: '', why: 'this machine runs no applications' }
 
-export function appRoutes(host: () => Host | undefined, keys: ChannelKeys): Routes {
+export function appRoutes(runner: () => Runner | undefined, keys: ChannelKeys): Routes {
   return {
     [`GET ${appsPath}/<name>/volumes/<hash>`]: {
       bytesMax: 0,
       async answer({ params }) {
-        const stream = host()?.readVolume(params['name']!, params['hash']!)
+        const stream = runner()?.readVolume(params['name']!, params['hash']!)
         if (stream === undefined) throw new Fault('content/missing', notHere.why)
         return { status: 200, type: 'application/octet-stream', stream }
       },
     },
     [`GET ${appsPath}/<name>`]: {
       bytesMax: 0,
-      answer: async ({ params }) => ({ status: 200, json: host()?.answer(params['name']!) ?? notHere }),
+      answer: async ({ params }) => ({ status: 200, json: runner()?.answer(params['name']!) ?? notHere }),
     },
     [`GET ${appsPath}/<name>/connection`]: {
       bytesMax: 0,
       async answer({ params, fields }) {
         const name = params['name']!
         const { key, from } = acceptChannel(keys, fieldValue(fields, 'authorization') ?? '', name)
-        const socket = host()?.socketOf(name)
+        const socket = runner()?.socketOf(name)
         if (socket === undefined) throw new Fault('app/failed', `${name} does not run here`)
         const tunnel = tunnelOver(channelTo(socket, key), idleMs)
         const counted = async function* (incoming: AsyncIterable<Uint8Array>) {
           for await (const part of incoming) {
-            host()?.visited(name, from)
+            runner()?.visited(name, from)
             yield part
           }
         }

@@ -2,8 +2,8 @@
 
 import { LRUCache } from 'lru-cache'
 import { isFault } from '../../base/fault.ts'
-import type { Network } from '../../daemon/live-network.ts'
-import type { SiteFiles } from '../functions/load-program.ts'
+import type { HostedSites } from '../host.ts'
+import type { SiteFiles } from '../site-files.ts'
 import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
 
 export interface PublishedApplication {
@@ -17,11 +17,10 @@ export type FindApplication = (name: string, signal: AbortSignal) => Promise<Pub
 
 const applicationsMax = 1000
 
-export function createApplications(network: Network, files: SiteFiles): FindApplication {
+export function createApplications(sites: Pick<HostedSites, 'rootOf'>, files: SiteFiles): FindApplication {
   const known = new LRUCache<string, Application | 'none'>({ max: applicationsMax })
   return async (name, signal) => {
-    const entry = network.name(name)
-    const root = entry && network.rootOf(entry)
+    const root = sites.rootOf(name)
     if (root === undefined) return undefined
     let application = known.get(root)
     if (application === undefined) {

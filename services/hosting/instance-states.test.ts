@@ -4,7 +4,8 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, test } from 'node:test'
 import type { AppResponse } from '../../base/api/hosting.ts'
-import type { Network } from '../../daemon/live-network.ts'
+import { realClock } from '../../base/io/clock.ts'
+import type { Peers } from '../host.ts'
 import { createInstanceStates } from './instance-states.ts'
 
 const questions: string[] = []
@@ -22,8 +23,8 @@ test('machines that are alive are asked, each once a second, and this one is not
     { peer: 'self', ...at },
     { peer: 'b', ...at },
   ]
-  const network = { members: () => members, overlay: { peer: 'self' } } as unknown as Network
-  const states = createInstanceStates(network, () => ({ ...running, state: 'none' }))
+  const peers = { members: () => members, self: 'self' } as unknown as Peers
+  const states = createInstanceStates({ peers, clock: realClock }, () => ({ ...running, state: 'none' }))
   await states.refresh('app', ['self', 'b', 'left'])
   assert.deepEqual(questions, ['/inxt/apps/app'])
   const stateOf = (peer: string) => states.stateOf('app', peer)

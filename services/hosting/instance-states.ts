@@ -6,10 +6,8 @@
 import { LRUCache } from 'lru-cache'
 import { type AppResponse, appsPath } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
+import type { Host, Peer } from '../host.ts'
 import type { InstanceState } from './placement.ts'
 
 export interface InstanceStates {
@@ -34,34 +32,34 @@ interface Known {
 }
 
 export function createInstanceStates(
-  network: Pick<Network, 'members' | 'overlay'>,
+  { peers, clock }: Pick<Host, 'peers' | 'clock'>,
   own: (name: string) => AppResponse,
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
-  const liveEdge = (peer: string): LiveEdge | undefined => network.members().find(edge => edge.peer === peer)
-  const ask = async (name: string, edge: LiveEdge, { answers }: Known): Promise<void> => {
+  const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
+  const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
     try {
       const answer = await requestEdge<AppResponse>(edge, `${appsPath}/${name}`, { timeoutMs })
-      answers.set(edge.peer, { answer, at: realClock.now() })
+      answers.set(edge.peer, { answer, at: clock.now() })
     } catch (error) {
       if (!isFault(error)) throw error
     }
   }
   const answerOf = (name: string, peer: string): AppResponse | undefined => {
-    if (peer === network.overlay.peer) return own(name)
+    if (peer === peers.self) return own(name)
     const found = apps.get(name)?.answers.get(peer)
-    const isValid = found !== undefined && realClock.now() < found.at + validMs
+    const isValid = found !== undefined && clock.now() < found.at + validMs
     return isValid && liveEdge(peer) !== undefined ? found.answer : undefined
   }
   return {
     answerOf,
     stateOf: (name, peer) => answerOf(name, peer)?.state,
     async refresh(name, machines) {
-      const now = realClock.now()
+      const now = clock.now()
       const known = apps.get(name) ?? { answers: new Map(), questions: new Map() }
       apps.set(name, known)
       const asked = machines.map(peer => {
-        const edge = peer === network.overlay.peer ? undefined : liveEdge(peer)
+        const edge = peer === peers.self ? undefined : liveEdge(peer)
         const before = known.questions.get(peer)
         if (edge === undefined || (before !== undefined && now < before.at + intervalMs)) return before?.done
         const done = ask(name, edge, known)

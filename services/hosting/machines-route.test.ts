@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MachinesResponse } from '../../base/api/hosting.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { RouteRequest } from '../../edge/dependencies.ts'
 import {
   earlierKey,
@@ -11,6 +10,7 @@ import {
   offerKey,
 } from '../../overlay/offers/offer.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
+import type { Host } from '../host.ts'
 import { createMachinesRoute, nearestCountries } from './machines-route.ts'
 
 const offer: Offer = {
@@ -43,20 +43,16 @@ function setUp() {
     asked.push(first)
     return records.filter(({ key }) => (key >= first && key < last) || key.startsWith(last))
   }
-  const network = {
-    liveEdges: () => Object.keys(rtts).map(peer => ({ peer, address: peer })),
-    overlay: {
-      rttMs: (peer: string) => rtts[peer],
-      records: { between, range: (prefix: string) => between(prefix, prefix) },
-    },
-  } as unknown as Network
-  const measured = { bytesPerS: 1_250_000, error: 0.1, uptime: 1, ageMs: 0, peers: 8 }
-  const route = createMachinesRoute(network, {
-    countryOf: peer => ({ near: 'DE', small: 'AT' })[peer],
+  const peers = {
+    live: () => Object.keys(rtts).map(peer => ({ peer, address: peer })),
+    rttMs: (peer: string) => rtts[peer],
+    records: { between, range: (prefix: string) => between(prefix, prefix) },
+    countryOf: (peer: string) => ({ near: 'DE', small: 'AT' })[peer],
     scoreOf: () => 0.8,
-    measured: async peer => (peer === 'near' ? measured : undefined),
-    now: () => 0,
-  })
+  }
+  const host = { peers, clock: { now: () => 0 } } as unknown as Host
+  const measured = { bytesPerS: 1_250_000, error: 0.1, uptime: 1, ageMs: 0, peers: 8 }
+  const route = createMachinesRoute(host, async peer => (peer === 'near' ? measured : undefined))
   const ask = async (query: string): Promise<MachinesResponse['machines']> => {
     const request = { query: new URLSearchParams(query), client: '192.0.2.1' } as RouteRequest
     const answer = await route.answer(request)

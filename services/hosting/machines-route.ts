@@ -5,22 +5,14 @@ import type { MachinesResponse, MeasuredMachine } from '../../base/api/hosting.t
 import { Fault, isFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import type { Route } from '../../edge/dependencies.ts'
-import { distanceMs } from '../../overlay/coordinates/coordinate.ts'
 import { type FoundOffer, searchOffers } from '../../overlay/offers/find-machines.ts'
 import { decodeEarlierOffer, earlierPrefix, type MachineOffer } from '../../overlay/offers/offer.ts'
+import type { Host, Peer, Peers } from '../host.ts'
 import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
 
-export interface MachineFacts {
-  readonly countryOf: (peer: string) => string | undefined
-  /** 0 to 1. */
-  readonly scoreOf: (peer: string) => number
-  readonly measured: (peer: string) => Promise<MeasuredMachine | undefined>
-  /** A steady clock in ms. */
-  readonly now: () => number
-}
+type MachineHost = Pick<Host, 'peers' | 'sites' | 'clock'>
+type Measured = (peer: string) => Promise<MeasuredMachine | undefined>
 
 /** Machines of a response, unless the query has a limit. Edges of commit 0013560 had this limit too. */
 const machinesMax = 10_000
@@ -33,22 +25,22 @@ const measuredMax = 24
 /** Edges that store a site, for the distance to it. */
 const nearMax = 3
 
-export function createMachinesRoute(network: Network, facts: MachineFacts): Route {
+export function createMachinesRoute(host: MachineHost, measured: Measured): Route {
   const limiter = new RateLimiter(requests)
   const answers = new LRUCache<string, { readonly at: number; readonly machines: Promise<Machine[]> }>({
     max: answersMax,
   })
-  const readEarlier = createEarlierOffers(network, facts.now)
+  const readEarlier = createEarlierOffers(host.peers, host.clock.now)
   return {
     bytesMax: 0,
     async answer({ query, client }) {
-      const now = facts.now()
+      const now = host.clock.now()
       const key = query.toString()
       let answer = answers.get(key)
       if (answer === undefined || now > answer.at + answerMs) {
         if (!limiter.take(networkOf(client, 32), now))
           throw new Fault('net/limited', 'this client asked for machines too often')
-        answer = { at: now, machines: findMachines(network, facts, readEarlier, questionOf(query)) }
+        answer = { at: now, machines: findMachines(host, measured, readEarlier, questionOf(query)) }
         answers.set(key, answer)
       }
       const json: MachinesResponse = { machines: await answer.machines }
@@ -85,23 +77,24 @@ export function questionOf(query: URLSearchParams): Question {
 }
 
 async function findMachines(
-  network: Network,
-  facts: MachineFacts,
+  host: MachineHost,
+  measuredOf: Measured,
   readEarlier: () => Promise<ReadonlyMap<string, MachineOffer>>,
   { needs, near, limit }: Question,
 ): Promise<Machine[]> {
-  const rttOf = distanceFrom(network, near)
+  const { peers } = host
+  const rttOf = distanceFrom(host, near)
   // Without those whose ports are closed, or that others exclude.
-  const edges = new Map(network.liveEdges().map(edge => [edge.peer, edge]))
+  const edges = new Map(peers.live().map(edge => [edge.peer, edge]))
   const machineOf = (peer: string, offer: MachineOffer | FoundOffer): Machine | undefined => {
     const edge = edges.get(peer)
     if (edge === undefined) return undefined
     const { processors: cpu, memoryBytes, cpuHourInxt, gbMonthInxt } = offer
     const common = { peer, edge: edge.address, cpu, memoryBytes, cpuHourInxt, gbMonthInxt }
     const seen = {
-      country: facts.countryOf(peer) ?? null,
+      country: peers.countryOf(peer) ?? null,
       rttMs: rttOf(peer),
-      reputation: facts.scoreOf(peer),
+      reputation: peers.scoreOf(peer),
     }
     if (!('architecture' in offer)) return { ...common, ...seen }
     const { diskBytes, bytesPerS, architecture } = offer
@@ -111,8 +104,8 @@ async function findMachines(
     machine !== undefined && misfit(machine, needs) === undefined
   const { processors, memoryBytes, bytesPerS = 0, countries = [] } = needs
   const isAsked = Math.max(processors, memoryBytes, bytesPerS, countries.length) > 0
-  const nearest = (): readonly string[] => nearestCountries([...edges.values()], facts.countryOf, rttOf)
-  const found = await searchOffers(network.overlay.records.between, {
+  const nearest = (): readonly string[] => nearestCountries([...edges.values()], peers.countryOf, rttOf)
+  const found = await searchOffers(peers.records.between, {
     needs,
     countries: countries.length > 0 ? countries : isAsked ? nearest() : [],
     wanted: limit,
@@ -124,7 +117,7 @@ async function findMachines(
   const fitting = machines.filter(fits).slice(0, limit)
   const others = machines.filter(machine => !fits(machine)).slice(0, limit)
   const withMeasured = async (machine: Machine, place: number): Promise<Machine> => {
-    const measured = place < measuredMax ? await facts.measured(machine.peer) : undefined
+    const measured = place < measuredMax ? await measuredOf(machine.peer) : undefined
     return measured === undefined ? machine : { ...machine, measured }
   }
   return Promise.all([...fitting, ...others].map(withMeasured))
@@ -132,8 +125,8 @@ async function findMachines(
 
 /** Countries with edges, that of the nearest one first; '' for edges that state none. */
 export function nearestCountries(
-  edges: readonly Pick<LiveEdge, 'peer'>[],
-  countryOf: MachineFacts['countryOf'],
+  edges: readonly Pick<Peer, 'peer'>[],
+  countryOf: Peers['countryOf'],
   rttOf: (peer: string) => number | null,
 ): readonly string[] {
   const times = new Map<string, number>()
@@ -145,28 +138,15 @@ export function nearestCountries(
 }
 
 /** To the nearest of the edges that store the site, or from this edge if none is given. Null if unknown. */
-function distanceFrom(network: Network, site: string | null): (peer: string) => number | null {
-  const { overlay } = network
-  if (site === null) return peer => overlay.rttMs(peer) ?? null
-  const name = network.name(site)
-  const root = name && network.rootOf(name)
+function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer: string) => number | null {
+  if (site === null) return peer => peers.rttMs(peer) ?? null
+  const root = sites.rootOf(site)
   if (root === undefined) throw new Fault('name/invalid', `${site} is no published site`)
-  const edges = network.responsibleEdges(root, nearMax)
+  const edges = peers.responsibleFor(root, nearMax)
   return peer => {
-    const times = edges.flatMap(edge => distanceBetween(network, edge.peer, peer) ?? [])
+    const times = edges.flatMap(edge => peers.rttBetweenMs(edge.peer, peer) ?? [])
     return times.length === 0 ? null : Math.min(...times)
   }
-}
-
-/** Predicted round trip in ms; undefined if unknown. */
-export function distanceBetween(
-  { overlay }: Pick<Network, 'overlay'>,
-  from: string,
-  to: string,
-): number | undefined {
-  if (from === to) return 0
-  const [a, b] = [overlay.coordinateOf(from), overlay.coordinateOf(to)]
-  return a && b && distanceMs(a.base.point, b.base.point)
 }
 
 /** Offers that machines of earlier versions publish are in no order that helps, so some are read at once. */
@@ -174,13 +154,13 @@ const earlierMax = 1000
 const earlierPerS = 100
 
 /** By peer. Read again after a time in proportion to their number. */
-function createEarlierOffers({ overlay }: Pick<Network, 'overlay'>, now: () => number) {
+function createEarlierOffers(peers: Peers, now: () => number) {
   let [offers, nextAt] = [
     Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map()),
     Number.NEGATIVE_INFINITY,
   ]
   const read = async (): Promise<ReadonlyMap<string, MachineOffer>> => {
-    const records = await overlay.records.range(earlierPrefix, earlierMax)
+    const records = await peers.records.range(earlierPrefix, earlierMax)
     nextAt = now() + Math.max(answerMs, (1000 * records.length) / earlierPerS)
     return new Map(
       records.flatMap(({ publisher, value }) => {

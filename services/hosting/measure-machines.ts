@@ -6,15 +6,8 @@
 import { LRUCache } from 'lru-cache'
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
-import { dateOf, realClock } from '../../base/io/clock.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { warmupBytes, warmupCid } from '../../content/fetch/connection-warmup.ts'
-import type { ContentPart } from '../../daemon/content/content.ts'
-import { providerOf } from '../../daemon/content/find-providers.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import { startInterval } from '../../daemon/io/interval.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import type { Network } from '../../daemon/live-network.ts'
 import {
   decodeMeasurement,
   encodeMeasurement,
@@ -26,6 +19,7 @@ import {
 } from '../../overlay/offers/measurement.ts'
 import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
+import type { Host, Peer } from '../host.ts'
 
 const turnMs = 10_000
 /** Three blocks of 1 MiB for each of eight machines in this time are 3.5 kB/s. */
@@ -49,29 +43,25 @@ interface Watched {
 }
 
 /** The returned function reads what all edges measured. */
-export function startMeasuring(
-  { log, stack }: Pick<EdgeContext, 'log' | 'stack'>,
-  network: Network,
-  gateway: ContentPart['gateway'],
-): (machine: PeerId) => Promise<MeasuredMachine | undefined> {
-  const { peer: self, records, rttMs } = network.overlay
-  const orderOf = createOrder(network)
+export function startMeasuring(host: Host): (machine: PeerId) => Promise<MeasuredMachine | undefined> {
+  const { peers, clock } = host
+  const { self, records, rttMs } = peers
+  const orderOf = createOrder(host)
   const watched = new Map<PeerId, Watched>()
   const stopped = new AbortController()
   const isOffered = async (peer: PeerId): Promise<boolean> => {
     const [offer] = await records.get(earlierKey(peer))
     return offer !== undefined && decodeEarlierOffer(offer.value).memoryBytes > 0
   }
-  const measure = async (edge: LiveEdge): Promise<void> => {
+  const measure = async (edge: Peer): Promise<void> => {
     const cid = parseCid(warmupCid)
     let bytesPerS = 0
     // The first one opens the connection, and other work of both machines may delay another one.
     for (let i = 0; i < blocks; i++) {
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(requestMs)])
-      const startedAt = realClock.now()
-      const request = { cid, root: cid, bytesMax: warmupBytes, signal }
-      const { length } = await gateway.get(providerOf(edge, rttMs(edge.peer)), request)
-      const tookMs = Math.max(1, realClock.now() - startedAt - (rttMs(edge.peer) ?? 0))
+      const startedAt = clock.now()
+      const { length } = await peers.download(edge, cid, warmupBytes, signal)
+      const tookMs = Math.max(1, clock.now() - startedAt - (rttMs(edge.peer) ?? 0))
       bytesPerS = Math.max(bytesPerS, Math.round((1000 * length) / tookMs))
     }
     const { alive, looks } = watched.get(edge.peer)!
@@ -79,8 +69,8 @@ export function startMeasuring(
     await records.publish(measurementKey(edge.peer), encodeMeasurement({ bytesPerS, uptime }), lifeMs)
   }
   const turn = async (): Promise<void> => {
-    const now = realClock.now()
-    const edges = new Map(network.members().map(edge => [edge.peer, edge]))
+    const now = clock.now()
+    const edges = new Map(peers.members().map(edge => [edge.peer, edge]))
     const own = measuredBy(self, orderOf(0))
     for (const peer of own)
       if (!watched.has(peer))
@@ -99,43 +89,41 @@ export function startMeasuring(
     await measure(edge)
     one.triedAt = now
   }
-  const onError = (err: unknown): void => {
-    if (!isFault(err) && !stopped.signal.aborted) log.error({ err }, 'measuring a machine failed')
-  }
-  const stop = startInterval(turnMs, turn, onError)
-  stack.defer(() => {
-    stop()
-    stopped.abort()
-  })
-  return createReader(network, orderOf)
+  host.every(turnMs, 'measuring a machine', () =>
+    turn().catch(error => {
+      if (!isFault(error) && !stopped.signal.aborted) throw error
+    }),
+  )
+  host.stack.defer(() => stopped.abort())
+  return createReader(host, orderOf)
 }
 
 /** Edges in the order of today, or of some days ago. */
-function createOrder(network: Pick<Network, 'members'>): (daysAgo: number) => readonly PeerId[] {
+function createOrder({ peers, date }: Host): (daysAgo: number) => readonly PeerId[] {
   const orders = new LRUCache<number, readonly PeerId[]>({ max: 2, ttl: orderMs })
   return daysAgo => {
-    const day = Math.floor(dateOf(realClock.now()) / dayMs) - daysAgo
+    const day = Math.floor(date() / dayMs) - daysAgo
     const known = orders.get(day)
     if (known !== undefined) return known
-    const peers = network.members().map(({ peer }) => peer)
-    const order = measuringOrder(peers, day)
+    const ids = peers.members().map(({ peer }) => peer)
+    const order = measuringOrder(ids, day)
     orders.set(day, order)
     return order
   }
 }
 
 function createReader(
-  network: Network,
+  { peers, date }: Host,
   orderOf: ReturnType<typeof createOrder>,
 ): ReturnType<typeof startMeasuring> {
   const known = new LRUCache<PeerId, Promise<MeasuredMachine | undefined>>({ max: readMax, ttl: readMs })
   const read = async (machine: PeerId): Promise<MeasuredMachine | undefined> => {
     const measurers = new Set([0, 1].flatMap(daysAgo => measurersOf(machine, orderOf(daysAgo))))
-    const found = await network.overlay.records.get(measurementKey(machine))
+    const found = await peers.records.get(measurementKey(machine))
     const valid = found.filter(({ publisher }) => measurers.has(publisher))
     return summaryOf(
       valid.map(({ value, sequence }) => ({ ...decodeMeasurement(value), at: sequence })),
-      dateOf(realClock.now()),
+      date(),
     )
   }
   return machine => {

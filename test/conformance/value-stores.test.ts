@@ -10,7 +10,6 @@ import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { type LocalRedis, startLocalRedis } from '../../services/cache/io/local-redis-process.ts'
 import { openLocalRedisStore } from '../../services/cache/io/local-redis-store.ts'
@@ -160,13 +159,9 @@ describe('stores for values', { skip: toolsMissing('redis-check-rdb') }, () => {
       await using edge = new AsyncDisposableStack()
       const settings = settingsFrom([{ source: 'test', values: { 'functions.storage': storage } }])
       const log = { ...silentLog, info: (fields: object) => void texts.push(JSON.stringify(fields)) }
-      const context = { settings, folder: data, meter: createMeter(), stack: edge, onReload() {}, log }
+      const [sites, peers] = [{ ownerOf: () => undefined }, { sign: () => new Uint8Array(64) }]
       await work(
-        await openValueStore(
-          context,
-          () => new Uint8Array(64),
-          () => undefined,
-        ),
+        await openValueStore({ settings, folder: data, stack: edge, log, date: Date.now, sites, peers }),
       )
     }
     await mkdir(data)

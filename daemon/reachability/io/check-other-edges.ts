@@ -5,6 +5,7 @@
 // reports about a few others at a time, and those about itself, which it logs for its operator.
 
 import { realClock } from '../../../base/io/clock.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { decodeReport } from '../../../overlay/records/value-formats.ts'
 import {
@@ -16,7 +17,6 @@ import {
   createRing,
 } from '../../../overlay/reputation/port-observers.ts'
 import type { EdgeContext } from '../../edge-context.ts'
-import { startInterval } from '../../io/interval.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { Reports } from '../../reputation/publish-reports.ts'

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { createHttpClient, type HttpClient } from '../../../base/io/http-client.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { startInterval } from '../../io/interval.ts'
 
 export interface ListDownloads extends Disposable {
   /** The file that contains the list; `place` itself if it is a file. */

@@ -18,6 +18,7 @@ import { openDiskStore } from '../../../content/io/disk-store.ts'
 import { createGateway } from '../../../content/io/edge-gateway-client.ts'
 import { type Blocks, createBlocks } from '../../../content/store/get-block.ts'
 import { createIngress } from '../../../edge/ingress.ts'
+import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
 import { openLocalAuthority } from '../../../edge/io/tls/local-authority.ts'
 import { fieldValue, type Handler } from '../../../edge/semantics/message.ts'
@@ -93,12 +94,15 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
     },
     // At public addresses only, as at an edge: a site must not reach into the reader's network.
     pull: openOrigins(
-      { settings, meter, log, stack, onReload() {} },
-      {
-        suffix,
-        isSite: () => false,
-        isOurs: address => near().some(({ edge }) => edge.address === address),
-      },
+      { settings, meter, log, stack },
+      createOriginRules(
+        { settings, onReload() {} },
+        {
+          suffix,
+          isSite: () => false,
+          isOurs: address => near().some(({ edge }) => edge.address === address),
+        },
+      ),
     ),
     content: contentFor(
       { meter, settings },

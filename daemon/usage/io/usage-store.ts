@@ -8,11 +8,11 @@ import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { assert } from '../../../base/fault.ts'
 import { inOneStep, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
 import type { Usage, UsageLog, UsageService } from '../../../base/usage.ts'
-import { startInterval } from '../../io/interval.ts'
 
 export interface UsageStoreOptions {
   readonly folder: string

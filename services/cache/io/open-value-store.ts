@@ -5,14 +5,18 @@ import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
 import { isFault } from '../../../base/fault.ts'
-import type { EdgeContext } from '../../../daemon/edge-context.ts'
-import type { Sign } from '../../../overlay/signature.ts'
+import type { Host } from '../../host.ts'
 import { createOwnerShares } from '../storage-quota.ts'
 import type { ValueStore } from '../value-store.ts'
 import { findRedisServer, startLocalRedis } from './local-redis-process.ts'
 import { openSqliteStore } from './sqlite-store.ts'
 
 const pageKeys = 500
+
+type StoreHost = Pick<Host, 'settings' | 'folder' | 'log' | 'stack' | 'date'> & {
+  readonly sites: Pick<Host['sites'], 'ownerOf'>
+  readonly peers: Pick<Host['peers'], 'sign'>
+}
 
 interface Limits {
   readonly siteBytesMax: number
@@ -21,25 +25,21 @@ interface Limits {
 }
 
 /** Faults: config/unreadable, state/locked. */
-export async function openValueStore(
-  context: EdgeContext,
-  sign: Sign,
-  ownerOf: (label: string) => string | undefined,
-): Promise<ValueStore> {
-  const { settings, log, stack } = context
+export async function openValueStore(host: StoreHost): Promise<ValueStore> {
+  const { settings, log, stack } = host
   let store: ValueStore | undefined
   const limits: Limits = {
     siteBytesMax: settings['functions.storeBytesMax'],
     shareOf: createOwnerShares({
-      ownerOf,
+      ownerOf: host.sites.ownerOf,
       bytesMax: settings['functions.diskBytesMax'],
-      now: Date.now,
+      now: host.date,
       sites: () => store?.sites() ?? [],
     }),
-    now: Date.now,
+    now: host.date,
   }
-  const server = await openWantedServer(context, limits, sign)
-  store = server ?? (await openFile(context, limits))
+  const server = await openWantedServer(host, limits)
+  store = server ?? (await openFile(host, limits))
   log.info(
     { storage: server === undefined ? 'file' : 'Redis server' },
     'opened the store for values of sites',
@@ -48,7 +48,7 @@ export async function openValueStore(
   return store
 }
 
-function openFile({ settings, log, folder }: EdgeContext, limits: Limits): Promise<ValueStore> {
+function openFile({ settings, log, folder }: StoreHost, limits: Limits): Promise<ValueStore> {
   return openSqliteStore({
     ...limits,
     path: join(folder, 'values.sqlite'),
@@ -59,12 +59,8 @@ function openFile({ settings, log, folder }: EdgeContext, limits: Limits): Promi
 }
 
 /** Undefined if the operator wants none, and if it does not start, which is logged. */
-async function openWantedServer(
-  context: EdgeContext,
-  limits: Limits,
-  sign: Sign,
-): Promise<ValueStore | undefined> {
-  const { settings, log } = context
+async function openWantedServer(host: StoreHost, limits: Limits): Promise<ValueStore | undefined> {
+  const { settings, log } = host
   const wanted = settings['functions.storage']
   if (wanted === 'file') return undefined
   const inFile = 'values of sites are stored in a file'
@@ -74,7 +70,7 @@ async function openWantedServer(
     return undefined
   }
   try {
-    return await openServer(context, limits, program, sign)
+    return await openServer(host, limits, program)
   } catch (error) {
     if (!isFault(error)) throw error
     log.warn({ what: error.message, program }, `the Redis server does not start: ${inFile}`)
@@ -82,13 +78,8 @@ async function openWantedServer(
   }
 }
 
-async function openServer(
-  context: EdgeContext,
-  limits: Limits,
-  program: string,
-  sign: Sign,
-): Promise<ValueStore> {
-  const { settings, folder, log, stack } = context
+async function openServer(host: StoreHost, limits: Limits, program: string): Promise<ValueStore> {
+  const { settings, folder, log, stack } = host
   // Only an edge with this option needs the library.
   const { openLocalRedisStore } = await import('./local-redis-store.ts')
   const engine = await startLocalRedis({
@@ -99,7 +90,7 @@ async function openServer(
   })
   stack.defer(() => engine.close())
   // An Ed25519 signature is always the same, and nobody else can make it.
-  const secret = hkdfSync('sha256', sign(utf8('inxt stored values')), '', 'inxt stored values', 32)
+  const secret = hkdfSync('sha256', host.peers.sign(utf8('inxt stored values')), '', 'inxt stored values', 32)
   const opening = openLocalRedisStore({
     ...limits,
     socket: engine.socket,
@@ -107,18 +98,18 @@ async function openServer(
   })
   opening.catch(() => engine.close())
   const store = await opening
-  if (store.sites().length === 0) await copyFile(context, limits, store)
+  if (store.sites().length === 0) await copyFile(host, limits, store)
   return store
 }
 
 /** Takes over what the edge stored before the setting was changed. */
-async function copyFile(context: EdgeContext, limits: Limits, store: ValueStore): Promise<void> {
-  const exists = await access(join(context.folder, 'values.sqlite')).then(
+async function copyFile(host: StoreHost, limits: Limits, store: ValueStore): Promise<void> {
+  const exists = await access(join(host.folder, 'values.sqlite')).then(
     () => true,
     () => false,
   )
   if (!exists) return
-  const file = await openFile(context, limits)
+  const file = await openFile(host, limits)
   try {
     for (const site of file.sites()) {
       for (let after: string | undefined = ''; after !== undefined; ) {

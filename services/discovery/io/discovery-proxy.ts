@@ -6,8 +6,8 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { dateOf, realClock } from '../../../base/io/clock.ts'
 import { readJson } from '../../../base/io/file.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { startInterval } from '../../../daemon/io/interval.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import {
   domainPrefix,

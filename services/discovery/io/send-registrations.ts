@@ -3,14 +3,11 @@
 
 import { type RegistrationsRequest, registrationsPath } from '../../../base/api/services.ts'
 import { isFault } from '../../../base/fault.ts'
-import { realClock } from '../../../base/io/clock.ts'
 import { requestEdge } from '../../../base/io/edge-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
-import type { EdgeContext } from '../../../daemon/edge-context.ts'
-import type { LiveEdge } from '../../../daemon/live-edges.ts'
-import type { Network } from '../../../daemon/live-network.ts'
 import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { Host, Peer } from '../../host.ts'
 import { GossipQueue, spreading } from '../gossip-queue.ts'
 
 const timeoutMs = 2000
@@ -22,11 +19,11 @@ export interface Exchange {
   send(record: SignedRecord): void
 }
 
-export function createExchange({ meter, stack }: EdgeContext, { members, overlay }: Network): Exchange {
+export function createExchange({ meter, stack, peers, clock }: Host): Exchange {
   const queue = new GossipQueue<string>()
   let sentAt = Number.NEGATIVE_INFINITY
   let cancel: (() => void) | undefined
-  const post = async (edge: LiveEdge, records: readonly string[]): Promise<void> => {
+  const post = async (edge: Peer, records: readonly string[]): Promise<void> => {
     for (let i = 0; i < records.length; i += recordsPerRequestMax) {
       const part: RegistrationsRequest = {
         records: records.slice(i, i + recordsPerRequestMax),
@@ -36,9 +33,9 @@ export function createExchange({ meter, stack }: EdgeContext, { members, overlay
     }
   }
   const flush = (): void => {
-    sentAt = realClock.now()
+    sentAt = clock.now()
     const records = queue.take()
-    const others = members().filter(({ peer }) => peer !== overlay.peer)
+    const others = peers.members().filter(({ peer }) => peer !== peers.self)
     for (const edge of sample(realRandom, others, spreading.receivers)) {
       post(edge, records).catch(error => {
         if (!isFault(error)) throw error
@@ -50,7 +47,7 @@ export function createExchange({ meter, stack }: EdgeContext, { members, overlay
   }
   const schedule = (): void => {
     if (queue.isEmpty) return
-    cancel ??= realClock.after(sentAt + spreading.intervalMs - realClock.now(), flush)
+    cancel ??= clock.after(sentAt + spreading.intervalMs - clock.now(), flush)
   }
   stack.defer(async () => cancel?.())
   return {

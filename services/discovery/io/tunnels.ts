@@ -7,33 +7,18 @@
 
 import { carriedPath } from '../../../base/api/services.ts'
 import { Fault } from '../../../base/fault.ts'
-import { realClock } from '../../../base/io/clock.ts'
-import type { EdgeContext } from '../../../daemon/edge-context.ts'
-import { startInterval } from '../../../daemon/io/interval.ts'
-import type { Network } from '../../../daemon/live-network.ts'
-import type { PaymentPart } from '../../../daemon/payments/payments.ts'
-import type { Routes } from '../../../edge/dependencies.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
 import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to-origin.ts'
-import type { FindTunnelledService } from '../../../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../../../edge/proxy/origin-messages.ts'
 import { withoutEdgeFields } from '../../../edge/proxy/origin-pull.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
-import { publicKeyOf } from '../../../overlay/peer-id.ts'
-import { createVerify } from '../../../overlay/signature.ts'
+import type { Host, Peers, Service } from '../../host.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
 import { isAllowed } from '../access-lists.ts'
-import type { Discovery } from '../discovery.ts'
+import type { Catalogue } from '../choose-instances.ts'
 import { TunnelConnections } from '../tunnel-connections.ts'
-
-export interface Tunnels {
-  readonly routes: Routes
-  readonly find: FindTunnelledService
-  /** The site that pays for a host. */
-  readonly siteOf: (host: string) => string | undefined
-}
 
 /** Machines replace unused connections sooner. */
 const idleMs = 600_000
@@ -45,25 +30,19 @@ type Connection = ReturnType<typeof acceptConnection>['secure']
 type Client = ReturnType<typeof createOrigin>
 
 export function openTunnels(
-  { settings, stack, meter, log }: EdgeContext,
-  network: Pick<Network, 'overlay' | 'name'>,
-  payments: Pick<PaymentPart, 'isRefused'>,
-  { carried: registered }: Pick<Discovery, 'carried'>,
-): Tunnels {
-  const { overlay } = network
-  const isUnpaid = (site: string): boolean => {
-    const name = network.name(site)
-    return name !== undefined && payments.isRefused(name.owner)
-  }
+  edge: Host,
+  registered: Catalogue['carried'],
+): Required<Pick<Service, 'routes' | 'tunnels'>> {
+  const { settings, stack, meter, sites, clock } = edge
   const suffix = `.${settings['edge.suffix']}`
-  const waiting = new TunnelConnections<Connection>(realClock.after)
+  const waiting = new TunnelConnections<Connection>(clock.after)
   const clients = new Map<string, Client>()
   const clientOf = (host: string): Client => {
     const client = clients.get(host) ?? openClient(host, settings, waiting)
     clients.set(host, client)
     return client
   }
-  const accept = acceptConnections(overlay, registered)
+  const accept = acceptConnections(edge.peers, registered)
   const open = (host: string, authorization: string) => {
     if (!clients.has(host) && clients.size >= settings['discovery.carriedMax'])
       throw new Fault('net/limited', 'this edge has reached its limit of forwarded services')
@@ -80,15 +59,27 @@ export function openTunnels(
       await client.close()
     }
   }
-  const logBug = (err: unknown): void => log.error({ err }, 'closing connections to services failed')
-  const end = startInterval(cleanIntervalMs, removeUnused, logBug)
+  edge.every(cleanIntervalMs, 'closing connections to services', removeUnused)
   stack.defer(async () => {
-    end()
     await Promise.all([...clients.values()].map(client => client.close()))
   })
   const nameOf = (host: string): string => (host.endsWith(suffix) ? host.slice(0, -suffix.length) : '')
   return {
-    siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
+    tunnels: {
+      siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
+      find(host, client) {
+        const name = nameOf(host)
+        const origin = clients.get(name)
+        const [service] = origin === undefined ? [] : registered(name)
+        if (origin === undefined || service === undefined) return undefined
+        if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
+        if (sites.isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
+        // Each failed attempt has waited for a connection already.
+        const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: clock.now }
+        const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
+        return async context => withoutEdgeFields(await answer(context))
+      },
+    },
     routes: {
       [`GET ${carriedPath}/<host>`]: {
         bytesMax: 0,
@@ -103,18 +94,6 @@ export function openTunnels(
         },
       },
     },
-    find(host, client) {
-      const name = nameOf(host)
-      const origin = clients.get(name)
-      const [service] = origin === undefined ? [] : registered(name)
-      if (origin === undefined || service === undefined) return undefined
-      if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
-      if (isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
-      // Each failed attempt has waited for a connection already.
-      const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: realClock.now }
-      const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
-      return async context => withoutEdgeFields(await answer(context))
-    },
   }
 }
 
@@ -124,14 +103,13 @@ function refuse(what: string): () => Promise<IngressResponse> {
 
 /** Accepts connections of machines that have registered the service. Faults publish/refused, bytes/malformed. */
 function acceptConnections(
-  { peer: self, openSealed: open }: Network['overlay'],
-  registered: Discovery['carried'],
+  { self, open, verify: isValid }: Peers,
+  registered: Catalogue['carried'],
 ): (host: string, authorization: string) => ReturnType<typeof acceptConnection> {
-  const isValid = createVerify()
   return (host, authorization) => {
     const isPublisher = (peer: string) => registered(host).some(one => one.publisher === peer)
     const verify: ChannelKeys['verify'] = (peer, bytes, signature) =>
-      isPublisher(peer) && isValid(publicKeyOf(peer), bytes, signature)
+      isPublisher(peer) && isValid(peer, bytes, signature)
     const { key } = acceptChannel({ self, open, verify, now: Date.now }, authorization, host)
     return acceptConnection(key)
   }
@@ -139,7 +117,7 @@ function acceptConnections(
 
 function openClient(
   host: string,
-  settings: EdgeContext['settings'],
+  settings: Host['settings'],
   waiting: TunnelConnections<Connection>,
 ): Client {
   return createOrigin({

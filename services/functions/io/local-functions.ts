@@ -4,8 +4,8 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
-import { createOriginRules } from '../../../daemon/http/origins.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
+import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import { openSqliteStore } from '../../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../cache/replicated-values.ts'
 import { siteFiles } from '../../site-files.ts'
@@ -13,7 +13,7 @@ import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
 import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
-import { type FunctionSources, openFunctions } from './run-functions.ts'
+import { type FunctionSources, runFunctions } from './run-functions.ts'
 import { readSecretFile } from './secret-file.ts'
 
 const self = 'this'
@@ -43,7 +43,7 @@ export async function openLocalFunctions(
     edgesOf: () => [self],
     ask: async () => ({}),
   })
-  return openFunctions({
+  return runFunctions({
     ...context,
     files: siteFiles(async cid => {
       const block = await getBlock(cid)

@@ -6,20 +6,19 @@ import { realClock } from '../../../base/io/clock.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { integerBelow } from '../../../base/random.ts'
-import type { EdgeContext } from '../../../daemon/edge-context.ts'
-import type { LiveEdge } from '../../../daemon/live-edges.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import { collect, noBody } from '../../../edge/semantics/body.ts'
 import { fieldValue, type Handler } from '../../../edge/semantics/message.ts'
+import type { Host, Peer } from '../../host.ts'
 import { createResultCheck } from '../compare-responses.ts'
 import { passedField } from './forward-to-edge.ts'
 
 export interface ResultCheckSources {
   /** The other edges of a site. */
-  readonly edgesOf: (label: string) => readonly LiveEdge[]
+  readonly edgesOf: (label: string) => readonly Peer[]
   readonly sentBy: (label: string) => number
   /** Another edge answered wrongly. */
-  readonly onWrong: (edge: LiveEdge) => void
+  readonly onWrong: (edge: Peer) => void
 }
 
 /** One request in this many. Each costs the site three more. */
@@ -28,7 +27,7 @@ const bytesMax = 64 * 1024
 const answerMs = 10_000
 
 export function withResultCheck(
-  { settings, log, meter, stack }: EdgeContext,
+  { settings, log, meter, stack }: Host,
   functions: SiteFunctions,
   { edgesOf, sentBy, onWrong }: ResultCheckSources,
 ): SiteFunctions {
@@ -36,7 +35,7 @@ export function withResultCheck(
   const client = createHttpClient({ connectionsMax: 1 })
   stack.defer(async () => client.close())
   const hostOf = (label: string): string => `${label}.${settings['edge.suffix']}`
-  const check = createResultCheck<LiveEdge>({
+  const check = createResultCheck<Peer>({
     clock: realClock,
     sentBy,
     isSampled: () => integerBelow(realRandom, sampleOf) === 0,

@@ -6,17 +6,19 @@ import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Meter } from '../../../base/meter.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import type { OriginRules } from '../../../daemon/http/origins.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin, loadClient } from '../../../edge/io/origin/origin-client.ts'
+import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
+import { spaceOf } from '../../cache/value-spaces.ts'
+import type { SiteFiles } from '../../site-files.ts'
 import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
 import { type KeyValues, keysBelow, keyValueBinding } from '../key-value-binding.ts'
-import { loadProgram, ProgramTable, type SiteFiles, startCpuMs, withSecretValues } from '../load-program.ts'
+import { loadProgram, ProgramTable, startCpuMs, withSecretValues } from '../load-program.ts'
 import type { SecretValues } from '../options-file.ts'
 import { createOutbound } from '../outbound-fetch.ts'
 import { type FunctionSite, type Lease, ProcessPool } from '../process-pool.ts'
@@ -77,7 +79,7 @@ const reserveRequests = 20
 /** Resident memory of workerd without any code: 61 MB. */
 const runtimeBytes = 96 * 1024 * 1024
 
-export function openFunctions(sources: FunctionSources): SiteFunctions {
+export function runFunctions(sources: FunctionSources): SiteFunctions {
   const { stack, files } = sources
   const tables = new LRUCache<string, ProgramTable | 'none'>({ max: sitesMax, maxSize: programBytesMax })
   const load = async (root: string, signal: AbortSignal): Promise<ProgramTable | undefined> => {
@@ -319,9 +321,6 @@ interface ProcessSources {
   readonly programOf: (root: string) => Promise<ProgramTable['program']>
 }
 
-/** Cached responses are apart from the keys of a site. No label has a space. */
-const endingOfResponses = ' responses'
-
 function openPool(
   { settings, meter, log, keysOf, rules, use, onLog, onSent }: FunctionSources,
   { pipeline, sandbox, programOf }: ProcessSources,
@@ -350,7 +349,7 @@ function openPool(
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         kv: keysFor(),
-        cache: counted(cacheBinding(responses, keysOf(label + endingOfResponses), label, Date.now)),
+        cache: counted(cacheBinding(responses, keysOf(spaceOf(label, 'responses')), label, Date.now)),
         assets: counted(assetsOf(pipeline, `${label}.${settings['edge.suffix']}`, Date.now)),
         internet: counted(internet),
       },

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import type { Network } from '../../../daemon/live-network.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import type { Application } from '../application.ts'
 import type { InstanceState } from '../placement.ts'
@@ -41,7 +40,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   const requests: string[] = []
   const options: AppOriginOptions = {
     settings: settingsFrom([]),
-    network: { members: () => [], overlay: { peer: 'self', rttMs: () => -1 } } as unknown as Network,
+    peers: { members: () => [], self: 'self', rttMs: () => -1 },
     find: async name =>
       name === 'myapp'
         ? { root: 'r', application: { machines: ['gone', 'self'] } as unknown as Application }

@@ -3,9 +3,9 @@
 import { appsPath } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import type { Network } from '../../../daemon/live-network.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
+import type { Peers } from '../../host.ts'
 import { type ChannelKeys, requestChannel } from '../../io/secure-channel.ts'
 import { connectChannel } from '../../io/secure-socket.ts'
 import type { FindApplication } from '../applications.ts'
@@ -13,7 +13,7 @@ import type { InstanceStates } from '../instance-states.ts'
 
 export interface AppOriginOptions {
   readonly settings: Settings
-  readonly network: Pick<Network, 'members' | 'overlay'>
+  readonly peers: Pick<Peers, 'self' | 'members' | 'rttMs'>
   readonly find: FindApplication
   readonly states: InstanceStates
   readonly keys: ChannelKeys
@@ -27,10 +27,10 @@ type Client = ReturnType<typeof createOrigin>
 
 /** An origin whose requests go to a healthy machine. Without one, they fail at once and may be tried again at once. */
 export function createAppOrigin(name: string, options: AppOriginOptions): Client {
-  const { network, find, states } = options
+  const { peers, find, states } = options
   const clients = new Map<string, Client>()
   const clientFor = (peer: string): Client => {
-    const socket = peer === network.overlay.peer ? options.socketOf(name) : ''
+    const socket = peer === peers.self ? options.socketOf(name) : ''
     const key = `${peer} ${socket}`
     let client = clients.get(key)
     if (client === undefined) clients.set(key, (client = openClient(name, peer, socket, options)))
@@ -38,7 +38,7 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
   }
   let turn = 0
   const distance = (peer: string): number =>
-    peer === network.overlay.peer ? 0 : (network.overlay.rttMs(peer) ?? Number.MAX_VALUE)
+    peer === peers.self ? 0 : (peers.rttMs(peer) ?? Number.MAX_VALUE)
   return {
     name: `app:${name}`,
     async request(request) {
@@ -84,15 +84,15 @@ function openClient(
   socket: string | undefined,
   options: AppOriginOptions,
 ): Client {
-  const { settings, network, keys } = options
+  const { settings, peers, keys } = options
   const connectMs = settings['origin.connectMs']
   const times = { connectMs, headMs: settings['origin.headMs'], idleMs: settings['origin.idleMs'] }
   const common = { url: `http://${name}`, ...times }
-  if (peer === network.overlay.peer) return createOrigin({ ...common, socketPath: socket ?? '/nonexistent' })
+  if (peer === peers.self) return createOrigin({ ...common, socketPath: socket ?? '/nonexistent' })
   return createOrigin({
     ...common,
     async connect() {
-      const edge = network.members().find(one => one.peer === peer)
+      const edge = peers.members().find(one => one.peer === peer)
       if (edge === undefined) throw new Fault('net/unreachable', 'the machine has just left')
       const { authorization, key } = requestChannel(keys, peer, name)
       const path = `${appsPath}/${name}/connection`

@@ -29,7 +29,7 @@ test('other edges see the newest offer only, also after the process was killed',
     withdraw: async (key: string) => void published.delete(key),
   } as unknown as Records
   const open = () =>
-    createOfferPublication({ records, peer: 'self' }, folder, error => assert.fail(error as Error))
+    createOfferPublication({ records, self: 'self' }, folder, error => assert.fail(error as Error))
   const first = open()
   first.publish(offer)
   first.publish(busy)

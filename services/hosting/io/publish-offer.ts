@@ -3,13 +3,12 @@
 // The key of an offer changes with what is free. It is kept in a file, so that a process that starts again can withdraw
 // the offer of the one before.
 
-import { mkdir, rm } from 'node:fs/promises'
+import { access, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import type { Overlay } from '../../../daemon/overlay/overlay.ts'
 import {
   earlierKey,
   encodeEarlierOffer,
@@ -18,6 +17,7 @@ import {
   offerKey,
 } from '../../../overlay/offers/offer.ts'
 import { type PriceName, parsePrices } from '../../../registry-contract/payments/prices.ts'
+import type { Peers } from '../../host.ts'
 import { imageArchitecture } from '../placement.ts'
 
 export interface OfferPublication {
@@ -31,7 +31,7 @@ const ttlMs = 60 * 60_000
 const nothing = { processors: 0, memoryBytes: 0, cpuHourInxt: 0, gbMonthInxt: 0 }
 
 export function createOfferPublication(
-  { records, peer }: Pick<Overlay, 'records' | 'peer'>,
+  { records, self: peer }: Pick<Peers, 'records' | 'self'>,
   folder: string,
   onError: (error: unknown) => void,
 ): OfferPublication {
@@ -65,6 +65,17 @@ export function createOfferPublication(
     withdraw: () => change(undefined),
     settled: () => last,
   }
+}
+
+/** Withdraws the offer of an earlier run, and deletes `folder`. */
+export async function removeOffer(peers: Peers, folder: string): Promise<void> {
+  const isUsed = await access(folder).then(
+    () => true,
+    () => false,
+  )
+  if (!isUsed) return
+  await createOfferPublication(peers, folder, () => {}).withdraw()
+  await rm(folder, { recursive: true, force: true })
 }
 
 /** All of an offer but what is free. */

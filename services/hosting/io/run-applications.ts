@@ -9,8 +9,8 @@ import type { AppResponse } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { startInterval } from '../../../daemon/io/interval.ts'
 import { isApplicationName, needsOf, volumesOf } from '../application.ts'
 import type { FindApplication, PublishedApplication } from '../applications.ts'
 import type { Autoscaling } from '../autoscaling.ts'
@@ -23,7 +23,7 @@ import { type ExecuteResult, openPodman, type Podman } from './podman.ts'
 import type { Volumes } from './replicate-volumes.ts'
 import { type Instance, startInstance } from './run-application.ts'
 
-export interface HostOptions extends Omit<VolumeContext, 'volumes'> {
+export interface RunnerOptions extends Omit<VolumeContext, 'volumes'> {
   readonly settings: Settings
   readonly stack: AsyncDisposableStack
   readonly folder: string
@@ -39,10 +39,10 @@ export interface HostOptions extends Omit<VolumeContext, 'volumes'> {
   readonly onLine: (name: string, stream: string, text: string) => void
   readonly onUsage: (name: string, unit: 'cpu-ms' | 'byte-hours', amount: number) => void
   /** Free processors or memory have changed. */
-  readonly onFree: (free: ReturnType<Host['free']>) => void
+  readonly onFree: (free: ReturnType<Runner['free']>) => void
 }
 
-export interface Host {
+export interface Runner {
   answer(name: string): AppResponse
   /** A copy of a volume. Fault content/missing. */
   readVolume: Volumes['read']
@@ -98,7 +98,7 @@ const startMs = 120_000
 const namesMax = 1000
 
 /** Containers of an earlier run are removed first. Faults tool/missing, app/failed. */
-export async function openHost(options: HostOptions): Promise<Host> {
+export async function openRunner(options: RunnerOptions): Promise<Runner> {
   const { settings, log, stack, folder } = options
   // Sockets of an earlier run would keep the same application from starting.
   await rm(join(folder, 'sockets'), { recursive: true, force: true })
@@ -187,7 +187,7 @@ function answerOf(one: Hosted = nothing, visitors: AppResponse['visitors'] = {})
   return { state: 'none', root, why }
 }
 
-function freeOf(settings: Settings, hosted: ReadonlyMap<string, Hosted>): ReturnType<Host['free']> {
+function freeOf(settings: Settings, hosted: ReadonlyMap<string, Hosted>): ReturnType<Runner['free']> {
   const used = [...hosted.values()].flatMap(({ running, starting }) =>
     [running, starting].flatMap(one => (one === undefined ? [] : [needsOf(one.application)])),
   )
@@ -206,16 +206,16 @@ function execute(
   running: Hosted['running'],
   service: string,
   command: readonly string[],
-): ReturnType<Host['execute']> {
+): ReturnType<Runner['execute']> {
   if (running === undefined) throw new Fault('app/failed', `${name} does not run here`)
   const found = running.application.services.find(one => service === '' || one.name === service)
   if (found === undefined) throw new Fault('input/invalid', `${name} has no service ${service}`)
   return podman.execute(running.pod, found.name, command)
 }
 
-interface Context extends HostOptions, VolumeContext {
+interface Context extends RunnerOptions, VolumeContext {
   readonly podman: Podman
-  readonly free: Host['free']
+  readonly free: Runner['free']
   readonly save: () => Promise<void>
   /** An image that no container uses yet must not be removed. */
   readonly exclusively: <T>(action: () => Promise<T>) => Promise<T>

@@ -3,10 +3,10 @@
 //
 // Only one write runs at a time. Changes during a write cause one more write.
 
-import { isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
-import { readJson, writeWhole } from '../../base/io/file.ts'
-import type { Log } from '../../base/io/log.ts'
+import { isFault } from '../fault.ts'
+import { realClock } from './clock.ts'
+import { readJson, writeWhole } from './file.ts'
+import type { Log } from './log.ts'
 
 /** Maximum age of the file when only times have changed. */
 const maxAgeMs = 600_000

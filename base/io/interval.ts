@@ -1,6 +1,6 @@
 // Repeated background work: never two runs at once, and none after the end.
 
-import { type Clock, realClock } from '../../base/io/clock.ts'
+import { type Clock, realClock } from './clock.ts'
 
 /**
  * Runs `action` every `everyMs`, counted from the end of the last run; a function is called before each pause. The

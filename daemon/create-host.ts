@@ -1,0 +1,150 @@
+// Implements the `Host` of services (services/host.ts) with the parts of a running edge.
+
+import { join } from 'node:path'
+import { isFault } from '../base/fault.ts'
+import { realClock } from '../base/io/clock.ts'
+import { startInterval } from '../base/io/interval.ts'
+import { openStateFile } from '../base/io/state-file.ts'
+import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
+import { distanceMs } from '../overlay/coordinates/coordinate.ts'
+import { publicKeyOf } from '../overlay/peer-id.ts'
+import { createVerify } from '../overlay/signature.ts'
+import type { Zone } from '../resolver/zone/zone.ts'
+import type { Host, HostedSites, Peers } from '../services/host.ts'
+import { SiteLogs } from '../services/site-logs.ts'
+import type { ContentPart } from './content/content.ts'
+import { providerOf } from './content/find-providers.ts'
+import { createEdgeAuthorization, labelBelow } from './dns/edge-authorization.ts'
+import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
+import type { EdgeEvents } from './edge-events.ts'
+import { createClientLimits } from './http/api-rate-limits.ts'
+import { createGrantCheck } from './http/check-grant.ts'
+import type { Network } from './live-network.ts'
+import type { PaymentPart } from './payments/payments.ts'
+import type { Reputation } from './reputation/reputation.ts'
+import type { AdmittedTo } from './selection/admitted-edges.ts'
+import type { EdgeSelector } from './selection/select-edges.ts'
+
+export interface HostParts {
+  readonly events: EdgeEvents
+  readonly network: Network
+  readonly content: ContentPart
+  readonly reputation: Reputation
+  readonly clients: EdgeSelector
+  readonly payments: PaymentPart
+  readonly certificates: Host['certificates']
+  readonly origins: OriginRules
+  /** Returns the site that a domain is bound to. */
+  readonly labelOf: (host: string) => string | undefined
+  /** Returns the zones that DNS answers from. */
+  readonly zones: () => readonly Zone[]
+  /** Whether the owner's zone for a host is not served yet. */
+  readonly isPending: (host: string) => boolean
+  readonly admittedTo: AdmittedTo
+  readonly countryOf: Peers['countryOf']
+}
+
+export function createHost(context: ServiceContext, parts: HostParts): Host {
+  const { settings, folder, log, stack } = context
+  const sites = createSites(settings['edge.suffix'], parts)
+  const limits = createClientLimits(realClock.now)
+  return {
+    ...context,
+    addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
+    clock: realClock,
+    date: Date.now,
+    every(intervalMs, what, task) {
+      stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))
+    },
+    openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
+    sites,
+    peers: createPeers(parts),
+    callers: {
+      granted: createGrantCheck({ publishersOf: sites.publishersOf, now: Date.now }, limits),
+      countSignature: limits.countSignature,
+    },
+    origins: parts.origins,
+    certificates: parts.certificates,
+  }
+}
+
+function createSites(suffix: string, parts: HostParts): HostedSites {
+  const { events, network, content, payments, zones } = parts
+  const isNamedInDns = createEdgeAuthorization(zones, () => true)
+  const edgesOf = (label: string) =>
+    network.liveEdges().filter(edge => isNamedInDns(`${label}.${suffix}`, edge))
+  return {
+    ownerOf: label => network.name(label)?.owner,
+    publishersOf(label) {
+      const name = network.name(label)
+      return name && [name.owner, name.delegate]
+    },
+    rootOf(label) {
+      const name = network.name(label)
+      return name && network.rootOf(name)
+    },
+    labelOf: host => parts.labelOf(host) ?? labelBelow(suffix, host),
+    isUnpaid(label) {
+      const name = network.name(label)
+      return name !== undefined && payments.isRefused(name.owner)
+    },
+    edgesOf,
+    trustedEdgesOf(label) {
+      if (parts.isPending(`${label}.${suffix}`)) return []
+      const admitted = parts.admittedTo(label)
+      return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
+    },
+    getBlock: (cid, root, signal) => content.blocks.get(cid, { root, ...(signal && { signal }) }),
+    logs: new SiteLogs(),
+    onChange: action => void events.on('chain', ({ labels }) => action(labels)),
+    onZoneReplaced(action) {
+      events.on('zone', (label, before) => {
+        const formerZones = before === undefined ? [] : [before]
+        const wasNamed = createEdgeAuthorization(
+          () => formerZones,
+          () => true,
+        )
+        const formerEdges = network.liveEdges().filter(edge => wasNamed(`${label}.${suffix}`, edge))
+        action(label, formerEdges)
+      })
+    },
+    zonesVersion: zones,
+  }
+}
+
+function createPeers({ network, content, reputation, clients, countryOf }: HostParts): Peers {
+  const { overlay } = network
+  const verify = createVerify()
+  return {
+    self: overlay.peer,
+    live: network.liveEdges,
+    members: network.members,
+    onChange: network.onChange,
+    nearest: network.nearest,
+    responsibleFor: network.responsibleEdges,
+    rttMs: (peer, client) =>
+      client === undefined ? overlay.rttMs(peer) : clients.describe(client).distanceTo(peer).rttMs,
+    rttBetweenMs(from, to) {
+      if (from === to) return 0
+      const [a, b] = [overlay.coordinateOf(from), overlay.coordinateOf(to)]
+      return a && b && distanceMs(a.base.point, b.base.point)
+    },
+    countryOf,
+    scoreOf: peer => reputation.of(peer).score,
+    reportWrongData: peer => reputation.observe(peer, 'wrong-data'),
+    sign: overlay.sign,
+    verify(peer, bytes, signature) {
+      try {
+        return verify(publicKeyOf(peer), bytes, signature)
+      } catch (error) {
+        if (isFault(error)) return false
+        throw error
+      }
+    },
+    seal: overlay.seal,
+    open: overlay.openSealed,
+    records: overlay.records,
+    download: (from, cid, bytesMax, signal) =>
+      content.gateway.get(providerOf(from, overlay.rttMs(from.peer)), { cid, root: cid, bytesMax, signal }),
+  }
+}

@@ -1,0 +1,70 @@
+// Decides which servers an edge contacts for a site: as an origin, or for a request of a function or an application.
+
+import { createGuard, type Guard } from './public-address.ts'
+
+export interface OriginPolicy {
+  /** Names under this suffix are no origins. */
+  readonly suffix: string
+  /** Whether a host is a domain of a site of this network. */
+  readonly isSite: (host: string) => boolean
+  /** Whether an address belongs to an edge of this network. */
+  readonly isOurs: (address: string) => boolean
+}
+
+export interface OriginRules {
+  readonly guard: Guard
+  /** Returns why this edge does not contact an origin, or undefined if it does. */
+  readonly refuses: (origin: string) => string | undefined
+}
+
+interface Configured {
+  readonly settings: Readonly<Record<'origin.ports' | 'origin.privateNetworks', string>>
+  readonly onReload: (apply: () => void) => void
+}
+
+/** Throws Fault config/invalid for invalid networks and ports. */
+export function createOriginRules(
+  { settings, onReload }: Configured,
+  { suffix, isSite, isOurs }: OriginPolicy,
+): OriginRules {
+  const createPolicy = () => {
+    const spans = listed(settings['origin.ports']).map(span => span.split('-').map(Number))
+    return {
+      guard: createGuard({ allowed: listed(settings['origin.privateNetworks']), isOurs }),
+      isOpen: (port: number): boolean => spans.some(([from, to = from]) => from! <= port && port <= to!),
+    }
+  }
+  let policy = createPolicy()
+  onReload(() => {
+    policy = createPolicy()
+  })
+  return {
+    guard: {
+      resolve: host => policy.guard.resolve(host),
+      permits: address => policy.guard.permits(address),
+    },
+    refuses(text) {
+      const { hostname, port, protocol } = new URL(text)
+      const host = hostname.replace(/\.$/, '')
+      if (host === suffix || host.endsWith(`.${suffix}`) || isSite(host)) return 'it belongs to this network'
+      return policy.isOpen(Number(port) || (protocol === 'https:' ? 443 : 80))
+        ? undefined
+        : 'its port is not allowed'
+    },
+  }
+}
+
+/** Returns the timeouts of a client for origins. */
+export function originTimeouts(
+  settings: Readonly<Record<`origin.${'connect' | 'head' | 'idle'}Ms`, number>>,
+): { readonly connectMs: number; readonly headMs: number; readonly idleMs: number } {
+  return {
+    connectMs: settings['origin.connectMs'],
+    headMs: settings['origin.headMs'],
+    idleMs: settings['origin.idleMs'],
+  }
+}
+
+function listed(text: string): string[] {
+  return text === '' ? [] : text.split(',')
+}

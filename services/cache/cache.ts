@@ -1,0 +1,81 @@
+// The key-value store of sites: where an edge stores values, which edges may read them, and the Redis port.
+
+import type { Host, Peer, Service } from '../host.ts'
+import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
+import type { Question } from './edge-messages.ts'
+import { formatIncomplete, parseIncomplete } from './former-edges.ts'
+import { openRedis } from './io/open-redis-server.ts'
+import { openValueStore } from './io/open-value-store.ts'
+import { createValueExchange } from './io/value-exchange.ts'
+import { ReplicatedValues } from './replicated-values.ts'
+import { isSpaceOf, labelOfSpace, spaceOf } from './value-spaces.ts'
+import type { ValueStore } from './value-store.ts'
+
+export interface Cache extends Service {
+  /** The values at this edge. */
+  readonly store: ValueStore
+  /** The values at all edges of a site. */
+  readonly values: ReplicatedValues
+}
+
+/** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
+export async function openCache(host: Host, protect: (store: ValueStore) => ValueStore): Promise<Cache> {
+  const { sites, peers, stack, log } = host
+  const store = protect(await openValueStore(host))
+  const edgesOf = (space: string): string[] =>
+    idsOf((isSpaceOf('secrets', space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
+  const exchange = createValueExchange(
+    host,
+    (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
+    question => values.answer(question),
+  )
+  const formerHomes = await host.openStateFile('former-homes.json', {
+    parse: parseIncomplete,
+    text: () => formatIncomplete(values.incompleteSites()),
+  })
+  const values: ReplicatedValues = new ReplicatedValues({
+    formerHomes: { restored: formerHomes.restored, onChange: formerHomes.write },
+    store,
+    self: peers.self,
+    now: host.date,
+    edgesOf,
+    rttMs: peers.rttMs,
+    onReplaced: () => copies.changed(),
+    ask: exchange.ask,
+  })
+  stack.defer(() => formerHomes.close())
+  const onBug = (err: unknown): void => log.error({ err }, 'copying the values of sites failed')
+  const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewHomes(), onBug))
+  followHomes(host, values, copies)
+  await openRedis(host, values)
+  return { store, values, routes: exchange.routes }
+}
+
+const idsOf = (edges: readonly Peer[]): string[] => edges.map(({ peer }) => peer)
+
+/**
+ * An edge that the owner no longer admits may still give its secrets to the edges that replace it. It cannot invent
+ * secrets, because they are signed, and these questions reveal none.
+ */
+export function mayHandOver(space: string, kind: Question['kind']): boolean {
+  return isSpaceOf('secrets', space) && (kind === 'put' || kind === 'list')
+}
+
+/** The homes of a site change when edges come and go, and when its owner admits other edges. */
+function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
+  const { sites, peers } = host
+  peers.onChange(() => copies.changed())
+  sites.onZoneReplaced((label, formerEdges) => {
+    for (const space of [spaceOf(label), spaceOf(label, 'schedules')])
+      values.admissionChanged(space, idsOf(formerEdges))
+    copies.changed()
+  })
+  // A zone is fetched and validated some time after the chain has named it.
+  let known = sites.zonesVersion()
+  host.every(copyDelayMs, 'following the zones of sites', async () => {
+    const before = known
+    known = sites.zonesVersion()
+    if (known !== before) copies.changed()
+  })
+  copies.changed()
+}

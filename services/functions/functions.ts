@@ -1,0 +1,84 @@
+// Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
+
+import { LRUCache } from 'lru-cache'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Cache } from '../cache/cache.ts'
+import { answerMs } from '../cache/io/value-exchange.ts'
+import type { Host, Peer, Service } from '../host.ts'
+import { siteFiles } from '../site-files.ts'
+import { createOtherEdges } from './io/forward-to-edge.ts'
+import { withResultCheck } from './io/repeat-at-other-edge.ts'
+import { runFunctions } from './io/run-functions.ts'
+import { followPublications } from './published-schedules.ts'
+import { scheduleStore } from './schedule-store.ts'
+import { createSecretRoutes, type SecretRouteOptions } from './secret-route.ts'
+import { keysOf } from './site-key-values.ts'
+import { secretsPurpose } from './site-secret.ts'
+import { createSecretCheck, createSiteSecrets, type SiteSecrets } from './site-secrets.ts'
+
+/** An edge without functions considers this many others for a request. */
+const edgesMax = 8
+const sitesMax = 10_000
+
+export function openFunctions(host: Host, { store, values }: Cache): Service {
+  const { settings, stack, sites, peers, clock, date, log } = host
+  const othersOf = (label: string): readonly Peer[] =>
+    sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
+  const others = createOtherEdges({
+    edgesOf: label => peers.nearest(othersOf(label), edgesMax),
+    now: date,
+    connectMs: answerMs,
+    headMs: settings['functions.answerMs'],
+    idleMs: settings['origin.idleMs'],
+  })
+  stack.defer(others.close)
+  const files = siteFiles(sites.getBlock)
+  const secrets = createSiteSecrets(values, createSecretCheck(sites.ownerOf), date)
+  const schedules = scheduleStore(values, store, date)
+  const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
+  sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
+  const sent = new LRUCache<string, number>({ max: sitesMax })
+  const functions = runFunctions({
+    ...host,
+    files,
+    rootOf: sites.rootOf,
+    schedules,
+    ownerOf: label => sites.ownerOf(label) ?? label,
+    secretsOf: secrets.of,
+    keysOf: space => keysOf(values, space),
+    elsewhere: others.request,
+    onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
+    rules: host.origins,
+    use: usage => host.usage.add({ service: 'functions', ...usage }),
+    onLog: (label, line) => sites.logs.add(label, { at: date(), ...line }),
+  })
+  return {
+    functions: withResultCheck(host, functions, {
+      edgesOf: othersOf,
+      sentBy: label => sent.get(label) ?? 0,
+      onWrong: ({ peer }) => peers.reportWrongData(peer),
+    }),
+    routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.callers),
+  }
+}
+
+/** An owner sends a secret to one edge, encrypted for that edge, which passes it on to the others. */
+function sealedSecrets({ sites, peers }: Host, secrets: SiteSecrets): SecretRouteOptions['secrets'] {
+  return {
+    list: secrets.list,
+    async set(label, box) {
+      if (!sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self))
+        throw new Fault('publish/refused', `the owner of ${label} does not admit this edge`)
+      await secrets.set(label, parseJson(fromUtf8(peers.open(box, secretsPurpose)) ?? ''))
+    },
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

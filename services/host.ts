@@ -1,0 +1,152 @@
+// The interface between an edge and its services. A service is a function that takes a `Host` and returns a `Service`.
+// daemon/create-host.ts implements the `Host`, and daemon/services.ts lists the services.
+
+import type { CID } from 'multiformats/cid'
+import type { Clock } from '../base/io/clock.ts'
+import type { Log } from '../base/io/log.ts'
+import type { StateCodec, StateFile } from '../base/io/state-file.ts'
+import type { Meter } from '../base/meter.ts'
+import type { UsageLog } from '../base/usage.ts'
+import type { Settings } from '../config/all-settings.ts'
+import type { RouteRequest, Routes, SiteFunctions } from '../edge/dependencies.ts'
+import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
+import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
+import type { Origin } from '../edge/proxy/origin-messages.ts'
+import type { Certificates } from '../edge/tls/certificate-source.ts'
+import type { PeerId } from '../overlay/peer-id.ts'
+import type { Records } from '../overlay/records/records.ts'
+import type { Sign } from '../overlay/signature.ts'
+import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
+import type { Grant } from '../registry-contract/signed/upload-grant.ts'
+import type { Respond } from '../resolver/authoritative/responder.ts'
+import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
+import type { Names } from '../resolver/zone/registered-names.ts'
+import type { Zone } from '../resolver/zone/zone.ts'
+import type { SiteLogs } from './site-logs.ts'
+
+/** What an edge offers to its services. */
+export interface Host {
+  /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
+  readonly settings: Settings
+  onReload(apply: () => void): void
+  /** The data folder of the edge. */
+  readonly folder: string
+  /** The IP addresses that the edge announces, and those at which it listens. */
+  readonly addresses: { readonly announced: readonly string[]; readonly listening: readonly string[] }
+  readonly log: Log
+  readonly meter: Meter
+  readonly usage: UsageLog
+  /** A monotonic clock, for timeouts and intervals. */
+  readonly clock: Clock
+  /** Returns the system time in ms since the epoch, for dates that other machines read. */
+  date(): number
+  /** The edge unwinds this stack when it stops. */
+  readonly stack: AsyncDisposableStack
+  /** Repeats `task` until the edge stops. Runs never overlap. An error is logged as "`what` failed". */
+  every(intervalMs: number, what: string, task: () => Promise<void>): void
+  /** Opens the file `name` in the data folder. */
+  openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
+  readonly sites: HostedSites
+  readonly peers: Peers
+  readonly callers: Callers
+  readonly origins: OriginRules
+  /** Undefined if HTTPS is off. */
+  readonly certificates: Certificates | undefined
+}
+
+/** What a service adds to an edge. Every service may have routes; each other member belongs to one service. */
+export interface Service {
+  readonly routes?: Routes
+  readonly functions?: SiteFunctions
+  /** Opens the origin that a rule such as `/api/* app:myapp` names. */
+  readonly application?: (name: string) => Origin & { close(): Promise<void> }
+  readonly tunnels?: {
+    readonly find: FindTunnelledService
+    /** Returns the site that pays for the traffic of a host. */
+    readonly siteOf: (host: string) => string | undefined
+  }
+  readonly dns?: {
+    /** Finds the records below a site that has no zone of its own. */
+    readonly records: NonNullable<Names['service']>
+    /** Adds zones to those of the edge. Both functions return the same array until a zone changes. */
+    withZones(zones: () => readonly Zone[], names: Names): () => readonly Zone[]
+    /** Sees every query before the edge does. */
+    wrap(respond: Respond): Respond
+  }
+}
+
+/** The registered names. Addresses of accounts are in lower case. An expired name counts as unregistered. */
+export interface HostedSites {
+  ownerOf(label: string): string | undefined
+  /** Returns the accounts that may change the content of a name. */
+  publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
+  /** Returns the CID of the published version. */
+  rootOf(label: string): string | undefined
+  /** Returns the site of a host below the suffix, or of a bound domain. */
+  labelOf(host: string): string | undefined
+  /** Whether the owner of a name owes this edge too much. */
+  isUnpaid(label: string): boolean
+  /** Returns the live edges that DNS may name for a site. */
+  edgesOf(label: string): readonly Peer[]
+  /** Returns the edges that may hold the secrets of a site. There are none until the owner's zone is known. */
+  trustedEdgesOf(label: string): readonly Peer[]
+  /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
+  getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
+  /** The output of functions and applications, which `inxt logs` reads. */
+  readonly logs: SiteLogs
+  /** Calls `action` with the names whose entry on chain has changed. */
+  onChange(action: (labels: Iterable<string>) => void): void
+  /** Calls `action` when the owner's zone was replaced, with the live edges that the former zone admitted. */
+  onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
+  /** Returns the same object until any zone changes. */
+  zonesVersion(): object
+}
+
+/** A registered edge that is alive. */
+export interface Peer extends EdgeEntry {
+  readonly peer: PeerId
+}
+
+/** The edges of the network, this one included. */
+export interface Peers {
+  readonly self: PeerId
+  /** Returns the edges that serve visitors. The array is the same until something changes. */
+  live(): readonly Peer[]
+  /** Returns `live()`, and also the edges with closed ports or a bad reputation. */
+  members(): readonly Peer[]
+  /** Calls `action` when edges or names have changed. */
+  onChange(action: () => void): void
+  /** Sorts by the round trip from here. Edges with a similar round trip alternate. */
+  nearest(edges: readonly Peer[], countMax: number): readonly Peer[]
+  /** Returns the edges that must store the version `root`. */
+  responsibleFor(root: string, countMax: number): readonly Peer[]
+  /** Returns the round trip from `client`, or else from this edge. Undefined if it is unknown. */
+  rttMs(peer: PeerId, client?: ClientPrefix): number | undefined
+  /** Predicts the round trip between any two edges. */
+  rttBetweenMs(from: PeerId, to: PeerId): number | undefined
+  countryOf(peer: PeerId): string | undefined
+  /** Returns the reputation, from 0 to 1. */
+  scoreOf(peer: PeerId): number
+  /** Lowers the reputation of an edge that sent a wrong response. */
+  reportWrongData(peer: PeerId): void
+  /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
+  readonly sign: Sign
+  /** Returns false also for a malformed peer id. It does not check that the peer is a member. */
+  verify(peer: PeerId, bytes: Uint8Array, signature: Uint8Array): boolean
+  /** Encrypts a message that only `to` can open, and only for the same `purpose`. */
+  seal(to: PeerId, plaintext: Uint8Array, purpose: string): Uint8Array
+  /** Opens a message that was sealed for this edge. Fault bytes/malformed. */
+  open(box: Uint8Array, purpose: string): Uint8Array
+  /** The records of the P-Grid. */
+  readonly records: Records
+  /** Requests one block from one edge, without storing it. Faults: content/*, net/unreachable. */
+  download(from: Peer, cid: CID, bytesMax: number, signal: AbortSignal): Promise<Uint8Array>
+}
+
+/** Checks who sent a request to a route. */
+export interface Callers {
+  /** Returns the grant that the owner or the delegate of a name signed. Faults: publish/refused, net/limited. */
+  granted(request: RouteRequest): { readonly grant: Grant }
+  /** Call this before checking a signature. Fault net/limited if the client sends too many. */
+  countSignature(client: string): void
+}

@@ -1,0 +1,141 @@
+// Applications in containers at an edge: its offer, the applications that it runs, and the way to those of others.
+//
+//   site: /api/* app:myapp ─► origin of myapp ─┬─► container on this machine
+//                                              └─► another edge ─► its container
+
+import { join } from 'node:path'
+import { machinesPath } from '../../base/api/hosting.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import type { Route } from '../../edge/dependencies.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { createGuard, lookupBy } from '../../edge/io/origin/public-address.ts'
+import type { Host, Service } from '../host.ts'
+import type { ChannelKeys } from '../io/secure-channel.ts'
+import { siteFiles } from '../site-files.ts'
+import { createApplications } from './applications.ts'
+import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
+import { commandRoute } from './command-route.ts'
+import { createInstanceStates } from './instance-states.ts'
+import { createAppOrigin } from './io/app-origin.ts'
+import { exportFolder } from './io/export-folder.ts'
+import type { Internet } from './io/internet-proxy.ts'
+import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
+import type { Runner, RunnerOptions } from './io/run-applications.ts'
+import { startMeasuring } from './measure-machines.ts'
+
+const imageFilesMax = 2000
+
+export async function openHosting(host: Host): Promise<Service> {
+  const { settings, log, usage, sites, peers, clock, date } = host
+  const folder = join(host.folder, 'hosting')
+  const find = createApplications(sites, siteFiles(sites.getBlock))
+  let runner: Runner | undefined
+  const states = createInstanceStates(host, name => runner?.answer(name) ?? notHere)
+  if (settings['hosting.run'] === 'on')
+    runner = await offerMachine(host, { find, folder, states: () => states })
+  else
+    void removeOffer(peers, folder).catch(err =>
+      log.warn({ err }, 'the images of applications could not be deleted'),
+    )
+  const measured = startMeasuring(host)
+  const keys: ChannelKeys = {
+    ...peers,
+    now: date,
+    verify: (peer, bytes, signature) =>
+      peers.members().some(edge => edge.peer === peer) && peers.verify(peer, bytes, signature),
+  }
+  return {
+    routes: {
+      [`GET ${machinesPath}`]: lazily(async () => {
+        const { createMachinesRoute } = await import('./machines-route.ts')
+        return createMachinesRoute(host, measured)
+      }),
+      ...appRoutes(() => runner, keys),
+      ...applicationRoute(peers, find, states),
+      ...commandRoute({
+        self: peers.self,
+        date,
+        now: clock.now,
+        publishersOf: sites.publishersOf,
+        async execute(name, service, command) {
+          if (runner !== undefined) return runner.execute(name, service, command)
+          throw new Fault('app/failed', notHere.why)
+        },
+      }),
+    },
+    application: name =>
+      createAppOrigin(name, {
+        settings,
+        peers,
+        find,
+        states,
+        keys,
+        socketOf: one => runner?.socketOf(one),
+        onRequest(site, machine) {
+          usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })
+          if (machine === peers.self) runner?.visited(site, machine)
+        },
+      }),
+  }
+}
+
+/** A route whose code is loaded with the first request. */
+function lazily(load: () => Promise<Route>): Route {
+  let route: Promise<Route> | undefined
+  return { bytesMax: 0, answer: async request => (await (route ??= load())).answer(request) }
+}
+
+/** Returns undefined if this machine cannot run applications. */
+async function offerMachine(
+  host: Host,
+  own: Pick<RunnerOptions, 'find' | 'folder' | 'states'>,
+): Promise<Runner | undefined> {
+  const { settings, log, stack, usage, sites, peers } = host
+  // Most edges never need this code.
+  const { openRunner } = await import('./io/run-applications.ts')
+  const offer = createOfferPublication(peers, own.folder, err =>
+    log.warn({ err }, 'the offer of this machine could not be published'),
+  )
+  const runner = await openRunner({
+    ...own,
+    settings,
+    log,
+    stack,
+    self: peers.self,
+    openSealed: peers.open,
+    isUnpaid: sites.isUnpaid,
+    onLine: (name, stream, text) => sites.logs.add(name, { at: host.date(), level: stream, text }),
+    internet: internetOf(host),
+    onFree: free => offer.publish({ ...termsOf(settings), ...free }),
+    exportImages: (root, to, bytesMax) =>
+      exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', to, {
+        bytesMax,
+        filesMax: imageFilesMax,
+      }),
+    edgeOf: peer => peers.members().find(edge => edge.peer === peer),
+    onUsage: (site, unit, amount) => usage.add({ service: 'hosting', site, unit, amount }),
+    distanceMs: peers.rttBetweenMs,
+  }).catch(error => {
+    if (!isFault(error)) throw error
+    log.warn({ what: error.message, hint: error.hint }, 'this machine runs no applications')
+    return undefined
+  })
+  if (runner !== undefined) offer.publish({ ...termsOf(settings), ...runner.free() })
+  return runner
+}
+
+/** Undefined unless the operator allows it. Networks that sites may use as origins are not for applications. */
+function internetOf(host: Host): Internet | undefined {
+  const { settings, peers } = host
+  if (settings['hosting.internet'] === 'off') return undefined
+  const isOurs = (address: string): boolean =>
+    peers.live().some(edge => edge.address === address || edge.ipv6 === address)
+  const guard = createGuard({ allowed: [], isOurs })
+  const { refuses } = createOriginRules(host, {
+    suffix: settings['edge.suffix'],
+    isSite: () => false,
+    isOurs,
+  })
+  return { refuses, permits: guard.permits, lookup: lookupBy(guard) }
+}
