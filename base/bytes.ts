@@ -4,7 +4,7 @@ export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')
 }
 
-/** Undefined unless `hex` is an even number of hexadecimal digits, with or without `0x`. */
+/** Returns undefined unless `hex` is an even number of hexadecimal digits, with or without `0x`. */
 export function fromHex(hex: string): Uint8Array | undefined {
   const digits = hex.startsWith('0x') ? hex.slice(2) : hex
   if (digits.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(digits)) return undefined
@@ -26,7 +26,7 @@ export function utf8(text: string): Uint8Array {
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Undefined when the bytes are not well-formed UTF-8. */
+/** Returns undefined if the bytes are not well-formed UTF-8. */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes)

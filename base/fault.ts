@@ -131,7 +131,7 @@ export type FaultCode = keyof typeof faultCodes
 
 export class Fault extends Error {
   readonly code: FaultCode
-  /** What to try: the hint of the list unless the thrower knows a better one. */
+  /** The hint says what to try. It comes from the list, unless the thrower knows a better one. */
   readonly hint: string
 
   constructor(code: FaultCode, what: string, options: { hint?: string; cause?: unknown } = {}) {
@@ -141,7 +141,7 @@ export class Fault extends Error {
     this.hint = printableLines(options.hint ?? faultCodes[code][1])
   }
 
-  /** The three lines of an error message: what happened, what it means, what to try. */
+  /** Returns the three lines of an error message. */
   lines(): [what: string, meaning: string, hint: string] {
     return [this.message, faultCodes[this.code][0], this.hint]
   }
@@ -151,13 +151,13 @@ export function isFault(error: unknown, code?: FaultCode): error is Fault {
   return error instanceof Fault && (code === undefined || error.code === code)
 }
 
-/** For `catch`: a Fault becomes undefined, and a bug stays an error. */
+/** Turns a Fault into undefined in a `catch`. A bug stays an error. */
 export function withoutFault(error: unknown): undefined {
   if (!isFault(error)) throw error
   return undefined
 }
 
-/** For bugs in this code. Active in production too. Never catch the error to ignore it. */
+/** Detects bugs in this code, in production too. Never catch the error to ignore it. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`)
 }

@@ -1,11 +1,10 @@
 // Bytes of a body that lie in files: a server can let the kernel send them, without reading them.
 
-/** What identifies the bytes of a file whose hash was verified. Every later change of the file changes it. */
+/** Identifies the bytes of a file whose hash was verified. Every later change of the file changes it. */
 export interface FileVersion {
-  /** Inode number. */
   readonly inode: number
   readonly sizeBytes: number
-  /** `ctimeMs`, which no program can set. */
+  /** This is `ctimeMs`, which no program can set. */
   readonly changedAt: number
 }
 
@@ -23,9 +22,9 @@ export interface FilePart extends StoredFile {
 /** Consecutive bytes of a body. */
 export interface FileRun {
   readonly parts: readonly FilePart[]
-  /** The sum of all parts. */
+  /** The length is the sum of all parts. */
   readonly length: number
-  /** Set by the server. The source of the body continues after them. */
+  /** The server sets this. The source of the body continues after these bytes. */
   sentBytes: number
 }
 

@@ -6,7 +6,7 @@ export interface Counter {
 
 export interface Meter {
   count(name: string, by?: number): void
-  /** For code that counts so often that the look-up of a name matters. */
+  /** Returns a counter for code that counts so often that the look-up of a name matters. */
   counter(name: string): Counter
   /** `update` is called before each `read`, for counts that are kept elsewhere. */
   beforeRead(update: () => void): void

@@ -5,21 +5,21 @@
 
 export interface Receipt {
   readonly chainId: number
-  /** Name of the site with its suffix. */
+  /** The host is the name of the site with its suffix. */
   readonly host: string
-  /** CID of the version. */
+  /** The root is the CID of the version. */
   readonly root: string
-  /** Number of the name's last change. */
+  /** This numbers the name's last change. */
   readonly sequence: number
-  /** The newest block that the edge had read. */
+  /** This is the newest block that the edge had read. */
   readonly block: { readonly number: number; readonly hash: string }
-  /** Whether the edge stores all of the version; otherwise it fetches files from edges that do. */
+  /** If it is false, the edge fetches files from edges that store the whole version. */
   readonly storesAll: boolean
-  /** Milliseconds since the epoch, by the edge's clock. */
+  /** The time is by the edge's clock, in milliseconds since the epoch. */
   readonly signedAt: number
-  /** Ed25519 public key of the edge: 0x and 64 hexadecimal digits. */
+  /** The edge's Ed25519 public key is written as 0x and 64 hexadecimal digits. */
   readonly peerKey: string
-  /** 0x and 128 hexadecimal digits. */
+  /** It is written as 0x and 128 hexadecimal digits. */
   readonly signature: string
 }
 

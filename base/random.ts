@@ -5,7 +5,7 @@
 // secrets: keys come from `node:crypto` in `io/`.
 
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniform value in [0, 1). */
   next(): number
 }
 
@@ -40,7 +40,7 @@ export function shuffle<T>(random: Random, items: T[]): T[] {
   return items
 }
 
-/** Up to `count` distinct items, in random order. A few of many are selected without a copy of all. */
+/** Returns up to `count` distinct items in random order. It selects a few of many without copying all. */
 export function sample<T>(random: Random, items: readonly T[], count: number): T[] {
   const taken = Math.min(count, items.length)
   if (items.length > 16 * taken) return sparseSample(random, items, taken)
@@ -52,7 +52,7 @@ export function sample<T>(random: Random, items: readonly T[], count: number): T
   return pool.slice(0, taken)
 }
 
-/** The same selection: `moved` has the places whose item would be another one in a shuffled copy. */
+/** Makes the same selection. `moved` has the indexes whose item would be another one in a shuffled copy. */
 function sparseSample<T>(random: Random, items: readonly T[], count: number): T[] {
   const moved = new Map<number, number>()
   return Array.from({ length: count }, (_, i) => {

@@ -14,7 +14,7 @@ export interface Sieve<Value> {
   /** Evicts entries until at most `bytesLeft` bytes remain. */
   shrink(bytesLeft: number): void
   usage(): { entries: number; bytes: number }
-  /** The newest first; does not count as use. Entries may be deleted meanwhile. */
+  /** Lists the newest entry first. Listing does not count as use, and entries may be deleted meanwhile. */
   list(): IterableIterator<readonly [key: string, value: Value]>
 }
 
@@ -23,7 +23,7 @@ type Entry<Value> = {
   value: Value
   bytes: number
   seen: boolean
-  /** Towards the head, where new entries enter. */
+  /** This points towards the head, where new entries enter. */
   newer: Entry<Value> | undefined
   older: Entry<Value> | undefined
 }
@@ -34,7 +34,7 @@ const overheadBytes = 300
 export function createSieve<Value>(options: {
   bytesMax: number
   bytesOf: (value: Value) => number
-  /** Called for evicted values, not for replaced or deleted ones. */
+  /** It is not called for replaced or deleted values. */
   onEvicted?: (value: Value) => void
 }): Sieve<Value> {
   const { bytesMax, bytesOf, onEvicted } = options

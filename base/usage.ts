@@ -37,11 +37,11 @@ export type UsageService = keyof typeof usageUnits
 
 export interface Usage {
   readonly service: UsageService
-  /** Label of the site in the registry. */
+  /** The site is named by its label in the registry. */
   readonly site: string
-  /** One of `usageUnits`. */
+  /** The unit is one of `usageUnits`. */
   readonly unit: string
-  /** Since the last report; not negative, may be a fraction. */
+  /** The amount counts from the last report. It is not negative, and may be a fraction. */
   readonly amount: number
 }
 
@@ -50,9 +50,9 @@ export interface UsageMeter {
 }
 
 export interface UsageReader {
-  /** All sums of a day (UTC), such as '2026-12-23', in the order of their sites; those of one site if it is given. */
+  /** Returns the sums of a day in UTC, such as '2026-12-23', ordered by site. */
   read(day: string, site?: string): readonly Usage[]
-  /** Days with usage, oldest first. */
+  /** Returns the days with usage, oldest first. */
   days(): readonly string[]
 }
 

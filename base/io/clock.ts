@@ -7,7 +7,7 @@
 // process.
 
 export interface Clock {
-  /** Milliseconds since the Unix epoch. Monotonic within the process: never steps back. */
+  /** Returns milliseconds since the Unix epoch. The value never steps back within the process. */
   now(): number
   /** Calls `action` once after `delayMs`; the returned function cancels. Does not keep the process alive. */
   after(delayMs: number, action: () => void): () => void

@@ -57,7 +57,7 @@ describe('connection limits', () => {
     assert.deepEqual([busy.isDestroyed, late.isDestroyed], [false, true])
     assert.deepEqual(counts, { displaced: 0, refused: 1 })
   })
-  test('a closed connection frees its place, and one without an address takes none', () => {
+  test('a closed connection frees its slot, and one without an address takes none', () => {
     const { open, counts } = limiter(1, 1)
     open('192.0.2.1').destroy()
     assert.equal(open(undefined).isDestroyed, true)

@@ -1,8 +1,8 @@
 // Limits on open connections: one on all of them, which bounds memory, and one for each client network, so that no
-// network takes the places of all others (RFC 7766 §6.2.2, §10).
+// network takes the slots of all others (RFC 7766 §6.2.2, §10).
 //
 // Beyond a limit, a new connection replaces the one that has been idle for longest, within its own network if that is
-// at its limit. Refusing new connections instead would let the first clients hold every place by doing nothing. Only if
+// at its limit. Refusing new connections instead would let the first clients hold every slot by doing nothing. Only if
 // no connection is idle, the new one is closed.
 
 import type { Socket } from 'node:net'
@@ -11,7 +11,7 @@ import { networkOf } from '../ip-address.ts'
 export interface ConnectionLimits {
   readonly connectionsMax: number
   readonly connectionsPerNetworkMax: number
-  /** IPv4 clients are counted by /24 or by address, IPv6 clients by /56. */
+  /** IPv4 clients are counted by /24 or by address. IPv6 clients are counted by /56. */
   readonly ipv4Bits: 24 | 32
 }
 
@@ -23,9 +23,9 @@ export interface ConnectionLimiterEvents {
 }
 
 export interface LimitedConnection {
-  /** The client's IP address; undefined if it has left. */
+  /** It is undefined if the client has left. */
   readonly remoteAddress: string | undefined
-  /** Since when it is idle, in ms; undefined while it is in use. */
+  /** It is undefined while the connection is in use. */
   readonly idleSince: number | undefined
   destroy(): unknown
 }
@@ -33,7 +33,7 @@ export interface LimitedConnection {
 export class ConnectionLimiter {
   #limits: ConnectionLimits
   readonly #events: ConnectionLimiterEvents
-  /** With the network of each. */
+  /** The values are the networks of the clients. */
   readonly #all = new Map<LimitedConnection, string>()
   readonly #networks = new Map<string, Set<LimitedConnection>>()
 
@@ -47,7 +47,7 @@ export class ConnectionLimiter {
     this.#limits = limits
   }
 
-  /** Counts `socket` until it closes. False if it was closed instead. `idleSince` is that of LimitedConnection. */
+  /** Counts `socket` until it closes. Returns false if it was closed instead. */
   admit(socket: Socket, idleSince: () => number | undefined): boolean {
     const { remoteAddress } = socket
     const connection = {
@@ -62,7 +62,7 @@ export class ConnectionLimiter {
     return true
   }
 
-  /** Counts `connection` until `remove`. False if it was closed instead. */
+  /** Counts `connection` until `remove`. Returns false if it was closed instead. */
   add(connection: LimitedConnection): boolean {
     // The client may have left while the connection waited in the kernel's queue.
     if (connection.remoteAddress === undefined) {
@@ -92,7 +92,7 @@ export class ConnectionLimiter {
     for (const connection of this.#all.keys()) connection.destroy()
   }
 
-  /** No effect on a connection that is not counted. */
+  /** Does nothing for a connection that is not counted. */
   remove(connection: LimitedConnection): void {
     const network = this.#all.get(connection)
     if (network === undefined) return

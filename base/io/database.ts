@@ -10,11 +10,11 @@ import { Fault } from '../fault.ts'
 
 export interface DatabaseOptions {
   readonly path: string
-  /** Size limit of the file. The write-ahead log takes up to 2 MB more. */
+  /** This limits the file. The write-ahead log takes up to 2 MB more. */
   readonly bytesMax: number
-  /** Creates the tables that are missing. A new layout uses new table names. */
+  /** The statements create the missing tables. A new layout uses new table names. */
   readonly schema: string
-  /** Called when the file was damaged, with the path it was moved to. */
+  /** It is called when a damaged file has been moved aside. */
   readonly onBroken: (event: { what: string; movedTo: string }) => void
 }
 

@@ -13,9 +13,9 @@ import { fileText } from '../bytes.ts'
 import { Fault } from '../fault.ts'
 
 export interface Modes {
-  /** Mode of the file; the process's umask decides if absent. */
+  /** Without a mode, the umask of the process decides. */
   readonly file?: number
-  /** Mode of folders that are created. */
+  /** The mode applies only to folders that are created. */
   readonly folder?: number
 }
 
@@ -128,7 +128,7 @@ export async function readTextFile(path: string): Promise<string> {
   }
 }
 
-/** Undefined if the file does not exist. Throws Fault `state/broken` if it is not JSON, else `config/unreadable`. */
+/** Returns undefined if the file does not exist. Throws `state/broken` if it is not JSON, or `config/unreadable`. */
 export async function readJson(path: string): Promise<unknown> {
   let content: string
   try {
@@ -144,7 +144,7 @@ export async function readJson(path: string): Promise<unknown> {
   }
 }
 
-/** Undefined if the file does not exist. Throws Fault `config/unreadable` if it is too large or unreadable. */
+/** Returns undefined if the file does not exist. Throws `config/unreadable` if it is too large or unreadable. */
 export async function readBytes(path: string, bytesMax: number): Promise<Uint8Array | undefined> {
   try {
     const file = await open(path, 'r')

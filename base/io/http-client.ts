@@ -10,15 +10,15 @@ import { isIPv6, type LookupFunction } from 'node:net'
 import { http } from './node-http.ts'
 
 export interface HttpClientOptions {
-  /** Per origin; further requests wait for a free connection. */
+  /** The limit applies to each origin. Further requests wait for a free connection. */
   readonly connectionsMax: number
-  /** PEM of the trusted authorities, instead of those that Node knows. */
+  /** These authorities, in PEM, are trusted instead of those that Node.js knows. */
   readonly authorities?: string
-  /** Connects to this IP address, whatever host a URL names. */
+  /** The client connects to this IP address, whatever host a URL names. */
   readonly address?: string
-  /** IP address of this machine from which connections are opened; by default the system chooses. */
+  /** Connections are opened from this IP address. By default the kernel chooses. */
   readonly localAddress?: string | undefined
-  /** How long an idle connection is kept; if absent, until the server closes it. */
+  /** An idle connection is kept for this long, and by default until the server closes it. */
   readonly idleConnectionMs?: number
 }
 
@@ -27,12 +27,12 @@ export interface HttpRequestOptions {
   readonly method?: 'GET' | 'HEAD' | 'POST'
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
-  /** Maximum size of the response body. */
+  /** This limits the body of the response. */
   readonly bytesMax: number
   readonly connectMs?: number
-  /** From the connection to the first byte of the response, and between any two of its chunks. */
+  /** This limits the time from the connection to the first byte of the response, and between any two chunks. */
   readonly idleMs?: number
-  /** From the call to the last byte, including the wait for a connection. */
+  /** This limits the time from the call to the last byte, including the wait for a connection. */
   readonly totalMs?: number
   readonly signal?: AbortSignal | undefined
   /** Receives the body of a response with status 200 as it arrives; `body` of the response is then empty. */
@@ -41,18 +41,18 @@ export interface HttpRequestOptions {
 
 export interface HttpResponse {
   readonly status: number
-  /** By lower-case name, as Node joins them. */
+  /** Names are in lower case, and Node.js has joined repeated fields. */
   readonly headers: IncomingHttpHeaders
-  /** Undefined if it was longer than `bytesMax`. Its connection is closed then. */
+  /** It is undefined if the body was longer than `bytesMax`. The connection is closed then. */
   readonly body: Buffer | undefined
-  /** Bytes that the connection has received so far, including earlier responses. */
+  /** Earlier responses on the same connection count too. */
   readonly receivedBytes: number
 }
 
 export interface HttpClient {
   /** Rejects with an Error if there is no whole response: an abort, a time limit, or an error of the socket. */
   request(url: string, options: HttpRequestOptions): Promise<HttpResponse>
-  /** Also ends requests in progress. */
+  /** Requests in progress end too. */
   close(): void
 }
 
@@ -101,7 +101,7 @@ function lookupOf(address: string): LookupFunction {
   }
 }
 
-/** Also sends the body, so that no event of the request is missed. */
+/** Sends the body here, so that no event of the request is missed. */
 function responseTo(request: ClientRequest, options: HttpRequestOptions): Promise<HttpResponse> {
   const { body, bytesMax, connectMs, idleMs, totalMs, signal, onChunk } = options
   return new Promise<HttpResponse>((resolve, reject) => {

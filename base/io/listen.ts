@@ -7,18 +7,18 @@ import type { AddressInfo, Server } from 'node:net'
 import { Fault } from '../fault.ts'
 
 export interface Listener {
-  /** The port in use: the requested one, or the system's choice for 0. */
+  /** This is the requested port, or the kernel's choice if 0 was requested. */
   readonly port: number
   /** Resolves when no socket is open any more. */
   close(): Promise<void>
 }
 
 export interface ListenAddress {
-  /** An IP address without brackets. */
+  /** An IPv6 address has no brackets. */
   readonly address: string
-  /** 0 lets the system choose. */
+  /** 0 lets the kernel choose. */
   readonly port: number
-  /** Other threads listen on the same port, and the system spreads connections over them (SO_REUSEPORT). */
+  /** Other threads listen on the same port, and the kernel spreads connections over them (SO_REUSEPORT). */
   readonly isSharedPort?: boolean
 }
 

@@ -13,9 +13,9 @@ export type Log = Logger
 export interface LogOptions {
   readonly name: string
   readonly level?: string
-  /** Standard error without it, or if it is empty. */
+  /** Without a file, or with an empty name, the log goes to standard error. */
   readonly file?: string
-  /** Sentences in place of JSON, for a person at a terminal. */
+  /** The log has sentences instead of JSON, for a person at a terminal. */
   readonly isForPeople?: boolean
 }
 
@@ -25,7 +25,7 @@ export function createLog(options: LogOptions): Log {
 
 export interface OpenLog {
   readonly log: Log
-  /** Opens the file again, which another program has renamed, or another one. */
+  /** Opens the file again after another program has renamed it, or opens another file. */
   reopen(file?: string): void
 }
 

@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { wantedAddOn } from './environment-variables.ts'
 
-/** In a checkout, and from `dist/` of an installed package. */
+/** The first path holds in a checkout, and the second from `dist/` of an installed package. */
 const folders = ['../../native', '../../../native'].map(path => fileURLToPath(new URL(path, import.meta.url)))
 
 /**
@@ -29,7 +29,7 @@ export function loadAddOn<AddOn>(name: string, file?: string): AddOn | undefined
   return undefined
 }
 
-/** As in native/build.mjs. */
+/** The hash must equal that of native/build.mjs. */
 function sourceHash(path: string): string {
   const folder = dirname(path)
   const own = basename(path).replace('.node', '.cc')

@@ -7,13 +7,13 @@ import { fromEnvironment, passphraseVariable } from './environment-variables.ts'
 import { unreadable } from './file.ts'
 
 export interface PassphraseSource {
-  /** Path of the file. One line feed at its end is not part of the passphrase. */
+  /** One line feed at the end of the file is not part of the passphrase. */
   readonly file?: string | undefined
 }
 
 const fileBytesMax = 4096
 
-/** From the file, otherwise from the environment; undefined if neither is set. Fault config/unreadable. */
+/** Reads the passphrase from the file, or else from the environment. Throws `config/unreadable`. */
 export async function configuredPassphrase({ file }: PassphraseSource): Promise<string | undefined> {
   if (file === undefined || file === '') return fromEnvironment(passphraseVariable)
   return readSecretFile(file)

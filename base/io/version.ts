@@ -14,7 +14,7 @@ const hashPattern = /^[0-9a-f]{40}$/
 
 export interface ProgramVersion {
   readonly version: string
-  /** The first seven digits of its hash; undefined if it is unknown. */
+  /** This is the first seven digits of the hash, if it is known. */
   readonly commit: string | undefined
 }
 

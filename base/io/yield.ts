@@ -7,8 +7,8 @@ const workMs = 15
 /** Reading the clock takes as long as a small unit. */
 const unitsPerLook = 16
 /**
- * For a thread that answers queries. libuv reads at most 32 datagrams from a socket in one turn. With slices of 2 ms
- * the server still answers 16,000 queries a second.
+ * This suits a thread that answers queries. libuv reads at most 32 datagrams from a socket in one turn. With slices of
+ * 2 ms the server still answers 16,000 queries a second.
  */
 const sliceMs = 2
 

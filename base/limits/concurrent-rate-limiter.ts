@@ -10,7 +10,7 @@ const slots = 65_536
 
 export interface SharedRates {
   readonly table: SharedArrayBuffer
-  /** Random, so that nobody can choose who shares a slot. */
+  /** The seed is random, so that nobody can choose who shares a slot. */
   readonly seed: number
 }
 
@@ -21,7 +21,7 @@ export function createSharedRates(seed: number): SharedRates {
 export class ConcurrentRateLimiter {
   readonly #freeAt: BigInt64Array
   readonly #seed: number
-  /** Between two events at the full rate, and of a whole burst, in ns. */
+  /** This is the time between two events at the full rate. The next field is the time of a whole burst. */
   #intervalNs = 0n
   #burstNs = 0n
 
@@ -36,7 +36,7 @@ export class ConcurrentRateLimiter {
     this.#burstNs = this.#intervalNs * BigInt(Math.max(1, Math.round(burst)))
   }
 
-  /** Whether `client` may do it once more; `now` in ms, of clocks that agree. */
+  /** Returns whether `client` is allowed one more event. `now` is in ms, and all threads must use the same clock. */
   take(client: string, now: number): boolean {
     const slot = this.#slotOf(client)
     const nowNs = BigInt(Math.round(now * 1e6))
@@ -56,7 +56,7 @@ export class ConcurrentRateLimiter {
     Atomics.sub(this.#freeAt, this.#slotOf(client), this.#intervalNs * BigInt(times))
   }
 
-  /** FNV-1a with a final mix. */
+  /** The hash is FNV-1a with a final mix. */
   #slotOf(client: string): number {
     let hash = this.#seed ^ 0x811c9dc5
     for (let at = 0; at < client.length; at++) hash = Math.imul(hash ^ client.charCodeAt(at), 0x01000193)

@@ -23,7 +23,7 @@ export class FairShare {
     this.#max = max
   }
 
-  /** Returns whether `who` may take `amount` more. If so, `release` must follow once with the same amount. */
+  /** Returns whether `user` may take `amount` more. If so, `release` must follow once with the same amount. */
   acquire(user: string, amount = 1): boolean {
     if (amount === 0) return true
     const held = this.#byUser.get(user) ?? 0

@@ -7,16 +7,16 @@ import { TokenBucket } from './token-bucket.ts'
 
 export interface RateLimiterOptions {
   readonly perS: number
-  /** Allowed at once; as much as in a second if absent. */
+  /** This many events are allowed at once. The default is `perS`. */
   readonly burst?: number
   readonly clientsMax: number
 }
 
 export class RateLimiter {
   #options: RateLimiterOptions
-  /** Least recently used first. */
+  /** The least recently used bucket comes first. */
   readonly #buckets = new Map<string, TokenBucket>()
-  /** Requests often come in a row from one client: then the order needs no change. */
+  /** Requests often come in a row from one client, and the order then needs no change. */
   #latest: string | undefined
 
   constructor(options: RateLimiterOptions) {
@@ -30,7 +30,7 @@ export class RateLimiter {
     this.#latest = undefined
   }
 
-  /** Whether `client` may do it once more; `now` in ms. */
+  /** Returns whether `client` is allowed one more event. `now` is in ms. */
   take(client: string, now: number): boolean {
     const { perS, burst, clientsMax } = this.#options
     const bucket = this.#buckets.get(client) ?? new TokenBucket(perS, now, burst)
@@ -48,7 +48,7 @@ export class RateLimiter {
     this.#buckets.get(client)?.refund(times)
   }
 
-  /** What `client` did just now counts `times` more. */
+  /** Counts the last event of `client` `times` more. */
   charge(client: string, times: number): void {
     this.#buckets.get(client)?.charge(times)
   }

@@ -6,7 +6,7 @@ export class TokenBucket {
   #tokens: number
   #filledAt: number
 
-  /** Starts full. `now` in ms, as in `take`. */
+  /** The bucket starts full. `now` is in ms. */
   constructor(perS: number, now: number, burst: number = perS) {
     this.#perS = perS
     this.#burst = burst
@@ -24,7 +24,7 @@ export class TokenBucket {
     return true
   }
 
-  /** Takes `tokens` in any case. Those that are lacking are a debt, which time pays first. */
+  /** Takes `tokens` in any case. Missing tokens become a debt, which is paid before the bucket fills again. */
   charge(tokens: number): void {
     this.#tokens -= tokens
   }

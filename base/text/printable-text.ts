@@ -27,12 +27,12 @@ function escaped(character: string): string {
   )
 }
 
-/** For text that must stay on one line. */
+/** Use it for text that must stay on one line. */
 export function printableText(text: string): string {
   return text.replace(unsafe, escaped)
 }
 
-/** For text that may have several lines. */
+/** Use it for text that may have several lines. */
 export function printableLines(text: string): string {
   return text.replace(unsafe, character => (character === '\n' ? character : escaped(character)))
 }

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 
-/** As `fc.string({ unit: 'binary' })`, which first fills a table of all characters for a second. */
+/** Replaces `fc.string({ unit: 'binary' })`, which takes a second to fill a table of all characters. */
 export function anyText(maxLength = 10): fc.Arbitrary<string> {
   return fc.array(fc.nat(0x10ffff), { maxLength }).map(points => String.fromCodePoint(...points))
 }

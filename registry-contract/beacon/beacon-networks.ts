@@ -9,7 +9,6 @@ export type NetworkName = 'mainnet' | 'sepolia' | 'hoodi'
 
 export interface BeaconNetwork {
   readonly config: BeaconConfig
-  /** Milliseconds since the epoch. */
   readonly genesisAt: number
 }
 

@@ -27,7 +27,7 @@ const types = {
 type Era = keyof typeof types
 
 /** Positions in state and block body, as generalised indices. */
-const placesOf = {
+const gindicesOf = {
   electra: {
     finalized: ssz.electra.BeaconState.getPathInfo(['finalizedCheckpoint', 'root']).gindex,
     committee: ssz.electra.BeaconState.getPathInfo(['currentSyncCommittee']).gindex,
@@ -72,14 +72,14 @@ export interface Update {
   readonly finalityBranch: readonly Uint8Array[]
   readonly signatureSlot: number
   readonly aggregate: SyncAggregate
-  /** Absent in a finality update, and in an update without a new committee. */
+  /** It is absent in a finality update, and in an update without a new committee. */
   readonly next?: Sealed
-  readonly places: (typeof placesOf)[Era]
+  readonly gindices: (typeof gindicesOf)[Era]
 }
 
 export interface Bootstrap extends Sealed {
   readonly header: LightHeader
-  readonly places: (typeof placesOf)[Era]
+  readonly gindices: (typeof gindicesOf)[Era]
 }
 
 function invalid(what: string): never {
@@ -118,7 +118,7 @@ function read<Value>(type: Type<Value>, json: unknown): Value {
 function lightHeader(config: BeaconConfig, header: Electra | Gloas): LightHeader {
   const { beacon, executionBranch } = header
   const root = ssz.phase0.BeaconBlockHeader.hashTreeRoot(beacon)
-  const [leaf, place, executionHash] =
+  const [leaf, gindex, executionHash] =
     'execution' in header
       ? ([
           ssz.electra.ExecutionPayloadHeader.hashTreeRoot(header.execution),
@@ -130,7 +130,7 @@ function lightHeader(config: BeaconConfig, header: Electra | Gloas): LightHeader
           isForkPostGloas(config.getForkName(beacon.slot)) ? parentHash : payloadHash,
           header.executionBlockHash,
         ] as const)
-  if (!isBranch(leaf, executionBranch, place, beacon.bodyRoot))
+  if (!isBranch(leaf, executionBranch, gindex, beacon.bodyRoot))
     invalid('a header does not commit to the execution block in the same message.')
   return { beacon, root, executionHash }
 }
@@ -146,7 +146,7 @@ export function readBootstrap(config: BeaconConfig, json: unknown): Bootstrap {
     header: lightHeader(config, message.header),
     committee: message.currentSyncCommittee,
     branch: message.currentSyncCommitteeBranch,
-    places: placesOf[era],
+    gindices: gindicesOf[era],
   }
 }
 
@@ -172,7 +172,7 @@ export function readUpdate(config: BeaconConfig, kind: 'update' | 'finality', js
     finalityBranch,
     signatureSlot,
     aggregate: syncAggregate,
-    places: placesOf[era],
+    gindices: gindicesOf[era],
     ...next,
   }
 }

@@ -24,21 +24,21 @@ export interface BeaconEndpoint {
 
 export interface FinalityOptions {
   readonly network: BeaconNetwork
-  /** Root of a beacon block of the last two weeks, 0x and 64 digits. All trust starts from it. */
+  /** All trust starts from this root of a beacon block of the last two weeks. It is 0x and 64 digits. */
   readonly checkpoint: string
   readonly endpoints: readonly BeaconEndpoint[]
-  /** Minimum time between two requests of the same kind. */
+  /** Two requests of the same kind are at least this far apart. */
   readonly refreshMs?: number
   readonly onWarning?: HeaderWarning
 }
 
 export interface Finality {
   /**
-   * Hash of the execution block that the newest final beacon block known at `now` (ms) commits to. Fault
-   * `chain/unreachable` when there is none yet.
+   * Returns the hash of the execution block that the newest final beacon block commits to. Throws `chain/unreachable`
+   * if there is none yet.
    */
   finalHash(now: number): Promise<string>
-  /** A checkpoint for the next start; undefined before the first answer. */
+  /** Returns a checkpoint for the next start, or undefined before the first answer. */
   checkpoint(): string | undefined
 }
 
@@ -82,7 +82,7 @@ export function createFinality(options: FinalityOptions): Finality {
   let askedAt = -Infinity
   let asking: Promise<void> | undefined
 
-  /** Runs `ask`; a Fault becomes a warning and undefined. */
+  /** Runs `request`, and turns a Fault into a warning. */
   const attempt = async <Value>(host: string, request: () => Promise<Value>): Promise<Value | undefined> => {
     try {
       return await request()

@@ -20,9 +20,9 @@ import { isBranch } from './merkle-branch.ts'
 import { type Committee, createCommittee } from './sync-committee.ts'
 
 export interface LightClient {
-  /** The newest block that is final. */
+  /** Returns the newest block that is final. */
   finalized(): { readonly slot: number; readonly root: string; readonly executionHash: string }
-  /** The newest period (27 hours) whose committee is known. */
+  /** Returns the newest period (27 hours) whose committee is known. */
   period(): number
   /** Applies an update, or throws Fault `proof/invalid` and changes nothing. `slot` is the present one by the clock. */
   apply(update: Update, slot: number): void
@@ -38,7 +38,7 @@ function require(condition: boolean, what: string): asserts condition {
   if (!condition) throw new Fault('proof/invalid', `Beacon: ${what}`)
 }
 
-/** What a committee signs: the header's root, bound to the network and the fork. */
+/** Returns what a committee signs: the header's root, bound to the network and the fork. */
 function signedMessage(config: BeaconConfig, update: Update): Uint8Array {
   const domain = config.getDomain(Math.max(update.signatureSlot, 1) - 1, DOMAIN_SYNC_COMMITTEE)
   return ssz.phase0.SigningData.hashTreeRoot({ objectRoot: update.attested.root, domain })
@@ -52,12 +52,12 @@ function requireOrder(update: Update, slot: number): void {
 }
 
 function requireBranches(update: Update): void {
-  const { attested, finalized, finalityBranch, next, places } = update
+  const { attested, finalized, finalityBranch, next, gindices } = update
   const { stateRoot } = attested.beacon
-  require(isBranch(finalized.root, finalityBranch, places.finalized, stateRoot), 'a header is not final.')
+  require(isBranch(finalized.root, finalityBranch, gindices.finalized, stateRoot), 'a header is not final.')
   if (!next) return
   const root = ssz.altair.SyncCommittee.hashTreeRoot(next.committee)
-  require(isBranch(root, next.branch, places.nextCommittee, stateRoot), 'a committee is not the next one.')
+  require(isBranch(root, next.branch, gindices.nextCommittee, stateRoot), 'a committee is not the next one.')
 }
 
 /** Requires two thirds of all seats, whether or not they are taken. */
@@ -77,13 +77,13 @@ export function createLightClient(
   trustedRoot: Uint8Array,
   bootstrap: Bootstrap,
 ): LightClient {
-  const { header, committee, branch, places } = bootstrap
+  const { header, committee, branch, gindices } = bootstrap
   require(equalBytes(header.root, trustedRoot), 'the node answered with another block than the checkpoint.')
   const root = ssz.altair.SyncCommittee.hashTreeRoot(committee)
   require(isBranch(
     root,
     branch,
-    places.committee,
+    gindices.committee,
     header.beacon.stateRoot,
   ), 'the checkpoint has another committee.')
   const committees = new Map([[periodOf(header.beacon.slot), createCommittee(committee, root)]])

@@ -11,20 +11,20 @@ import { equalBytes } from '../../base/bytes.ts'
 const zero = new Uint8Array(32)
 
 /** Levels between a generalised index and the root. */
-function depthOf(place: bigint): number {
-  return place.toString(2).length - 1
+function depthOf(gindex: bigint): number {
+  return gindex.toString(2).length - 1
 }
 
 export function isBranch(
   leaf: Uint8Array,
   branch: readonly Uint8Array[],
-  place: bigint,
+  gindex: bigint,
   root: Uint8Array,
 ): boolean {
-  const extra = branch.length - depthOf(place)
+  const extra = branch.length - depthOf(gindex)
   if (extra < 0 || branch.slice(0, extra).some(node => !equalBytes(node, zero))) return false
   let node = leaf
-  let index = place
+  let index = gindex
   for (const sibling of branch.slice(extra)) {
     const pair = index % 2n === 1n ? [sibling, node] : [node, sibling]
     node = createHash('sha256').update(pair[0]!).update(pair[1]!).digest()

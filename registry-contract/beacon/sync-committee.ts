@@ -11,9 +11,9 @@ import { Fault } from '../../base/fault.ts'
 import type { SyncAggregate, SyncCommittee } from './decode-messages.ts'
 
 export interface Committee {
-  /** Identifies the committee. */
+  /** The root identifies the committee. */
   readonly root: Uint8Array
-  /** Number of members that signed `message` (32 bytes). Fault `proof/invalid` if the signature is invalid. */
+  /** Returns the number of members that signed the 32 bytes. Throws `proof/invalid` if the signature is invalid. */
   signers(aggregate: SyncAggregate, message: Uint8Array): number
 }
 

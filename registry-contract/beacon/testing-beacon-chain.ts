@@ -44,7 +44,7 @@ function committeeOf(period: number): SyncCommittee {
   return made
 }
 
-/** What a tree of SSZ is made of, as far as a branch needs it. */
+/** This is as much of a node of an SSZ tree as a branch needs. */
 interface Node {
   readonly root: Uint8Array
   readonly left: Node
@@ -52,9 +52,9 @@ interface Node {
 }
 
 /** Siblings from the leaf up. */
-function branchTo(node: Node, place: bigint): Uint8Array[] {
+function branchTo(node: Node, gindex: bigint): Uint8Array[] {
   const branch: Uint8Array[] = []
-  for (const bit of place.toString(2).slice(1)) {
+  for (const bit of gindex.toString(2).slice(1)) {
     branch.unshift(bit === '0' ? node.right.root : node.left.root)
     node = bit === '0' ? node.left : node.right
   }
@@ -85,11 +85,11 @@ export interface UpdateOptions {
   readonly finalizedSlot: number
   readonly attestedSlot: number
   readonly signatureSlot: number
-  /** Hash of the execution block that the finalised beacon block commits to, 0x and 64 digits. */
+  /** The finalised beacon block commits to this hash, which is 0x and 64 digits. */
   readonly executionHash: string
-  /** Number of the 512 members that sign; all by default. */
+  /** This many of the 512 members sign. By default all do. */
   readonly signers?: number
-  /** The committee that signs; by default the one of the signature's slot. */
+  /** By default the committee of the signature's slot signs. */
   readonly signedBy?: number
   readonly kind?: 'update' | 'finality'
 }
@@ -122,16 +122,16 @@ function bodyOf(config: BeaconConfig, slot: number, executionHash: Uint8Array, i
     body.signedExecutionPayloadBid.message.parentBlockHash = executionHash
     const path = ['signedExecutionPayloadBid', 'message', 'parentBlockHash']
     const tree = ssz.gloas.BeaconBlockBody.toView(body).node as Node
-    const place = ssz.gloas.BeaconBlockBody.getPathInfo(path).gindex
-    const fields = { executionBlockHash: executionHash, executionBranch: branchTo(tree, place) }
+    const gindex = ssz.gloas.BeaconBlockBody.getPathInfo(path).gindex
+    const fields = { executionBlockHash: executionHash, executionBranch: branchTo(tree, gindex) }
     return { bodyRoot: tree.root, fields }
   }
   const body = ssz.electra.BeaconBlockBody.defaultValue()
   body.executionPayload.blockHash = executionHash
   const tree = ssz.electra.BeaconBlockBody.toView(body).node as Node
-  const place = (path: string[]): bigint => ssz.electra.BeaconBlockBody.getPathInfo(path).gindex
+  const gindex = (path: string[]): bigint => ssz.electra.BeaconBlockBody.getPathInfo(path).gindex
   if (inGloas) {
-    const branch = branchTo(tree, place(['executionPayload', 'blockHash']))
+    const branch = branchTo(tree, gindex(['executionPayload', 'blockHash']))
     const executionBranch = [new Uint8Array(32), new Uint8Array(32), ...branch]
     return { bodyRoot: tree.root, fields: { executionBlockHash: executionHash, executionBranch } }
   }
@@ -141,7 +141,7 @@ function bodyOf(config: BeaconConfig, slot: number, executionHash: Uint8Array, i
     transactionsRoot: ssz.electra.ExecutionPayload.fields.transactions.hashTreeRoot(transactions),
     withdrawalsRoot: ssz.electra.ExecutionPayload.fields.withdrawals.hashTreeRoot(withdrawals),
   }
-  const executionBranch = branchTo(tree, place(['executionPayload']))
+  const executionBranch = branchTo(tree, gindex(['executionPayload']))
   return { bodyRoot: tree.root, fields: { execution, executionBranch } }
 }
 
@@ -165,7 +165,7 @@ function sign(config: BeaconConfig, given: UpdateOptions, objectRoot: Uint8Array
   return aggregate
 }
 
-function placeIn(config: BeaconConfig, slot: number, what: keyof typeof paths): bigint {
+function gindexIn(config: BeaconConfig, slot: number, what: keyof typeof paths): bigint {
   const types = gloasAt(config, slot) ? ssz.gloas : ssz.electra
   return types.BeaconState.getPathInfo(paths[what]).gindex
 }
@@ -178,7 +178,7 @@ export function createTestChain(config: BeaconConfig): TestChain {
       const message = {
         header,
         currentSyncCommittee: committeeOf(periodOf(slot)),
-        currentSyncCommitteeBranch: branchTo(state, placeIn(config, slot, 'committee')),
+        currentSyncCommitteeBranch: branchTo(state, gindexIn(config, slot, 'committee')),
       }
       const type = (gloasAt(config, slot) ? ssz.gloas : ssz.electra).LightClientBootstrap
       const answer = { version: config.getForkName(slot), data: type.toJson(message as never) }
@@ -193,9 +193,9 @@ export function createTestChain(config: BeaconConfig): TestChain {
       const message = {
         attestedHeader: attested.header,
         finalizedHeader: finalized.header,
-        finalityBranch: branchTo(state, placeIn(config, attestedSlot, 'finalized')),
+        finalityBranch: branchTo(state, gindexIn(config, attestedSlot, 'finalized')),
         nextSyncCommittee: committeeOf(periodOf(attestedSlot) + 1),
-        nextSyncCommitteeBranch: branchTo(state, placeIn(config, attestedSlot, 'nextCommittee')),
+        nextSyncCommitteeBranch: branchTo(state, gindexIn(config, attestedSlot, 'nextCommittee')),
         syncAggregate: sign(config, options, attested.root),
         signatureSlot: options.signatureSlot,
       }

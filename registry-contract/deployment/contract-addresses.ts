@@ -7,7 +7,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { Created } from './plan-deployment.ts'
 
-/** In the order of creation. */
+/** The contracts are created in this order. */
 export const contractNames = [
   'InxtToken',
   'TokenSale',
@@ -32,16 +32,16 @@ const paymentNames = ['PaymentAccounts', 'EdgePayments'] as const
 type PaymentName = (typeof paymentNames)[number]
 
 export interface Addresses {
-  /** 1: the first deployment. */
+  /** The first deployment has format 1. */
   readonly format: 1 | 2
   readonly chainId: number
-  /** The domain under which every name lies: `inxt`, or one of several labels. */
+  /** Every name lies under this domain, which is `inxt` or has several labels. */
   readonly suffix: string
-  /** Its node (EIP-137). */
+  /** EIP-137 defines the node. */
   readonly suffixNode: string
   readonly contracts: Readonly<Record<Exclude<ContractName, OptionalName>, Created>> &
     Readonly<Partial<Record<OptionalName, Created>>>
-  /** The first block that can have an event of the contracts. */
+  /** No earlier block has an event of the contracts. */
   readonly deployedAtBlock: number
 }
 

@@ -1,6 +1,6 @@
 // The figures with which the contracts are deployed, and the arguments of their constructors.
 //
-// INXT comes from one of four places: a token that exists, a fixed first supply, a sale, or, on a development chain,
+// INXT comes from one of four sources: a token that exists, a fixed first supply, a sale, or, on a development chain,
 // the deployer, who can mint any amount. The white paper's sale of 2017 is the model of every sale: a sale file changes
 // its dates, and whatever else it names (sale-file.ts).
 
@@ -12,24 +12,24 @@ export interface Policy {
     readonly commitmentAgeMinS: number
     readonly commitmentAgeMaxS: number
     readonly premiumStartInxt: bigint
-    /** A year of a label of 1, 2, 3, 4, and 5 or more characters, in INXT wei. */
+    /** These are the yearly rents for labels of 1, 2, 3, 4, and 5 or more characters, in INXT wei. */
     readonly rentsInxt: readonly [bigint, bigint, bigint, bigint, bigint]
   }
   readonly edges: {
-    /** INXT wei. */
+    /** The unit is INXT wei. */
     readonly stakeMin: bigint
     readonly unbondingS: number
-    /** The reporter's share of a slashed stake, in ten thousandths. */
+    /** The reporter gets this share of a slashed stake, in ten thousandths. */
     readonly rewardBips: number
   }
   readonly payments: {
-    /** Time between the announcement of a withdrawal and its payment. */
+    /** A withdrawal is paid this long after its announcement. */
     readonly withdrawalS: number
-    /** Share of every payment that is burned, in ten thousandths. */
+    /** This share of every payment is burned, in ten thousandths. */
     readonly burnedBips: number
-    /** Length of the periods for which edges report their use. */
+    /** Edges report their usage for periods of this length. */
     readonly periodS: number
-    /** What approvers accept by the word of an edge alone, for a period and an account, in INXT wei. */
+    /** Approvers accept up to this many INXT wei per period and account on the word of an edge alone. */
     readonly unconfirmedMax: bigint
   }
 }
@@ -46,9 +46,9 @@ export interface Parameters extends Policy {
 }
 
 export interface SaleTerms {
-  /** INXT for one ETH. */
+  /** One ETH buys this many INXT. */
   readonly rate: number
-  /** Seconds since the epoch, like all times of contracts. */
+  /** It is in seconds since the epoch, like all times of contracts. */
   readonly opensAt: number
   readonly closesAt: number
   readonly minimumWei: bigint
@@ -71,9 +71,9 @@ export interface SaleTier {
 
 /** Accounts with a role; each is the deployer if it is not named. */
 export interface Receivers {
-  /** Announces changes of policy. */
+  /** The governor announces changes of policy. */
   readonly governor: string
-  /** Spends the rent of names. */
+  /** The treasury spends the rent of names. */
   readonly treasury: string
   readonly team: string
   readonly company: string

@@ -10,11 +10,11 @@
 import { createHash } from 'node:crypto'
 
 export interface Created {
-  /** Lower case, with 0x. */
+  /** It is in lower case, with 0x. */
   readonly address: string
-  /** keccak256 of the code there. */
+  /** This is the keccak256 of the deployed code. */
   readonly codeHash: string
-  /** SHA-256 of the creation code with its arguments, to notice edited contracts and other parameters. */
+  /** The SHA-256 of the creation code with its arguments reveals edited contracts and other parameters. */
   readonly creationHash: string
   readonly blockNumber: number
 }
@@ -22,21 +22,21 @@ export interface Created {
 export interface Step<Name extends string> {
   readonly name: Name
   readonly address: string
-  /** Creation code with its arguments; 0x and hexadecimal. */
+  /** The creation code includes its arguments, as 0x and hexadecimal digits. */
   readonly creation: string
   readonly creationHash: string
-  /** The existing contract. Contracts without one are created in this order, without a transaction in between. */
+  /** This contract exists already. Steps without one are created in order, without a transaction in between. */
   readonly kept: Created | undefined
 }
 
 export interface PlanOptions<Name extends string> {
-  /** In the order of creation. */
+  /** The contracts are created in this order. */
   readonly names: readonly Name[]
-  /** Creation code of one contract if all contracts are at these addresses. */
+  /** Returns the creation code of one contract, given the addresses of all. */
   readonly creationOf: (name: Name, addresses: Readonly<Record<Name, string>>) => string
-  /** Existing contracts that the chain still has. */
+  /** The chain still has these contracts. */
   readonly kept: ReadonlyMap<Name, Created>
-  /** The address that the deployer's `k`-th next transaction creates (0 is the next one). */
+  /** Returns the address that the deployer's `k`-th next transaction creates. The next one is 0. */
   readonly addressOf: (k: number) => string
 }
 
@@ -46,8 +46,8 @@ export function planSteps<Name extends string>(options: PlanOptions<Name>): Step
   // Every round removes at least one contract, so the loop ends.
   for (;;) {
     let next = 0
-    const places = names.map(name => [name, kept.get(name)?.address ?? addressOf(next++)])
-    const addresses = Object.fromEntries(places) as Record<Name, string>
+    const pairs = names.map(name => [name, kept.get(name)?.address ?? addressOf(next++)])
+    const addresses = Object.fromEntries(pairs) as Record<Name, string>
     const steps = names.map(name => {
       const creation = creationOf(name, addresses)
       const creationHash = createHash('sha256').update(creation).digest('hex')

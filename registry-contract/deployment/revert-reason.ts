@@ -9,11 +9,11 @@ import { fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
 import { errorTexts, firstErrorTexts } from './contract-functions.ts'
 
 export interface Revert {
-  /** `NameTaken`, or `Error`, `Panic` for Solidity's own; `unknown` when the data fit nothing. */
+  /** This is a name such as `NameTaken`, Solidity's own `Error` or `Panic`, or `unknown`. */
   readonly error: string
-  /** Integers in decimal, addresses and bytes as 0x and hexadecimal, strings as they are. */
+  /** Integers are decimal, and addresses and bytes are 0x and hexadecimal digits. */
   readonly values: Readonly<Record<string, string>>
-  /** One line for a person: `NameTaken (node 0x…, owner 0x…, expiresAt 1795000000)`. */
+  /** People read this line: `NameTaken (node 0x…, owner 0x…, expiresAt 1795000000)`. */
   readonly words: string
 }
 

@@ -6,7 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import type { BeaconEndpoint } from '../beacon/follow-finality.ts'
 
 export interface BeaconOptions {
-  /** Without a path: `https://host:port`. */
+  /** The URL has no path: `https://host:port`. */
   readonly url: string
   readonly timeoutMs?: number
   readonly bytesMax?: number

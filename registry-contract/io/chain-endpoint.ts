@@ -6,7 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { topics } from '../names/event-signatures.ts'
 import type { Chain } from '../sync/endpoint-quorum.ts'
-import { type PlacedLog, parseData, parseHeader, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
+import { type MinedLog, parseData, parseHeader, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
 import type { Rpc } from './json-rpc.ts'
 import { createLogReader, quantity } from './log-reader.ts'
 
@@ -24,7 +24,7 @@ const unknownBlockPauseMs = 150
 
 export function createChain(rpc: Rpc): Chain {
   const reader = createLogReader(rpc)
-  const logsOf = async (filter: object): Promise<PlacedLog[]> => {
+  const logsOf = async (filter: object): Promise<MinedLog[]> => {
     for (let tries = 1; ; tries++) {
       const answer = await rpc.request('eth_getLogs', [filter])
       if ('result' in answer) return parseLogs(answer.result, logsMax)

@@ -20,7 +20,7 @@ const fileBytesMax = entryBytes * 100_000_000
 
 export interface ChangeBlocks {
   add(block: number, labels: readonly string[]): void
-  /** The newest blocks in which the name changed, in falling order. */
+  /** Returns the newest blocks in which the name changed, newest first. */
   find(label: string, countMax: number): Promise<number[]>
 }
 

@@ -29,11 +29,11 @@ export interface CheckpointFile {
 export interface CheckpointFileOptions {
   /** Nothing is stored without a file. */
   readonly file: string | undefined
-  /** Minimum time between two writes without failures. */
+  /** Two successful writes are at least this far apart. */
   readonly checkpointMs: number
   readonly clock: Pick<Clock, 'now'>
   readonly onFault: (fault: Fault) => void
-  /** The first successful write after failures. */
+  /** It is called at the first successful write after failures. */
   readonly onRecovered?: () => void
 }
 

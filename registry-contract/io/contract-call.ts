@@ -10,7 +10,7 @@ import type { Reader } from './wallet/contract-reader.ts'
 /** Faults: `chain/mismatch`, and those of `reader.read`. */
 export type CallView = (to: string, calls: Interface, name: string, ...values: unknown[]) => Promise<Result>
 
-/** At the newest block, if `block` is left out. */
+/** Views are read at the newest block, unless `block` is given. */
 export function createViewCaller(reader: Reader, block?: number): CallView {
   return async (to, calls, name, ...values) => {
     const answer = await reader.read({ to, data: calls.encodeFunctionData(name, values) }, block)

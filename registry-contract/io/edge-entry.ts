@@ -8,7 +8,7 @@ import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { Rpc } from './json-rpc.ts'
 
 const selector = toHex(keccak_256(utf8('edge(bytes32,address)')).subarray(0, 4))
-/** Place of `entry` in the struct that the function returns. */
+/** `entry` has this index in the struct that the function returns. */
 const entryWord = 3
 
 /** Faults: `chain/unreachable`, `chain/mismatch`. */

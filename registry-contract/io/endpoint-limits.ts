@@ -11,7 +11,7 @@ const rate =
 const results = /results|response size|logs matched|timeout|timed out/i
 const range = /range|distance|span|too (many|large|big|wide)|limit|exceed|10,?000/i
 
-/** Undefined for a refusal that has another reason. */
+/** Returns undefined if the refusal has another reason. */
 export function limitOf({
   code,
   message,

@@ -327,8 +327,8 @@ describe('three endpoints', () => {
   ]
   for (const [i, [why, distort, warning]] of rows.entries()) {
     test(`one endpoint of three ${why}: the others are followed, and a warning names it`, async () => {
-      const place = i % 3
-      for (const [at, proxy] of proxies.entries()) proxy.behave(at === place ? distort : honest)
+      const liar = i % 3
+      for (const [at, proxy] of proxies.entries()) proxy.behave(at === liar ? distort : honest)
       const warned = Promise.withResolvers<[string, string]>()
       const follower = await follow({
         rpc: proxies.map(({ rpc }) => rpc),
@@ -338,7 +338,7 @@ describe('three endpoints', () => {
       try {
         await follower.caughtUp(30_000)
         const [host, what] = await warned.promise
-        assert.equal(host, proxies[place]!.rpc.host)
+        assert.equal(host, proxies[liar]!.rpc.host)
         assert.match(what, warning)
         const label = `quorum-${i}`
         await alice.register(label, { contenthash: second })
@@ -346,7 +346,7 @@ describe('three endpoints', () => {
         // On a busy machine an honest endpoint may be late for a moment.
         await eventually('the chain is followed without the endpoint', () => {
           const { healthy, endpoints } = follower.status()
-          return healthy && ['lying', 'silent'].includes(endpoints[place]!.state)
+          return healthy && ['lying', 'silent'].includes(endpoints[liar]!.state)
         })
       } finally {
         await follower.stop()

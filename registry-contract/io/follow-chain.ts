@@ -24,66 +24,69 @@ import type { Rpc } from './json-rpc.ts'
 import { openSavedRegistry, type SavedRegistry } from './saved-registry.ts'
 
 export interface FollowOptions {
-  /** One endpoint, or several that must agree. */
+  /** Several endpoints must agree. */
   readonly rpc: Rpc | readonly Rpc[]
-  /** Number of endpoints that must agree; by default a majority. */
+  /** This many endpoints must agree. The default is a majority. */
   readonly quorum?: number
   readonly addresses: Addresses
   readonly checkpointFile?: string
-  /** URLs of edges whose registry a first start may take over. */
+  /** A first start may take over the registry of the edges at these URLs. */
   readonly edges?: readonly string[]
   readonly pollMs?: number
-  /** Longest pause between two tries after failures. */
+  /** The pause between two tries after failures grows up to this. */
   readonly backoffMaxMs?: number
-  /** Minimum time between two writes of the checkpoint; it is also written at the end. */
+  /** Two writes of the checkpoint are at least this far apart. It is also written at the end. */
   readonly checkpointMs?: number
   readonly depthMax?: number
   readonly rangeMax?: number
-  /** How far in the future a block's timestamp may be; unlimited on a development chain, whose clock tests change. */
+  /**
+   * A block's timestamp may be this far in the future. A development chain has no limit, because tests change its
+   * clock.
+   */
   readonly futureMsMax?: number
   readonly clock?: Clock
   readonly meter?: Meter
   readonly onChanges?: (changes: Changes) => void
-  /** Called for each block with events, also while readers do not see it yet. */
+  /** It is called for each block with events, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
-  /** While a long history is read. */
+  /** It is called while a long history is read. */
   readonly onProgress?: (progress: SyncProgress) => void
-  /** Every failed round, missing logs, and a checkpoint that could not be read or written. */
+  /** It is called for a failed round, for missing logs, and for a checkpoint that could not be read or written. */
   readonly onFault?: (fault: Fault) => void
-  /** The first successful write of the checkpoint after failures. */
+  /** It is called at the first successful write of the checkpoint after failures. */
   readonly onRecovered?: () => void
-  /** An endpoint that lies, lags or does not answer while the others do. */
+  /** It is called for an endpoint that lies, lags or does not answer while the others do. */
   readonly onWarning?: (host: string, what: string) => void
 }
 
 export interface FollowStatus {
-  /** -1 before the first block. */
+  /** It is -1 before the first block. */
   readonly height: number
-  /** Time since the registry last had the newest block; Infinity before that. */
+  /** The registry last had the newest block this long ago. It is Infinity before the first time. */
   readonly behindMs: number
-  /** Hosts of all endpoints, joined. */
+  /** The text lists the hosts of all endpoints. */
   readonly endpoint: string
   readonly endpoints: readonly EndpointStatus[]
-  /** True if the registry had the newest block recently and the last round succeeded. */
+  /** It is true if the registry had the newest block recently and the last round succeeded. */
   readonly healthy: boolean
-  /** Why the last round failed. */
+  /** The last round failed with this. */
   readonly fault: Fault | undefined
 }
 
 export interface CatchUpOptions {
   /** The deadline starts again with each range of old blocks that was read. */
   readonly whileReading?: boolean
-  /** Rejects with the first failed round. */
+  /** The promise rejects at the first failed round. */
   readonly untilFault?: boolean
 }
 
 export interface Follower {
-  /** Available at once: first with the data of the checkpoint, then with those of the chain. */
+  /** The registry is available at once. It has the data of the checkpoint until the chain is read. */
   readonly registry: Registry
   status(): FollowStatus
   /**
-   * Resolves when the registry has the newest block. Fault `chain/mismatch` as soon as another chain is detected,
-   * `chain/unreachable` at the deadline. The follower continues either way.
+   * Resolves when the registry has the newest block. Rejects with `chain/mismatch` as soon as another chain is
+   * detected, and with `chain/unreachable` at the deadline. The follower continues either way.
    */
   caughtUp(deadlineMs: number, options?: CatchUpOptions): Promise<void>
   /** Stops and writes the checkpoint. */

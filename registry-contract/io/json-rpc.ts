@@ -14,12 +14,12 @@ import { createRequestRate } from './request-rate.ts'
 
 export interface RpcOptions {
   readonly url: string
-  /** For a whole request, including the connection. */
+  /** This limits a whole request, including the connection. */
   readonly timeoutMs?: number
   readonly bytesMax?: number
-  /** How long a request may wait for the endpoint's rate limit. */
+  /** A request waits at most this long for the endpoint's rate limit. */
   readonly rateWaitMsMax?: number
-  /** Called for every request that is sent. */
+  /** It is called for every request that is sent. */
   readonly onRequest?: (method: string) => void
 }
 
@@ -33,13 +33,13 @@ export interface RpcRefusal {
 export type RpcAnswer = { readonly result: unknown } | { readonly refusal: RpcRefusal }
 
 export interface Rpc {
-  /** May contain a key: use `host` for people. */
+  /** The URL may contain a key, so show `host` to people. */
   readonly url: string
-  /** Host name and port. */
+  /** The host includes the port. */
   readonly host: string
-  /** Faults: `chain/unreachable` (no answer, or not JSON-RPC), `bytes/too-large`. */
+  /** Throws `chain/unreachable` if there is no answer in JSON-RPC, or `bytes/too-large`. */
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer>
-  /** As `request`, with a refusal turned into Fault `chain/unreachable`. */
+  /** Works like `request`, and throws `chain/unreachable` for a refusal. */
   call(method: string, params: readonly unknown[]): Promise<unknown>
   close(): Promise<void>
 }
@@ -91,7 +91,7 @@ function printable(text: string): string {
   return text.slice(0, 200).replace(/[^\x20-\x7e]/g, '?')
 }
 
-/** What the endpoint asks for with Retry-After (RFC 9110 section 10.2.3); it may also name a date. */
+/** Reads Retry-After (RFC 9110 section 10.2.3), which may also name a date. */
 function retryAfterMs({ headers }: HttpResponse): number | undefined {
   const value = headers['retry-after'] ?? ''
   const ms = /^\d{1,9}$/.test(value) ? 1000 * Number(value) : Date.parse(value) - Date.now()

@@ -4,23 +4,23 @@
 // from rejections, which often name it, and kept for later calls.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { type PlacedLog, parseLogs } from '../sync/parse-answers.ts'
+import { type MinedLog, parseLogs } from '../sync/parse-answers.ts'
 import { blocksIn, limitOf } from './endpoint-limits.ts'
 import { isTimeout, type Rpc } from './json-rpc.ts'
 
 export interface LogRange {
-  /** `address` and `topics` of eth_getLogs. */
+  /** The filter has `address` and `topics` of eth_getLogs. */
   readonly filter: object
   readonly from: number
   readonly to: number
   readonly logsMax: number
-  /** Throws Fault `chain/unreachable` when more requests than this would be necessary. */
+  /** The read throws `chain/unreachable` if it would need more requests. */
   readonly requestsMax?: number
 }
 
 export interface LogReader {
-  /** In rising order. Faults: `chain/unreachable`, `bytes/malformed`, `bytes/too-large`. */
-  read(range: LogRange): Promise<PlacedLog[]>
+  /** Returns the logs in rising order. Throws `chain/unreachable`, `bytes/malformed` or `bytes/too-large`. */
+  read(range: LogRange): Promise<MinedLog[]>
 }
 
 /** Ranges that are requested at the same time. */
@@ -30,9 +30,9 @@ const timeoutDivisor = 8
 
 interface Rejection {
   readonly fault: Fault
-  /** The width to use instead; undefined if a smaller range does not help. */
+  /** The next request uses this width. It is undefined if a smaller range does not help. */
   readonly width: number | undefined
-  /** Whether the endpoint accepts no wider range, however few logs are in it. */
+  /** The endpoint accepts no wider range, however few logs are in it. */
   readonly isFixed: boolean
 }
 
@@ -45,7 +45,7 @@ async function request(
   { filter, logsMax }: LogRange,
   from: number,
   to: number,
-): Promise<PlacedLog[] | Rejection> {
+): Promise<MinedLog[] | Rejection> {
   const count = to - from + 1
   const half = count > 1 ? Math.floor(count / 2) : undefined
   try {
@@ -83,7 +83,7 @@ export function createLogReader(rpc: Pick<Rpc, 'request' | 'host'>): LogReader {
   }
   return {
     async read(range) {
-      const found: PlacedLog[] = []
+      const found: MinedLog[] = []
       let next = range.from
       let timeouts = 0
       while (next <= range.to) {

@@ -6,13 +6,13 @@
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { decodeEvent, type LabelEvent, type NameEvent } from '../names/decode-events.ts'
-import { type PlacedLog, parseData, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
+import { type MinedLog, parseData, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
 import type { Rpc } from './json-rpc.ts'
 import { createLogReader, quantity } from './log-reader.ts'
 
 export type NameChange = (NameEvent | LabelEvent) & {
   readonly blockNumber: number
-  /** Timestamp of the block in milliseconds since the epoch; 0 if the endpoint does not return one. */
+  /** It is 0 if the endpoint does not return the timestamp of the block. */
   readonly blockAt: number
 }
 
@@ -22,7 +22,7 @@ const changesMax = 200_000
 const requestsMax = 1000
 
 /** All logs of a filter in these blocks, oldest first. Faults: `chain/unreachable`, `bytes/malformed`. */
-export function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<PlacedLog[]> {
+export function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
   return createLogReader(rpc).read({ filter, from, to, logsMax: changesMax, requestsMax })
 }
 
@@ -39,7 +39,7 @@ export async function nameHistory(
 ): Promise<NameChange[]> {
   const { address } = addresses.contracts.NameRegistry
   const filter = { address, topics: [null, node] }
-  const readAll = async (): Promise<PlacedLog[]> => {
+  const readAll = async (): Promise<MinedLog[]> => {
     const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
     return logsOf(rpc, filter, Math.min(addresses.deployedAtBlock, height), height)
   }
@@ -68,12 +68,11 @@ export async function nameHistory(
 }
 
 export interface ContentChange {
-  /** EIP-1577; `0x` if the name had no content from then on. */
+  /** It follows EIP-1577, and is `0x` if the name had no content from then on. */
   readonly contenthash: string
   readonly blockNumber: number
-  /** Milliseconds since the epoch. */
   readonly blockAt: number
-  /** The account that sent the transaction. */
+  /** This account sent the transaction. */
   readonly sender: string
 }
 
@@ -122,7 +121,7 @@ async function senderOf(
   return parseData(sent?.from, 'sender', { bytes: 20 })
 }
 
-/** Undefined for a block that the endpoint does not have. */
+/** Returns undefined for a block that the endpoint does not have. */
 export async function blockHash(rpc: Rpc, number: number): Promise<string | undefined> {
   const block = await rpc.call('eth_getBlockByNumber', [quantity(number), false])
   const { hash } = (block ?? {}) as { hash?: unknown }

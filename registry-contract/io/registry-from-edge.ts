@@ -28,12 +28,12 @@ import { nodesFrom } from './request-proof.ts'
 export interface SnapshotOptions {
   readonly endpoints: readonly Rpc[]
   readonly addresses: Addresses
-  /** URLs of edges. */
+  /** Edges are given by their URLs. */
   readonly edges: readonly string[]
   readonly onWarning?: ((host: string, what: string) => void) | undefined
 }
 
-/** As in checkpoint-file.ts. */
+/** checkpoint-file.ts has the same limit. */
 const bytesMax = 1024 * 1024 * 1024
 const [connectMs, idleMs, statusMs] = [5_000, 30_000, 5_000]
 /** Names in one proof: the answer has about 200 KB. */
@@ -99,7 +99,7 @@ function refuse(what: string): never {
   throw new Fault('proof/invalid', `Registry: ${what}.`)
 }
 
-/** What at least half of the edges report or exceed. */
+/** Returns the count that at least half of the edges report or exceed. */
 function median(counts: readonly number[]): number {
   return counts.toSorted((a, b) => b - a)[Math.floor(counts.length / 2)] ?? 0
 }

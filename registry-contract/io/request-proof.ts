@@ -43,7 +43,7 @@ export function nodesFrom(rpc: Pick<Rpc, 'call'>, contract: string, block: numbe
   }
 }
 
-/** As `proveName`, with the first endpoint that has the proof; throws the last Fault if none has it. */
+/** Calls `proveName` with each endpoint until one has the proof. Throws the last Fault if none has it. */
 export async function proveByAny(
   endpoints: readonly Pick<Rpc, 'call'>[],
   header: Uint8Array,
@@ -62,8 +62,9 @@ export async function proveByAny(
 }
 
 /**
- * As `proveByAny`, at the newest block, whose header is on its way. The first endpoint is asked for the proof at the
- * same time, which saves a round trip. If a block was mined in between, that proof does not fit and is requested again.
+ * Works like `proveByAny` at the newest block, whose header is on its way. The first endpoint is asked for the proof at
+ * the same time, which saves a round trip. If a block was mined in between, that proof does not fit and is requested
+ * again.
  */
 export async function proveNewest(
   endpoints: readonly Pick<Rpc, 'call'>[],

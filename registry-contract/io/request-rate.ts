@@ -14,9 +14,9 @@ const pauseMsMin = 1000
 const pauseMsMax = 10 * 60_000
 
 export interface RequestRate {
-  /** Reserves the next place in the queue; returns the time until then, in ms. */
+  /** Reserves the next turn in the queue, and returns the ms until then. */
   reserve(now: number): number
-  /** Time until requests are accepted again, in ms; 0 outside a pause. */
+  /** Returns the time until requests are accepted again, or 0 outside a pause. */
   pauseMs(now: number): number
   accepted(): void
   /** `waitMs` is what the endpoint asked for, if it did. */

@@ -26,7 +26,7 @@ export interface Field {
 export interface Signature {
   readonly name: string
   readonly fields: readonly Field[]
-  /** keccak256 of name and types: an event's first topic. */
+  /** The keccak256 of name and types is an event's first topic. */
   readonly hash: string
 }
 
@@ -35,7 +35,7 @@ export interface Form {
   readonly type: string
   readonly kind: 'hex' | 'number' | 'bigint' | 'bytes' | 'string'
   readonly bytes: number
-  /** Position of the first digit in the word, and start of the padding. */
+  /** The digits start at this position of the word. The next field is the start of the padding. */
   readonly from: number
   readonly paddingFrom: number
   readonly padding: string
@@ -98,14 +98,14 @@ function nibble(code: number): number {
   return code < 58 ? code - 48 : code - 87
 }
 
-/** At most eight digits. */
+/** Reads at most eight digits. */
 function readHalf(hex: string, from: number, to: number): number {
   let value = 0
   for (let at = from; at < to; at++) value = (value << 4) | nibble(hex.charCodeAt(at))
   return value >>> 0
 }
 
-/** At most sixteen digits, in two halves of 32 bits; `Number('0x…')` would take five times as long. */
+/** Reads at most sixteen digits, in two halves of 32 bits. `Number('0x…')` would take five times as long. */
 function readInteger(hex: string, from: number, to: number): number {
   const middle = Math.max(from, to - 8)
   return readHalf(hex, from, middle) * 2 ** 32 + readHalf(hex, middle, to)

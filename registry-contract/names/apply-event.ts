@@ -32,9 +32,9 @@ export type Refusal =
   | 'domain'
 
 export interface Outcome {
-  /** Why the event was not applied as it is; absent if it was. */
+  /** It is absent if the event was applied as it is. */
   readonly refused?: Refusal
-  /** The reason as text for people. */
+  /** This explains the refusal to people. */
   readonly why?: string
   /** Logs before this one are missing. */
   readonly gap?: boolean
@@ -44,7 +44,7 @@ const applied: Outcome = {}
 const nobody = `0x${'00'.repeat(20)}`
 const cleared = { delegate: nobody, zoneDelegate: nobody, contenthash: '0x', zonehash: '0x' }
 
-/** What an event changes, and why its hash is invalid, if it is. */
+/** Returns what an event changes, and why its hash is invalid, if it is. */
 function changeOf(event: NameEvent): { change: RowChange; flaw?: string | undefined } {
   const { sequence } = event
   switch (event.event) {

@@ -67,7 +67,7 @@ function plainText(value: unknown): string {
   return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? String(one) : one))
 }
 
-/** In parts of at most a megabyte or so, the checksum last. */
+/** Yields parts of about a megabyte at most. The checksum comes last. */
 export function* encodeCheckpoint(
   { suffixNode, contracts }: Pick<Expected, 'suffixNode' | 'contracts'>,
   { table, journal }: { readonly table: RegistryState; readonly journal: UndoLog },
@@ -170,7 +170,7 @@ function parseHash(value: unknown): string {
   return hashFlaw(hash) === undefined ? hash : broken('a hash is invalid')
 }
 
-/** Hashes, and in the last place an address. */
+/** Hashes, and last an address. */
 function parseOverflow(value: unknown, which: number): string {
   return which === 2 ? hex(value, 20, 'a delegate') : parseHash(value)
 }
@@ -291,9 +291,9 @@ export function parseCheckpoint(
   const overflow = list(isFirst ? json.beside : json.overflow, 3 * expected.namesMax, 'overflow').map(
     pair => {
       const [key, value] = list(pair, 2, 'an overflow')
-      const place = integer(key, 0, 4 * expected.namesMax, 'a row')
+      const position = integer(key, 0, 4 * expected.namesMax, 'a row')
       // The first version counted two values for each row.
-      const at = isFirst ? 4 * Math.floor(place / 2) + (place % 2) : place
+      const at = isFirst ? 4 * Math.floor(position / 2) + (position % 2) : position
       return [at, parseOverflow(value, at % 4)] as const
     },
   )

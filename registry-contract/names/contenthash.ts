@@ -48,7 +48,7 @@ function cidFlaw(bytes: Uint8Array, start: number): string | undefined {
   return last.value === left ? undefined : `its digest should have ${last.value} bytes and has ${left}`
 }
 
-/** Up to four bytes, enough for all codes in use. Accepts the shortest encoding only. */
+/** Reads up to four bytes, which is enough for all codes in use. Accepts only the shortest encoding. */
 function readVarint(bytes: Uint8Array, start: number): { value: number; next: number } | undefined {
   let value = 0
   for (let i = 0; i < 4; i++) {

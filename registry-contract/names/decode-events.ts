@@ -20,8 +20,8 @@ import {
 import { eventsOf, type Source, sources } from './event-signatures.ts'
 
 /**
- * As parse-answers.ts gives it: 0x and hexadecimal digits in lower case, two a byte, which are not checked again here;
- * 20 bytes of address, at most four topics of 32.
+ * parse-answers.ts has checked the fields: each is 0x and whole bytes in lower-case hexadecimal digits. The address has
+ * 20 bytes, and at most four topics have 32.
  */
 export interface Log {
   readonly address: string
@@ -48,13 +48,13 @@ export interface LabelEvent {
   owner: string
   expiresAt: number
   sequence: number
-  /** First deployment only: there the event follows NameAssigned, whose sequence it repeats. */
+  /** Only the first deployment has this. There the event follows NameAssigned, whose sequence it repeats. */
   cost?: bigint
 }
 
 interface Endpoint {
   operatorKey: string
-  /** Four bytes: `0x7f000101`. */
+  /** It has four bytes, as in `0x7f000101`. */
   ipv4: string
   ipv6: string
   dnsPort: number
@@ -130,7 +130,7 @@ interface Plan {
   readonly indexed: readonly { readonly name: string; readonly form: Form }[]
   readonly names: readonly string[]
   readonly forms: readonly Form[]
-  /** All fields without values: copying it is faster than adding fields one by one. */
+  /** This object has all fields without values. Copying it is faster than adding fields one by one. */
   readonly blank: Readonly<Record<string, Value>>
 }
 
@@ -161,12 +161,12 @@ function malformed(what: string): never {
   throw new Fault('bytes/malformed', what)
 }
 
-/** Undefined for an event that the registry does not use. */
+/** Returns undefined for an event that the registry does not use. */
 function planFor(source: Source, log: LogBody): Plan | undefined {
   return plans.get(source)!.get(log.topics[0] ?? '')
 }
 
-/** Undefined for an event that the registry does not use; Fault `bytes/malformed` for an invalid encoding. */
+/** Returns undefined for an event that the registry does not use. Throws `bytes/malformed` for an invalid encoding. */
 export function decodeEvent(source: Source, log: LogBody): RegistryEvent | undefined {
   const plan = planFor(source, log)
   if (!plan) return undefined
@@ -189,7 +189,7 @@ export interface PartialEvent {
   readonly sequence: number
 }
 
-/** Undefined if node and sequence are malformed, too. */
+/** Returns undefined if node and sequence are malformed too. */
 export function decodePartial(log: LogBody): PartialEvent | undefined {
   const plan = planFor('NameRegistry', log)
   if (!plan?.signature.name.endsWith('hashChanged') || log.topics.length !== 2) return undefined

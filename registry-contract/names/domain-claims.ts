@@ -12,14 +12,14 @@ import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { isLabel } from './label.ts'
 
 export interface ClaimEntry {
-  /** keccak256 of the domain in wire format. */
+  /** This is the keccak256 of the domain in wire format. */
   readonly domain: string
-  /** The domain as text, without a dot at the end. */
+  /** This is the domain as text, without a dot at the end. */
   readonly name: string
   readonly owner: string
-  /** Node of the site that the domain shows. */
+  /** The domain shows the site with this node. */
   readonly site: string
-  /** Label in the host names of the owner's name servers: 32 hexadecimal digits. */
+  /** These 32 hexadecimal digits are a label in the host names of the owner's name servers. */
   readonly token: string
 }
 
@@ -30,14 +30,14 @@ const tailLength = 1 + 20 + 32
 export class Claim implements ClaimEntry {
   readonly #text: string
 
-  /** Owner and site as 0x and hexadecimal digits. */
+  /** Owner and site are 0x and hexadecimal digits. */
   constructor({ name, owner, site }: Pick<ClaimEntry, 'name' | 'owner' | 'site'>) {
     this.#text = Buffer.from(`${toHex(utf8(name))}00${owner.slice(2)}${site.slice(2)}`, 'hex').toString(
       'latin1',
     )
   }
 
-  /** By name, then owner: no character of a name sorts before the zero byte after it. */
+  /** Sorts by name, then by owner. No character of a name sorts before the zero byte after it. */
   static order(a: Claim, b: Claim): number {
     return a.#text < b.#text ? -1 : a.#text > b.#text ? 1 : 0
   }
@@ -62,7 +62,7 @@ export class Claim implements ClaimEntry {
     return tokenOf(this.domain, this.owner)
   }
 
-  /** The stored fields; all others are computed from them. */
+  /** Returns the stored fields. All others are computed from them. */
   toJSON(): Pick<ClaimEntry, 'name' | 'owner' | 'site'> {
     const { name, owner, site } = this
     return { name, owner, site }
@@ -139,7 +139,7 @@ export function domainHash(name: string): string | undefined {
   return `0x${toHex(keccak_256(utf8(wire)))}`
 }
 
-/** As `tokenOf` of DomainClaims.sol: the first 16 bytes of keccak256(domain ‖ owner), without 0x. */
+/** Returns the first 16 bytes of keccak256(domain ‖ owner) without 0x, like `tokenOf` of DomainClaims.sol. */
 export function tokenOf(domain: string, owner: string): string {
   return toHex(keccak_256(fromHex(domain + owner.slice(2))!).subarray(0, 16))
 }

@@ -10,10 +10,10 @@ import { concatBytes, fromHex, utf8 } from '../../base/bytes.ts'
 
 export interface OwnerClaim {
   readonly chainId: number
-  /** Address of the EdgeRegistry. */
+  /** This is the address of the EdgeRegistry. */
   readonly registry: string
   readonly owner: string
-  /** Seconds since the epoch. */
+  /** The unit is seconds since the epoch. */
   readonly signedAt: number
 }
 

@@ -17,7 +17,7 @@ const entry =
   '(address operatorKey, uint96 stake, address payout, uint48 entry, uint40 withdrawableAt, ' +
   `(bytes4 ipv4, bytes16 ipv6, ${ports}) endpoint) edge`
 
-/** By contract, in the order in which a registration emits them. */
+/** The events of each contract stand in the order in which a registration emits them. */
 export const eventTexts = {
   NameRegistry: [
     `event NameRegistered(${node}, string label, address indexed owner, ${term})`,
@@ -68,7 +68,7 @@ export type Source = keyof typeof eventTexts
 
 export const sources = Object.keys(eventTexts) as readonly Source[]
 
-/** By contract, then by topic. */
+/** The inner keys are topics. */
 export const eventsOf: Readonly<Record<Source, ReadonlyMap<string, Signature>>> = {
   NameRegistry: byTopic('NameRegistry'),
   NameRegistrar: byTopic('NameRegistrar'),

@@ -9,7 +9,7 @@ export class Tails {
   readonly #blocks: Uint8Array[] = []
   #end = 0
 
-  /** Position of the next label's rest; `cut` returns to it. */
+  /** The rest of the next label goes to this position. `cut` returns to it. */
   get end(): number {
     return this.#end
   }
@@ -18,7 +18,7 @@ export class Tails {
     this.#end = end
   }
 
-  /** At most 31 ASCII characters; returns their position. */
+  /** Adds at most 31 ASCII characters, and returns their position. */
   add(tail: string): number {
     const left = tailBlockBytes - (this.#end % tailBlockBytes)
     const start = tail.length <= left ? this.#end : this.#end + left
@@ -38,7 +38,7 @@ export class Tails {
     return text
   }
 
-  /** The used bytes, by block; not copied. */
+  /** Yields the used bytes of each block without copying them. */
   *parts(): Iterable<Uint8Array> {
     for (let start = 0; start < this.#end; start += tailBlockBytes) {
       const length = Math.min(tailBlockBytes, this.#end - start)
@@ -46,7 +46,7 @@ export class Tails {
     }
   }
 
-  /** The inverse of `parts`, joined. */
+  /** Loads the joined bytes of `parts`. */
   load(bytes: Uint8Array): void {
     this.#grow(bytes.length)
     this.#blocks.forEach((block, i) => {

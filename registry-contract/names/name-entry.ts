@@ -33,7 +33,7 @@ export const at = {
   content: 32,
   zone: 40,
 } as const
-/** How a hash is stored; the same numbers as in NameRecords.sol. */
+/** The numbers say how a hash is stored, and equal those of NameRecords.sol. */
 export const kinds = { none: 0, dagPb: 1, raw: 2, other: 3 } as const
 
 const zeroAddress = `0x${'00'.repeat(20)}`
@@ -94,7 +94,7 @@ export class NameEntry implements NameFacts {
     return this.#hash(1, at.zone)
   }
 
-  /** All fields at once, as an object that can be spread, compared and printed. */
+  /** Returns all fields as an object that can be spread, compared and printed. */
   plain(): NameFacts {
     const { label, node, owner, delegate, zoneDelegate, expiresAt, sequence, contenthash, zonehash } = this
     return { label, node, owner, delegate, zoneDelegate, expiresAt, sequence, contenthash, zonehash }

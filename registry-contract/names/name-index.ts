@@ -6,7 +6,7 @@
 // to 100 bytes an entry in addition to the text. Callers must seed the hashes, because anybody can choose keys.
 
 export interface Slots {
-  /** The row with this hash that `same` accepts; -1 if there is none. */
+  /** Returns the row with this hash that `same` accepts, or -1. */
   find(hash: number, same: (row: number) => boolean): number
   /** The row must not be in the index yet. */
   add(hash: number, row: number): void
@@ -37,7 +37,7 @@ export function createSlots(): Slots {
     mask = old.length - 1
     for (let i = 0; i < old.length; i += 2) if (old[i] !== 0) put(old[i + 1]!, old[i]!)
   }
-  /** Whether the entry at `at` with the preferred slot `home` must not move to the empty slot `hole`. */
+  /** Returns whether the entry at `at` with the preferred slot `home` must not move to the empty slot `hole`. */
   const stays = (home: number, hole: number, at: number): boolean =>
     hole < at ? home > hole && home <= at : home > hole || home <= at
 

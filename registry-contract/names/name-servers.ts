@@ -9,7 +9,7 @@ const countMax = 4
 const dnsPort = 53
 
 export interface NameServer {
-  /** Below the domain, so that the parent accepts addresses for it. */
+  /** The host lies below the domain, so that the parent zone accepts addresses for it. */
   readonly host: string
   readonly addresses: readonly string[]
 }

@@ -21,10 +21,10 @@ import { hashNode } from './seeded-hash.ts'
 /** The changes of a row by one event; hexadecimal text with 0x, in lower case. */
 export interface RowChange {
   readonly owner?: string
-  /** For the content. */
+  /** This delegate may change the content. */
   readonly delegate?: string
   readonly zoneDelegate?: string
-  /** Seconds since the epoch. */
+  /** The unit is seconds since the epoch. */
   readonly expiresAt?: number
   readonly sequence: number
   readonly contenthash?: string
@@ -62,7 +62,7 @@ export class Rows {
   readonly #seed: number
   readonly #blocks: Int32Array[] = []
   readonly #tails = new Tails()
-  /** By 4 * row + position in `Overflow`. */
+  /** The key is 4 * row + the position in `Overflow`. */
   readonly #overflow = new Map<number, string>()
   readonly #wanted = new Int32Array(8)
   readonly #packed = new LabelWords()
@@ -78,7 +78,7 @@ export class Rows {
   #lastNode = ''
   #lastRow = -1
 
-  /** `seed`: 32 secret bits, so that nobody can choose labels that collide. */
+  /** `seed` is 32 secret bits, so that nobody can choose labels that collide. */
   constructor(seed: number) {
     this.#seed = seed | 0
   }
@@ -87,12 +87,12 @@ export class Rows {
     return this.#count
   }
 
-  /** End of the stored rests of long labels, for `cut`. */
+  /** The stored rests of long labels end here. `cut` takes this value. */
   get labelEnd(): number {
     return this.#tails.end
   }
 
-  /** -1 when there is none. `node` is 0x and 64 lower-case digits. */
+  /** Returns the row, or -1. `node` is 0x and 64 lower-case digits. */
   ofNode(node: string): number {
     // The events of one registration come one behind the other.
     if (node === this.#lastNode) return this.#lastRow
@@ -100,7 +100,7 @@ export class Rows {
     return this.#byNode.find(hashNode(this.#wanted, 0, this.#seed), this.#isWanted)
   }
 
-  /** -1 when there is none. */
+  /** Returns the row, or -1. */
   ofLabel(label: string): number {
     if (!this.#packed.pack(label)) return -1
     return this.#byLabel.find(this.#packed.hash(this.#seed), row => {
@@ -112,7 +112,7 @@ export class Rows {
     })
   }
 
-  /** A row without label and facts, all zero; the node must be new. */
+  /** Adds a row of zeros without a label. The node must be new. */
   add(node: string): number {
     const row = this.#count++
     if (row % blockRows === 0 && row / blockRows === this.#blocks.length) {
@@ -151,7 +151,7 @@ export class Rows {
     if (change.zonehash !== undefined) this.#setHash(row, 1, change.zonehash)
   }
 
-  /** Empty for a row without label. */
+  /** Returns '' for a row without a label. */
   label(row: number): string {
     const words = this.#block(row)
     const from = this.#from(row)
@@ -167,7 +167,7 @@ export class Rows {
     return this.#number(row, at.sequence)
   }
 
-  /** Seconds since the epoch. */
+  /** Returns seconds since the epoch. */
   expiresAt(row: number): number {
     return this.#number(row, at.expiresAt)
   }
@@ -181,7 +181,7 @@ export class Rows {
     return new NameEntry(label, picture, this.#overflowOf(row))
   }
 
-  /** Whether a row of another table has the same name with the same facts. */
+  /** Returns whether a row of another table has the same name with the same facts. */
   same(row: number, others: Rows, other: number): boolean {
     const [words, from] = [this.#block(row), this.#from(row)]
     const [theirs, start] = [others.#block(other), others.#from(other)]
@@ -198,7 +198,7 @@ export class Rows {
     return { words: this.#block(row).slice(from, from + rowWords), overflow: this.#overflowOf(row) }
   }
 
-  /** Whether an image from a file can be of this row: a node never changes, a label is set once. */
+  /** Returns whether an image from a file can belong to this row. A node never changes, and a label is set once. */
   fits(row: number, { words: image }: RowImage): boolean {
     const words = this.#block(row)
     const from = this.#from(row)
@@ -234,7 +234,7 @@ export class Rows {
     this.#tails.cut(labelEnd)
   }
 
-  /** Rows, rests of long labels and overflow as bytes that are not copied: use them before the next change. */
+  /** Yields rows, rests of long labels and overflow without copying them. Use them before the next change. */
   *rowParts(): Iterable<Uint8Array> {
     for (let row = 0; row < this.#count; row += blockRows) {
       const count = Math.min(blockRows, this.#count - row)
@@ -251,7 +251,7 @@ export class Rows {
     return this.#overflow
   }
 
-  /** The inverse, into an empty table. Returns an error text for invalid data: then the table must not be used. */
+  /** Loads such parts into an empty table. Returns an error text for invalid data; the table must not be used then. */
   load(
     rows: Uint8Array,
     tails: Uint8Array,

@@ -12,9 +12,9 @@ import { Fault } from '../../base/fault.ts'
 import { isLabel } from './label.ts'
 
 export interface NormalizedLabel {
-  /** The label for the contract and the DNS. */
+  /** The contract and DNS use this form. */
   readonly label: string
-  /** The label for people: `bücher` for `xn--bcher-kva`. */
+  /** People see this form: `bücher` for `xn--bcher-kva`. */
   readonly shown: string
 }
 

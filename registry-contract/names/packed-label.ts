@@ -13,7 +13,7 @@ export class LabelWords {
   readonly words = new Int32Array(labelWords)
   #label = ''
 
-  /** False for text that cannot be a label. */
+  /** Returns false for text that cannot be a label. */
   pack(label: string): boolean {
     const { length } = label
     let seen = 0
@@ -30,13 +30,13 @@ export class LabelWords {
     return length > 0 && length <= labelLengthMax && seen < 0x80
   }
 
-  /** Whether the row contains the last packed label. */
+  /** Returns whether the row contains the last packed label. */
   standAt(row: Int32Array, from: number): boolean {
     for (let i = 0; i < labelWords; i++) if (row[from + i] !== this.words[i]) return false
     return true
   }
 
-  /** Hash of the last packed label. */
+  /** Hashes the last packed label. */
   hash(seed: number): number {
     let hash = addWord(seed, this.#label.length)
     for (let i = 0; i < labelWords; i++) hash = addWord(hash, this.words[i]!)

@@ -9,40 +9,40 @@ import { Claim, ClaimIndex, claimKey } from './domain-claims.ts'
 import { type RowImage, Rows } from './name-table.ts'
 
 export interface EdgeEntry {
-  /** Ed25519 public key, 0x and 64 hexadecimal digits. */
+  /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   readonly owner: string
-  /** Signs statements of the edge (EIP-712). */
+  /** This key signs statements of the edge (EIP-712). */
   readonly operatorKey: string
-  /** IPv4, dotted: `127.0.1.1`; empty for none. */
+  /** This is a dotted IPv4 address, or empty. */
   readonly address: string
-  /** RFC 5952; empty for none. */
+  /** It follows RFC 5952, or is empty. */
   readonly ipv6: string
   readonly dnsPort: number
   readonly httpPort: number
-  /** 0 for none. */
+  /** 0 means that the edge has no HTTPS. */
   readonly httpsPort: number
   readonly overlayPort: number
   readonly stakeWei: bigint
-  /** When the stake of an edge that has left may be withdrawn; 0 for an edge that has not left. */
+  /** The stake may be withdrawn from this time on. It is 0 for an edge that has not left. */
   readonly withdrawableAt: number
 }
 
 /** An entry of one key and one owner. */
 export interface EdgeRow extends EdgeEntry {
-  /** When the edge signed this owner, in seconds; 0 without a valid signature. */
+  /** The edge signed this owner at this second. It is 0 without a valid signature. */
   readonly ownerSignedAt: number
 }
 
 /** Restores the state before one block. */
 export interface Undo {
-  /** Number of rows and end of the labels before the block. */
+  /** The table had this many rows before the block. The next field is the end of its labels. */
   readonly rows: number
   readonly labelEnd: number
   readonly images: readonly (readonly [row: number, image: RowImage])[]
   readonly edges: readonly (readonly [key: string, before: EdgeRow | null])[]
   readonly claims: readonly (readonly [key: string, before: Claim | null])[]
-  /** Last sequence of the events of edges and of claims. */
+  /** These are the last sequence numbers of events before the block. */
   readonly sequences: readonly [edges: number, claims: number]
 }
 
@@ -76,7 +76,7 @@ export class Entries<T extends object> {
     return undefined
   }
 
-  /** In order; the same frozen array until an entry changes. */
+  /** Returns the entries in order. The frozen array stays the same until an entry changes. */
   list(): readonly T[] {
     return (this.#sorted ??= Object.freeze([...this.#entries.values()].sort(this.#order)))
   }
@@ -139,7 +139,7 @@ export class RegistryState {
   readonly claimEvents = new EventOrder()
   readonly #namesMax: number
   readonly #images = new Map<number, RowImage>()
-  /** Rows of sites that were claimed at some time: most names never are, so most transfers end no claim. */
+  /** These sites were claimed at some time. Most names never are, so most transfers end no claim. */
   readonly #claimedRows = new Set<number>()
   #rows = 0
   #labelEnd = 0
@@ -165,21 +165,21 @@ export class RegistryState {
     return this.claims.set(key, claim)
   }
 
-  /** A name is new. In the first deployment a site could be claimed before it was registered. */
+  /** Adds the row of a new name. In the first deployment a site could be claimed before it was registered. */
   addRow(node: string): number {
     const row = this.rows.add(node)
     if (this.#claimedRows.has(-1)) this.#claimedRows.add(row)
     return row
   }
 
-  /** The site has a new owner: claims for it were made for the earlier one (DomainClaims.sol). */
+  /** Ends the claims for a site that has a new owner, because they were made for the earlier one (DomainClaims.sol). */
   endClaims(site: string): void {
     if (!this.#claimedRows.delete(this.rows.ofNode(site))) return
     const ended = this.claims.list().filter(claim => claim.site === site)
     for (const { domain, owner } of ended) this.claims.set(claimKey(domain, owner), null)
   }
 
-  /** To be called before a row is changed. */
+  /** Call it before a row is changed. */
   touch(row: number): void {
     if (row < this.#rows && !this.#images.has(row)) this.#images.set(row, this.rows.image(row))
   }
@@ -202,7 +202,7 @@ export class RegistryState {
     this.#settle()
   }
 
-  /** Labels of the names that an undo changes, as they are now. */
+  /** Returns the present labels of the names that an undo changes. */
   labelsOf(undo: Undo): string[] {
     const rows = undo.images.map(([row]) => row)
     for (let row = undo.rows; row < this.rows.count; row++) rows.push(row)

@@ -30,15 +30,15 @@ import { type BlockRef, createUndoLog, type UndoLog } from './undo-log.ts'
 
 export interface RegistryOptions {
   readonly chainId: number
-  /** The node under which the names lie: `nodeOf('inxt')`. */
+  /** The names lie under this node, such as `nodeOf('inxt')`. */
   readonly suffixNode: string
-  /** Addresses. */
+  /** The values are addresses. */
   readonly contracts: Readonly<Record<Source, string>>
-  /** 32 secret bits: nobody can choose labels that collide in the hash table. */
+  /** The seed is 32 secret bits, so that nobody can choose labels that collide in the hash table. */
   readonly seed?: number
-  /** Blocks that can be undone. */
+  /** This many blocks can be undone. */
   readonly depthMax?: number
-  /** Beyond these, new entries are skipped and counted; a name takes about 230 bytes of memory. */
+  /** Further entries are skipped and counted. A name takes about 230 bytes of memory. */
   readonly namesMax?: number
   readonly edgesMax?: number
   readonly claimsMax?: number
@@ -50,14 +50,14 @@ export interface Block extends BlockRef {
   readonly logs: readonly Log[]
 }
 
-/** What a call changed, for readers that derive data from the registry. */
+/** Tells readers that derive data from the registry what a call changed. */
 export interface Changes {
-  /** The block that was applied; absent if blocks were undone or a table replaced. */
+  /** This block was applied. It is absent if blocks were undone or a table was replaced. */
   readonly block?: number
   readonly labels: readonly string[]
   readonly edges: boolean
   readonly claims: boolean
-  /** Places where logs are missing. */
+  /** Logs are missing at this many points. */
   readonly gaps: number
 }
 
@@ -66,31 +66,31 @@ export interface Registry {
   apply(block: Block): Changes
   /** Undoes every block above `number`; returns undefined and changes nothing if the journal is too short. */
   rewindTo(number: number): Changes | undefined
-  /** The newest block; undefined before the first. */
+  /** Returns the newest block, or undefined before the first. */
   head(): BlockRef | undefined
-  /** Blocks to which a rewind can return, newest first. */
+  /** Returns the blocks to which a rewind can return, newest first. */
   known(): readonly BlockRef[]
-  /** Undefined for a name that was never registered, or whose term is over at `now` (ms). */
+  /** Returns undefined for a name that was never registered, or whose term is over at `now` (ms). */
   lookup(label: string, now: number): NameEntry | undefined
-  /** The label of a node; undefined for one that was never registered. */
+  /** Returns undefined for a node that was never registered. */
   labelOf(node: string): string | undefined
-  /** Every name ever registered, expired ones too, in the order of their first registration. */
+  /** Yields every name, expired ones too, in the order of their first registration. */
   names(): Iterable<NameEntry>
   nameCount(): number
   /**
-   * Edges that have a stake, have not left, and signed their owner, by ascending peer key; one entry for each key; the
-   * same frozen array until one changes.
+   * Returns the edges that have a stake, have not left, and signed their owner, one for each peer key and sorted by it.
+   * The frozen array stays the same until an edge changes.
    */
   edges(): readonly EdgeEntry[]
-  /** Claims by domain, then owner; the same frozen array until one changes. */
+  /** Returns the claims sorted by domain and owner. The frozen array stays the same until a claim changes. */
   claims(): readonly ClaimEntry[]
-  /** The last invalid events, oldest first. */
+  /** Returns the last invalid events, oldest first. */
   rejectedEvents(): readonly RefusedEvent[]
-  /** Everything as bytes, in parts that are not copied: write them before the next change. */
+  /** Yields the whole state in parts that are not copied. Write them before the next change. */
   checkpoint(): Iterable<Uint8Array>
-  /** Replaces everything by a checkpoint; Fault `state/broken` and no change if it is invalid. */
+  /** Replaces everything by a checkpoint. If that is invalid, it throws `state/broken` and changes nothing. */
   restore(bytes: Uint8Array): void
-  /** An empty registry for the same contracts, which can replace this one. */
+  /** Returns an empty registry for the same contracts, which can replace this one. */
   draft(): Draft
 }
 

@@ -7,10 +7,10 @@ import type { Refusal } from './apply-event.ts'
 
 export interface RefusedEvent {
   readonly block: number
-  /** `ContenthashChanged`, or `unknown` for an unknown event. */
+  /** This is a name such as `ContenthashChanged`, or `unknown`. */
   readonly event: string
   readonly refusal: Refusal
-  /** The subject: a label if it is known, otherwise a node, a peer key or a domain's hash. */
+  /** The subject is a label if that is known, and otherwise a node, a peer key or a domain's hash. */
   readonly of: string
   readonly why: string
 }
@@ -20,7 +20,7 @@ const lengthMax = 120
 
 export interface RefusedList {
   add(event: RefusedEvent): void
-  /** Oldest first. */
+  /** Returns the oldest event first. */
   list(): readonly RefusedEvent[]
   /** Removes events of blocks above `number`, which are not part of the chain any more. */
   rewindTo(number: number): void

@@ -3,9 +3,9 @@
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 
 export interface EdgeKey {
-  /** 0x and 64 hexadecimal digits. */
+  /** It is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
-  /** 0x and hexadecimal digits. */
+  /** Returns 0x and hexadecimal digits. */
   sign(bytes: Uint8Array): string
 }
 

@@ -20,7 +20,7 @@ export interface UndoLog {
   /** Removes every block above `number` and returns their undo data, newest first; undefined below the floor. */
   rewindTo(number: number): Undo[] | undefined
   head(): BlockRef | undefined
-  /** Newest first, the floor last. */
+  /** Returns the newest block first, and the floor last. */
   known(): BlockRef[]
   plain(): PlainUndoLog
 }

@@ -13,7 +13,7 @@ const witnessesMin = 3
 
 /** Ten thousandths of what an owner pays the edge. */
 const availabilityBips = 1000n
-/** For each service after the first. */
+/** Each service after the first adds this bonus. */
 const serviceBips = 250n
 const servicesMax = 5
 
@@ -42,7 +42,10 @@ export function availableEdges(
   return new Set([...witnesses].flatMap(([key, { size }]) => (size < witnessesMin ? [] : [key])))
 }
 
-/** What is added to a payment of `paid` INXT wei. `availablePeriods` are those of the last `availabilityPeriods`. */
+/**
+ * Returns what is added to a payment of `paid` INXT wei. `availablePeriods` counts within the last
+ * `availabilityPeriods`.
+ */
 export function bonusesOn(paid: bigint, availablePeriods: number, services: number): Bonuses {
   const further = BigInt(Math.max(0, Math.min(servicesMax, services) - 1))
   return {

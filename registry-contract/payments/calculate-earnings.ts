@@ -17,20 +17,20 @@ import { costOf, type PriceName, type Prices, priceOf } from './prices.ts'
 import { type SiteUse, type UsageReport, useKey } from './usage-report.ts'
 
 export interface PaidUse extends SiteUse {
-  /** What is paid, in INXT wei. */
+  /** This many INXT wei are paid. */
   readonly cost: bigint
 }
 
 export interface Earning {
   readonly peerKey: string
   readonly payer: string
-  /** First second of the period. */
+  /** The period starts at this second. */
   readonly start: number
-  /** In INXT wei: the sum of `uses`. */
+  /** This is the sum of `uses`, in INXT wei. */
   readonly amount: bigint
-  /** Whether the reports of others support it; otherwise it is a small amount by the word of the edge. */
+  /** The reports of other edges support the amount. Otherwise it is a small amount on the word of the edge. */
   readonly isConfirmed: boolean
-  /** `amount` of each is what is paid for, which may differ from what the edge reported. */
+  /** Each `amount` is what is paid for, which may differ from what the edge reported. */
   readonly uses: readonly PaidUse[]
 }
 
@@ -77,7 +77,7 @@ function neighboursOf({ report, network }: Reporter, all: readonly Reporter[]): 
 
 const priceIn = ({ prices }: Reporter, name: PriceName): bigint => prices[name] ?? 0n
 
-/** What the neighbours support of one use. */
+/** Returns how much of one use the neighbours support. */
 function confirmed(
   edge: Reporter,
   use: SiteUse,
@@ -102,7 +102,7 @@ function confirmed(
   }
 }
 
-/** What the uses cost by a price list. */
+/** Returns the uses with their costs by a price list. */
 export function pricedUses(uses: readonly SiteUse[], prices: Prices): PaidUse[] {
   return uses.map(use => {
     const name = priceOf(use.unit)
@@ -140,7 +140,7 @@ function bonusUses(uses: readonly PaidUse[], availablePeriods: number, services:
   })
 }
 
-/** As edges of earlier versions compute it. */
+/** Returns the earning as edges of earlier versions compute it. */
 export function withoutBonus(earning: Earning): Earning {
   const names: readonly string[] = Object.values(bonusServices)
   const uses = earning.uses.filter(({ service }) => !names.includes(service))
@@ -149,7 +149,7 @@ export function withoutBonus(earning: Earning): Earning {
 
 export interface EarningTerms {
   readonly periodS: number
-  /** That of EdgePayments.sol, in INXT wei. */
+  /** EdgePayments.sol sets this limit, in INXT wei. */
   readonly unconfirmedMax: bigint
 }
 

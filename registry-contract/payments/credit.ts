@@ -2,10 +2,10 @@
 // new customer. What an owner can get for nothing costs less than the rent of a name (`npm run sim -- economy`).
 
 export interface Funds {
-  /** In INXT wei. */
+  /** The unit is INXT wei. */
   readonly balance: bigint
   readonly dailyMax: bigint
-  /** Since when approvers sign, in seconds; 0 for an account without them. */
+  /** Approvers sign from this second on. It is 0 for an account without them. */
   readonly approversFrom: number
 }
 
@@ -14,7 +14,7 @@ export function isFunded({ balance, dailyMax, approversFrom }: Funds): boolean {
   return balance > 0n && dailyMax > 0n && approversFrom !== 0
 }
 
-/** Until when the balance lasts at least, in seconds since the epoch; undefined if edges may take nothing. */
+/** Returns the second until which the balance lasts at least, or undefined if edges may take nothing. */
 export function fundedUntil(
   { balance, leaving, dailyMax }: Pick<Funds, 'balance' | 'dailyMax'> & { readonly leaving: bigint },
   now: number,
@@ -34,7 +34,7 @@ export class Credit {
     else this.#unpaid.set(payer, used + (this.#unpaid.get(payer) ?? 0n))
   }
 
-  /** Owners whose sites are refused. */
+  /** Returns the owners whose sites are refused. */
   refused(credit: bigint): string[] {
     return [...this.#unpaid].flatMap(([payer, unpaid]) => (unpaid > credit ? [payer] : []))
   }

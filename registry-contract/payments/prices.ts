@@ -40,7 +40,7 @@ export function priceOf(unit: string): PriceName | undefined {
   return priceNames.find(name => quantities[name].unit === unit)
 }
 
-/** What `amount` units cost, rounded down. */
+/** Returns the cost of `amount` units, rounded down. */
 export function costOf(name: PriceName, amount: bigint, price: bigint): bigint {
   return (amount * price) / quantities[name].of
 }

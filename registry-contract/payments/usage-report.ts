@@ -7,33 +7,35 @@ import { utf8 } from '../../base/bytes.ts'
 import { type PriceName, priceNames } from './prices.ts'
 
 export interface SiteUse {
-  /** Label of the site. */
+  /** The site is named by its label. */
   readonly site: string
-  /** Its owner, who pays: an address in lower case. */
+  /** The site's owner pays. The address is in lower case. */
   readonly payer: string
   readonly service: string
   readonly unit: string
-  /** A whole number of units (base/usage.ts). */
+  /** The amount is a whole number of units (base/usage.ts). */
   readonly amount: number
 }
 
 export interface UsageReport {
   readonly chainId: number
-  /** 0x and 64 hexadecimal digits. */
+  /** It is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
-  /** Owner and address of the edge in the registry. */
+  /** Owner and address are those of the edge's entry in the registry. */
   readonly owner: string
   readonly address: string
-  /** First second of the period, since the epoch. */
+  /** The period starts at this second since the epoch. */
   readonly start: number
-  /** INXT wei as decimal text, by name (prices.ts). */
+  /** Each price is INXT wei as decimal text (prices.ts). */
   readonly prices: Readonly<Partial<Record<PriceName, string>>>
-  /** Keys of the edges nearest to this one, by measured round trips, of those that were alive throughout the period. */
+  /**
+   * These are the keys of the nearest edges by measured round trip, among those that were alive throughout the period.
+   */
   readonly near: readonly string[]
-  /** Keys of such edges that sent this one data that matched its hash. */
+  /** These are the keys of such edges that sent this one data that matched its hash. */
   readonly verified: readonly string[]
   readonly uses: readonly SiteUse[]
-  /** 0x and 128 hexadecimal digits. */
+  /** It is 0x and 128 hexadecimal digits. */
   readonly signature: string
 }
 

@@ -7,20 +7,20 @@ import { keccak_256 } from '@noble/hashes/sha3.js'
 import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 
 export interface Bill {
-  /** Address of the account, in lower case. */
+  /** The address of the account is in lower case. */
   readonly payer: string
-  /** In INXT wei. */
+  /** The unit is INXT wei. */
   readonly amount: bigint
 }
 
 export interface Voucher {
-  /** Number of the edge's entry in the EdgeRegistry. */
+  /** This numbers the edge's entry in the EdgeRegistry. */
   readonly entry: number
-  /** The payout address of the entry, in lower case. */
+  /** The payee is the payout address of the entry, in lower case. */
   readonly payee: string
-  /** First second of the use that is paid, since the epoch. */
+  /** The paid use starts at this second since the epoch. */
   readonly start: number
-  /** First second after it. */
+  /** This second is no longer included. */
   readonly end: number
   readonly bills: readonly Bill[]
 }
@@ -28,11 +28,11 @@ export interface Voucher {
 /** The contract that pays. */
 export interface VoucherDomain {
   readonly chainId: number
-  /** Address of EdgePayments. */
+  /** This is the address of EdgePayments. */
   readonly contract: string
 }
 
-/** For wallets that sign with ethers. */
+/** Wallets that sign with ethers need these types. */
 export const voucherTypes = {
   Voucher: [
     { name: 'entry', type: 'uint48' },
@@ -66,7 +66,7 @@ function hashOf(...words: readonly (bigint | number | string)[]): string {
   return toHex(keccak_256(fromHex(words.map(word).join(''))!))
 }
 
-/** What approvers sign. */
+/** Returns the digest that approvers sign. */
 export function voucherDigest({ chainId, contract }: VoucherDomain, voucher: Voucher): Uint8Array {
   const { entry, payee, start, end, bills } = voucher
   const domain = hashOf(domainHash, nameHash, versionHash, chainId, contract)

@@ -13,12 +13,11 @@ import { Fault } from '../../base/fault.ts'
 import { parseData } from '../sync/parse-answers.ts'
 
 export interface BlockHeader {
-  /** keccak256 of the bytes, 0x and 64 hexadecimal digits in lower case, like the other two. */
+  /** The hash is the keccak256 of the bytes. All hashes here are 0x and 64 hexadecimal digits in lower case. */
   readonly hash: string
   readonly parentHash: string
   readonly stateRoot: string
   readonly number: number
-  /** Milliseconds since the epoch. */
   readonly minedAt: number
 }
 
@@ -48,7 +47,7 @@ const fields: readonly (readonly [name: string, kind: Kind])[] = [
   ['nonce', 8],
 ]
 
-/** In the order in which forks added them; a header has the first n of them. */
+/** Forks added these fields in this order. A header has the first n of them. */
 const laterFields: typeof fields = [
   ['baseFeePerGas', 'integer'],
   ['withdrawalsRoot', 32],

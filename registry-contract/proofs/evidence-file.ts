@@ -5,12 +5,12 @@ import { type Statement, servedRoot, statementSigner } from './served-block-stat
 
 export interface Evidence {
   readonly chainId: number
-  /** Address of the SlashPolicy. */
+  /** This is the address of the SlashPolicy. */
   readonly policy: string
-  /** Owner of the edge's entry. */
+  /** This account owns the edge's entry. */
   readonly owner: string
   readonly statement: Statement
-  /** 0x and 130 hexadecimal digits. */
+  /** It is 0x and 130 hexadecimal digits. */
   readonly signature: string
   readonly bytes: Uint8Array
 }

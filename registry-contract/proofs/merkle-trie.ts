@@ -19,11 +19,11 @@ export interface TrieWalk {
   /** Adds nodes that may be on a path; others do no harm. */
   add(nodes: readonly Uint8Array[]): void
   /**
-   * The value of `key` (before hashing); undefined if the trie proves that it has none. Fault `proof/invalid` if the
-   * nodes prove neither.
+   * Returns the value of the unhashed `key`, or undefined if the trie proves that it has none. Throws `proof/invalid`
+   * if the nodes prove neither.
    */
   get(key: Uint8Array): Promise<Uint8Array | undefined>
-  /** The nodes used so far, in the order of first use. */
+  /** Returns the nodes used so far, in the order of first use. */
   used(): readonly Uint8Array[]
 }
 

@@ -15,13 +15,13 @@ import { requireExact, type TrieWalk, walkTrie } from './merkle-trie.ts'
 import { accountNodesMax, type NameProof, storageNodesMax } from './proof-codec.ts'
 import { commonSlotsOf, type NameRecord, recordOf, slotsOf, type Words } from './storage-layout.ts'
 
-/** What must be proven. The verifier determines it, never the sender of the proof. */
+/** The verifier determines what must be proven. The sender of a proof never does. */
 export interface ProofTarget {
-  /** Address of NameRegistry, 0x and 40 hexadecimal digits. */
+  /** The address of NameRegistry is 0x and 40 hexadecimal digits. */
   readonly registry: string
-  /** keccak256 of the contract's code; not checked if absent. */
+  /** The keccak256 of the contract's code is checked only if it is given. */
   readonly codeHash?: string
-  /** `childNode(suffixNode, label)`. */
+  /** The node is `childNode(suffixNode, label)`. */
   readonly node: string
 }
 

@@ -13,11 +13,11 @@ import { nodeBytesMax } from './merkle-trie.ts'
 
 /** The proof of a record. Each part is checked against the one before it, the header against a trusted hash. */
 export interface NameProof {
-  /** RLP, see block-header.ts. */
+  /** The header is in RLP (block-header.ts). */
   readonly header: Uint8Array
-  /** The path in the state trie, root first. */
+  /** The path in the state trie starts at the root. */
   readonly account: readonly Uint8Array[]
-  /** The paths in the contract's storage trie, each node once, in the order of first use. */
+  /** The paths in the contract's storage trie have each node once, in the order of first use. */
   readonly storage: readonly Uint8Array[]
 }
 

@@ -11,23 +11,23 @@ import { keccak_256 } from '@noble/hashes/sha3.js'
 import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 
 export interface Statement {
-  /** The edge: 0x and 64 hexadecimal digits, as all words here. */
+  /** The edge's key is 0x and 64 hexadecimal digits, like all words here. */
   readonly peerKey: string
-  /** Number of its entry in the EdgeRegistry. */
+  /** This numbers its entry in the EdgeRegistry. */
   readonly entry: number
-  /** SHA-256 of the requested block. */
+  /** This is the SHA-256 of the requested block. */
   readonly digest: string
-  /** Number of served bytes. */
+  /** The edge served this many bytes. */
   readonly length: number
   readonly root: string
-  /** Seconds since the epoch. */
+  /** The unit is seconds since the epoch. */
   readonly servedAt: number
 }
 
-/** Where statements are valid. */
+/** A statement is valid only on this chain and for this contract. */
 export interface StatementDomain {
   readonly chainId: number
-  /** Address of the SlashPolicy. */
+  /** This is the address of the SlashPolicy. */
   readonly policy: string
 }
 
@@ -130,7 +130,7 @@ export function evidencePart(bytes: Uint8Array): EvidencePart {
 
 const textHash = (text: string): Uint8Array => keccak_256(utf8(text))
 
-/** What the operator key signs (EIP-712). */
+/** Returns the hash that the operator key signs (EIP-712). */
 function signedHash(statement: Statement, { chainId, policy }: StatementDomain): Uint8Array {
   const { peerKey, entry, digest, length, root, servedAt } = statement
   const domain = hashWords(

@@ -15,18 +15,18 @@ import { Fault } from '../../base/fault.ts'
 /** A record as stored, whatever the clock says; hexadecimal texts are in lower case with 0x. */
 export interface NameRecord {
   readonly node: string
-  /** The zero address for a name that was never registered. */
+  /** A name that was never registered has the zero address. */
   readonly owner: string
-  /** May change the content, and in the first deployment also the zone; the zero address for none. */
+  /** The delegate may change the content, and in the first deployment also the zone. The zero address means none. */
   readonly delegate: string
-  /** May change the zone; the zero address for none. */
+  /** This delegate may change the zone. The zero address means none. */
   readonly zoneDelegate: string
-  /** Milliseconds since the epoch; 0 when never registered. */
+  /** It is in milliseconds since the epoch, and 0 for a name that was never registered. */
   readonly expiresAt: number
   readonly sequence: number
-  /** EIP-1577; `0x` when there is none. */
+  /** It follows EIP-1577, and is `0x` without content. */
   readonly contenthash: string
-  /** EIP-1577 of the owner's signed zone; `0x` for none. */
+  /** It names the owner's signed zone by EIP-1577, and is `0x` without a zone. */
   readonly zonehash: string
 }
 
@@ -53,7 +53,7 @@ interface Facts {
   readonly sequence: number
   readonly hasDelegate: boolean
   readonly hasZoneDelegate: boolean
-  /** The kinds of contenthash and zonehash. */
+  /** The first kind is that of the contenthash, and the second that of the zonehash. */
   readonly kinds: readonly [Kind, Kind]
 }
 

@@ -7,23 +7,23 @@ import { isLabel } from '../names/label.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface Grant {
-  /** The label, without suffix. */
+  /** The name is a label without the suffix. */
   readonly name: string
-  /** CID of the root, as text; or one of the words below. */
+  /** The root is a CID as text, or one of the words below. */
   readonly root: string
-  /** Milliseconds since the Unix epoch; the grant is void from then on. */
+  /** The grant is void from this time on. */
   readonly untilAt: number
-  /** 65 bytes as 0x… hexadecimal. */
+  /** Its 65 bytes are written as 0x and hexadecimal digits. */
   readonly signature: string
 }
 
-/** In place of a CID: the signer may read the statistics of the name, and upload nothing. */
+/** With this instead of a CID, the signer may read the statistics of the name, and upload nothing. */
 export const statisticsRoot = 'statistics'
 /** The signer may read what the functions of the name print. */
 export const logsRoot = 'functionlogs'
 /** The signer may read the names of the secrets of the name, not their values. */
 export const secretsRoot = 'secretnames'
-/** Before the SHA-256 of a request to run a command in a container of the name, in hexadecimal digits. */
+/** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
 export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
 /** An hour, so that a stolen grant soon expires. */
@@ -40,7 +40,7 @@ export function grantText(grant: Omit<Grant, 'signature'>): string {
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
 }
 
-/** As the value of an Authorization header. */
+/** Returns the value of an Authorization header. */
 export function encodeGrant(grant: Grant): string {
   return `INXT ${Buffer.from(JSON.stringify(grant)).toString('base64url')}`
 }

@@ -11,16 +11,16 @@ import type { Header } from './parse-answers.ts'
 const samples = 8
 /** Shorter slots are polled. */
 const slotMsMin = 4_000
-/** From the start of a slot until endpoints have its block: validators vote for it after a third of the slot. */
+/** Endpoints have a block this long after its slot starts, because validators vote for it after a third of the slot. */
 const propagationMs = 4_500
 /** Polls for a block that is late. */
 const latePolls = 2
 const quietMs = 60_000
 
 export interface BlockTimes {
-  /** Call with each newest block. */
+  /** Call it with each newest block. */
   note(block: Pick<Header, 'number' | 'minedAt'>): void
-  /** Pause until the next request, at least `pollMs`; `date` is the system's clock. */
+  /** Returns the pause until the next request, which is at least `pollMs`. `date` is by the wall clock. */
   pauseMs(date: number, pollMs: number): number
 }
 

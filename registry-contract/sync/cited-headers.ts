@@ -7,9 +7,9 @@
 import type { HeaderSource, TrustedHeader } from './header-sources.ts'
 
 export interface CitedHeadersOptions {
-  /** Minimum time between two look-ups of the newest final block. */
+  /** Two look-ups of the newest final block are at least this far apart. */
   readonly slotMs: number
-  /** How many blocks later than this edge an honest peer can know to be final. */
+  /** An honest peer can know this many more blocks to be final than this edge does. */
   readonly aheadMax: number
 }
 

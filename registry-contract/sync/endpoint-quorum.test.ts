@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { Fault, type FaultCode, isFault } from '../../base/fault.ts'
 import { blockHash, registration } from '../names/testing-events.ts'
 import { type Chain, createEndpointQuorum, type QuorumOptions } from './endpoint-quorum.ts'
-import type { Header, PlacedLog } from './parse-answers.ts'
+import type { Header, MinedLog } from './parse-answers.ts'
 
 const minedAt = 1_000_000
 
@@ -11,7 +11,7 @@ function headerOf(number: number, branch = 0): Header {
   return { number, hash: blockHash(number, branch), parentHash: blockHash(number - 1, branch), minedAt }
 }
 
-function logsAt(number: number): PlacedLog[] {
+function logsAt(number: number): MinedLog[] {
   return registration('first', `0x${'0a'.repeat(20)}`).map((log, blockIndex) => ({
     ...log,
     blockNumber: number,

@@ -9,36 +9,36 @@
 // answers, with the others in reserve, because it would decide what this edge serves.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import type { Header, PlacedLog } from './parse-answers.ts'
+import type { Header, MinedLog } from './parse-answers.ts'
 import { createVoting, type EndpointStatus, type Vote } from './vote-on-answer.ts'
 
 /** The requests for following a chain; every method may throw a Fault. */
 export interface Chain {
   readonly host: string
   chainId(): Promise<number>
-  /** keccak256 of the code at an address; undefined without code. */
+  /** Returns the keccak256 of the code at an address, or undefined if there is none. */
   codeHash(address: string): Promise<string | undefined>
-  /** Undefined if the block does not exist. */
+  /** Returns undefined if the block does not exist. */
   block(number: number | 'latest'): Promise<Header | undefined>
-  /** The logs of exactly this block (EIP-234), even if it is not part of the chain any more. */
-  logsOf(blockHash: string, addresses: readonly string[]): Promise<PlacedLog[]>
-  logsBetween(from: number, to: number, addresses: readonly string[]): Promise<PlacedLog[]>
-  /** Whether the contract has a log of any kind in this block. */
+  /** Returns the logs of exactly this block (EIP-234), even if it is no longer part of the chain. */
+  logsOf(blockHash: string, addresses: readonly string[]): Promise<MinedLog[]>
+  logsBetween(from: number, to: number, addresses: readonly string[]): Promise<MinedLog[]>
+  /** Returns whether the contract has a log of any kind in this block. */
   hasLogs(block: number, address: string): Promise<boolean>
 }
 
 export interface QuorumOptions {
   readonly endpoints: readonly Chain[]
-  /** Number of endpoints that must agree; by default a majority. */
+  /** This many endpoints must agree. The default is a majority. */
   readonly need?: number | undefined
-  /** For pauses. Timestamps of blocks are compared with `date`, the system's clock, if it is given. */
+  /** This clock times pauses. Timestamps of blocks are compared with `date`, the wall clock, if it is given. */
   readonly now: () => number
   readonly date?: (() => number) | undefined
-  /** An endpoint that lies, lags or does not answer: at the start, and once a minute while it lasts. */
+  /** It is called when an endpoint starts to lie, lag or be silent, and once a minute while that lasts. */
   readonly onWarning?: ((host: string, what: string) => void) | undefined
-  /** Longest pause for an endpoint that does not answer. */
+  /** An endpoint that does not answer is paused for at most this long. */
   readonly pauseMsMax?: number | undefined
-  /** How far in the future a block's timestamp may be. */
+  /** A block's timestamp may be this far in the future. */
   readonly futureMsMax?: number | undefined
 }
 
@@ -90,7 +90,7 @@ async function blockOf(chain: Chain, number: number): Promise<Header | undefined
 interface Reached {
   readonly height: number
   readonly heads: readonly Header[]
-  /** How many had to agree. */
+  /** This many endpoints had to agree. */
   readonly agreeing: number
 }
 
@@ -174,7 +174,7 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
     logsOf: (hash, addresses) =>
       voting.vote(`the logs of block ${hash}`, chain => chain.logsOf(hash, addresses), JSON.stringify),
     logsBetween(from, to, addresses) {
-      const send = (chain: Chain): Promise<PlacedLog[]> => chain.logsBetween(from, to, addresses)
+      const send = (chain: Chain): Promise<MinedLog[]> => chain.logsBetween(from, to, addresses)
       return voting.vote(`the logs of blocks ${from} to ${to}`, send, JSON.stringify)
     },
     hasLogs: (number, address) =>

@@ -16,11 +16,11 @@ import {
 } from './header-sources.ts'
 
 export interface AncestryOptions {
-  /** The hash of a final block, the newer the better; throws a Fault if there is none. */
+  /** Returns the hash of a final block, the newer the better. Throws a Fault if there is none. */
   readonly finalHash: (now: number) => Promise<string>
-  /** Requested one after the other until one has the header. */
+  /** The endpoints are asked one after the other until one has the header. */
   readonly endpoints: readonly HeaderEndpoint[]
-  /** Maximum distance from the newest final block. */
+  /** A header may be at most this far from the newest final block. */
   readonly stepsMax?: number
   readonly onWarning?: HeaderWarning
 }
@@ -58,7 +58,7 @@ export function createHeaderChain(options: AncestryOptions): HeaderSource {
     return (newest = keep(await byHash(hash)))
   }
 
-  /** The nearest known header at or after `number`, as the start of the walk. */
+  /** Returns the nearest known header at or after `number`, at which the walk starts. */
   const nearest = (number: number, from: TrustedHeader): TrustedHeader => {
     for (let n = number + 1; n < from.number; n++) {
       const header = kept.get(n)

@@ -13,16 +13,16 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type BlockHeader, encodeHeader, readHeader } from '../proofs/block-header.ts'
 
 export interface TrustedHeader extends BlockHeader {
-  /** The encoded header, for use in a proof. */
+  /** A proof contains the header in this encoding. */
   readonly bytes: Uint8Array
 }
 
 export interface HeaderSource {
-  /** The newest final block at the time `now` (ms). Fault `chain/unreachable` if it is unknown. */
+  /** Returns the newest final block. Throws `chain/unreachable` if it is unknown. */
   newest(now: number): Promise<TrustedHeader>
   /**
-   * The block with this number; undefined if it is not final yet, or too old. Fault `chain/unreachable` if no
-   * endpoint answers or too few agree.
+   * Returns undefined if the block is not final yet, or too old. Throws `chain/unreachable` if no endpoint answers or
+   * too few agree.
    */
   at(number: number, now: number): Promise<TrustedHeader | undefined>
 }
@@ -38,9 +38,9 @@ export type HeaderWarning = (host: string, what: string) => void
 
 export interface QuorumOptions {
   readonly endpoints: readonly HeaderEndpoint[]
-  /** Number of endpoints that must agree; by default a majority. */
+  /** This many endpoints must agree. The default is a majority. */
   readonly quorum?: number
-  /** Number of later blocks after which a block counts as final. */
+  /** A block counts as final after this many later blocks. */
   readonly depth?: number
   readonly onWarning?: HeaderWarning
 }
@@ -111,7 +111,9 @@ async function requestAll(options: QuorumOptions, by: number | 'latest'): Promis
 function createPoll(options: QuorumOptions, quorum: number, depth: number) {
   const warn = options.onWarning ?? (() => {})
 
-  /** The highest block that a quorum has reached: a minority cannot raise it. `header` if they agree on that block. */
+  /**
+   * Returns the highest block that a quorum has reached, which a minority cannot raise, and its header if they agree.
+   */
   const reached = async (now: number): Promise<{ height: number; header: TrustedHeader | undefined }> => {
     const answers = await requestAll(options, 'latest')
     const heads = answers.filter(({ host, header }) => {
@@ -137,7 +139,7 @@ function createPoll(options: QuorumOptions, quorum: number, depth: number) {
     throw new Fault('chain/unreachable', what)
   }
 
-  /** The header that a quorum returns for the number. */
+  /** Returns the header on which a quorum agrees. */
   const agreed = async (number: number): Promise<TrustedHeader> => {
     const answers = await requestAll(options, number)
     const byHash = Map.groupBy(answers, answer => answer.header?.hash)

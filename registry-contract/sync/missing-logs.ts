@@ -14,11 +14,10 @@ export type RepairAction = 'reread' | 'rebuild' | 'none'
 const rebuildEveryBlocks = (24 * 60 * 60) / 12
 
 export interface Repair {
-  /** Adds a number of gaps. */
   note(gaps: number): void
-  /** What to do about the gaps since the last call. */
+  /** Decides what to do about the gaps since the last call. */
   nextAction(height: number): RepairAction
-  /** The registry has the newest block: the next gap is treated as a new problem. */
+  /** Call it when the registry has the newest block. The next gap then counts as a new problem. */
   level(): void
 }
 

@@ -9,12 +9,11 @@ import type { BlockRef } from '../names/undo-log.ts'
 
 export interface Header extends BlockRef {
   readonly parentHash: string
-  /** Milliseconds since the epoch. */
   readonly minedAt: number
 }
 
 /** A log with its position; an endpoint lists logs by ascending block and index. */
-export interface PlacedLog extends Log {
+export interface MinedLog extends Log {
   readonly blockNumber: number
   readonly blockHash: string
   readonly blockIndex: number
@@ -52,7 +51,7 @@ export function parseData(value: unknown, what: string, size: { bytes?: number; 
   return value.toLowerCase()
 }
 
-/** Undefined for `null`, the answer for a block that does not exist (yet, or any more). */
+/** Returns undefined for `null`, the answer for a block that does not exist. */
 export function parseHeader(value: unknown): Header | undefined {
   if (value === null) return undefined
   const block = record(value, 'block')
@@ -76,7 +75,7 @@ function parseLogData(value: unknown): string {
   return parseData(cut, 'log', { bytesMax: logDataBytesMax })
 }
 
-function parseLog(value: unknown): PlacedLog {
+function parseLog(value: unknown): MinedLog {
   const log = record(value, 'log')
   const { topics } = log
   if (!Array.isArray(topics) || topics.length > 4) malformed('bad topics')
@@ -91,7 +90,7 @@ function parseLog(value: unknown): PlacedLog {
 }
 
 /** Logs by ascending block and index; Fault for another order, or more than `countMax`. */
-export function parseLogs(value: unknown, countMax: number): PlacedLog[] {
+export function parseLogs(value: unknown, countMax: number): MinedLog[] {
   if (!Array.isArray(value)) malformed('something other than a list of logs')
   if (value.length > countMax)
     throw new Fault('bytes/too-large', `The endpoint answered with ${value.length} logs.`)

@@ -8,7 +8,7 @@ import { childNode } from '../names/label.ts'
 import { createRegistry, type Registry } from '../names/registry.ts'
 import { blockHash, contracts, logOf, registration, registryEvent } from '../names/testing-events.ts'
 import type { Chain } from './endpoint-quorum.ts'
-import type { Header, PlacedLog } from './parse-answers.ts'
+import type { Header, MinedLog } from './parse-answers.ts'
 import { createSync, type SyncOptions } from './sync-registry.ts'
 
 /** A chain in memory whose last blocks can be replaced; `before` runs before every answer. */
@@ -17,7 +17,7 @@ function createFakeChain(before: () => void = () => {}) {
   const blocks: { header: Header; logs: Log[] }[] = [{ header: zero, logs: [] }]
   let branch = 0
   let questions = 0
-  const placed = (block: (typeof blocks)[number]): PlacedLog[] =>
+  const placed = (block: (typeof blocks)[number]): MinedLog[] =>
     block.logs.map((log, blockIndex) => ({
       ...log,
       blockNumber: block.header.number,
@@ -282,7 +282,7 @@ describe('sync', () => {
     function createHoleChain(hole: number, times: number) {
       const chain = createFakeChain()
       let left = times
-      const withHole = (logs: PlacedLog[]): PlacedLog[] => {
+      const withHole = (logs: MinedLog[]): MinedLog[] => {
         const found = logs.some(log => log.blockNumber === hole)
         return found && left-- > 0 ? logs.filter(log => log.blockNumber !== hole) : logs
       }
@@ -363,7 +363,7 @@ describe('sync', () => {
       const hash = (): string => blockHash(number(), integerBelow(random, 2))
       const header = async (): Promise<Header | undefined> =>
         random.next() < 0.1 ? undefined : { number: number(), hash: hash(), parentHash: hash(), minedAt: 0 }
-      const logs = async (): Promise<PlacedLog[]> => {
+      const logs = async (): Promise<MinedLog[]> => {
         const where = { blockNumber: number(), blockHash: hash(), blockIndex: 0 }
         return random.next() < 0.6 ? [] : [{ ...examples[number()]!, ...where }]
       }

@@ -14,34 +14,34 @@ import type { Changes, Draft, Registry } from '../names/registry.ts'
 import type { BlockRef } from '../names/undo-log.ts'
 import type { Chain } from './endpoint-quorum.ts'
 import { createRepair } from './missing-logs.ts'
-import type { Header, PlacedLog } from './parse-answers.ts'
+import type { Header, MinedLog } from './parse-answers.ts'
 
 export interface SyncOptions {
   readonly chain: Chain
-  /** The registry that is in use. */
+  /** Readers use this registry. */
   readonly registry: Registry
-  /** Called before everything is read again: throws a Fault for another chain. */
+  /** It is called before everything is read again, and throws a Fault for another chain. */
   readonly confirm: () => Promise<void>
   readonly addresses: readonly string[]
   readonly deployedAtBlock: number
-  /** Depth of the registry's journal. */
+  /** The registry's journal has this many blocks. */
   readonly depthMax?: number
-  /** Widest range of old blocks. */
+  /** A range of old blocks is at most this wide. */
   readonly rangeMax?: number
-  /** Rounds in which an endpoint may be behind the registry before the blocks that it lacks are undone. */
+  /** An endpoint may be behind the registry for this many rounds. Then the blocks that it lacks are undone. */
   readonly behindMax?: number
-  /** An unfinished registry of an earlier run. */
+  /** An earlier run left this registry unfinished. */
   readonly draft?: Draft | undefined
-  /** Registries of other edges, for the first start. */
+  /** The first start may take over the registry of another edge. */
   readonly snapshots?: Snapshots | undefined
-  /** For the width of ranges: each should take some seconds. */
+  /** The clock sets the width of ranges, each of which should take some seconds. */
   readonly now?: () => number
-  /** Awaited after each range of old blocks. */
+  /** It is awaited after each range of old blocks. */
   readonly onRange?: (progress: SyncProgress) => Promise<void>
   readonly onChanges?: (changes: Changes) => void
-  /** Called for each block, also while readers do not see it yet. */
+  /** It is called for each block, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
-  /** Logs are missing, and reading them again did not help. */
+  /** It is called if logs are missing and reading them again did not help. */
   readonly onGap?: (fault: Fault) => void
 }
 
@@ -49,25 +49,22 @@ export interface Snapshots {
   /** Fills `draft` with the registry of the next edge that offers one; undefined if no edge is left. */
   next(draft: Draft): Promise<Draft | undefined>
   /**
-   * Whether everything in `draft` is so in the block `latest`. After a Fault of an endpoint, the next call continues
-   * where this one stopped.
+   * Returns whether `draft` agrees with the block `latest`. After a Fault of an endpoint, the next call continues where
+   * this one stopped.
    */
   isTrue(draft: Draft, latest: Header): Promise<boolean>
 }
 
 export interface SyncProgress {
-  /** The newest block that was read. */
+  /** This is the newest block that was read. */
   readonly block: number
   readonly latest: number
 }
 
 export interface Sync {
-  /** The registry that is being filled and serves nobody yet. */
+  /** Returns the registry that is being filled and serves nobody yet. */
   draft(): Draft | undefined
-  /**
-   * One round. `level`: the registry has the newest block of the chain; `moved`: the chain changed meanwhile, so
-   * another round is needed.
-   */
+  /** Returns `level` if the registry has the newest block, and `moved` if the chain changed meanwhile. */
   round(): Promise<'level' | 'moved'>
 }
 
@@ -91,8 +88,8 @@ async function commonAncestor(chain: Chain, registry: Registry, latest: Header):
   return undefined
 }
 
-/** Undefined if there are too many for one answer, and fewer blocks would have fewer. */
-async function logsBetween(options: SyncOptions, from: number, to: number): Promise<PlacedLog[] | undefined> {
+/** Returns undefined if there are too many logs for one answer, and fewer blocks would have fewer. */
+async function logsBetween(options: SyncOptions, from: number, to: number): Promise<MinedLog[] | undefined> {
   const logs = await options.chain.logsBetween(from, to, options.addresses).catch(error => {
     if (isFault(error, 'bytes/too-large') && from < to) return undefined
     throw error
@@ -152,7 +149,7 @@ async function readRecent(
   for (let first = from; first <= latest.number; first += together) {
     const count = Math.min(together, latest.number - first + 1)
     const numbers = Array.from({ length: count }, (_, i) => first + i)
-    const read = async (number: number): Promise<{ header: Header; logs: PlacedLog[] } | undefined> => {
+    const read = async (number: number): Promise<{ header: Header; logs: MinedLog[] } | undefined> => {
       const header = number === latest.number ? latest : await options.chain.block(number)
       if (header?.number !== number) return undefined
       const logs = await options.chain.logsOf(header.hash, options.addresses)
@@ -172,7 +169,7 @@ async function readRecent(
 interface RangeWidth {
   width(): number
   took(ms: number): void
-  /** `count` blocks have more logs than an answer may have. */
+  /** Reports that `count` blocks have more logs than an answer may have. */
   hadTooMany(count: number): void
 }
 
@@ -214,14 +211,14 @@ function createDrafts({ registry, confirm, snapshots, draft }: SyncOptions) {
   let unchecked: Draft | undefined
   return {
     current: () => current,
-    /** Only this one may be saved. */
+    /** Only a checked draft may be saved. */
     checked: () => (current === unchecked ? undefined : current),
     async begin(): Promise<Draft> {
       await confirm()
       unchecked = registry.head() === undefined ? await snapshots?.next(registry.draft()) : undefined
       return (current = unchecked ?? registry.draft())
     },
-    /** Puts it in use. Undefined if it was that of another edge, and false. */
+    /** Puts the draft in use. Returns undefined if it came from another edge and is false. */
     async install(latest: Header): Promise<Changes | undefined> {
       const draft = current!
       const isTrue = draft !== unchecked || (await snapshots!.isTrue(draft, latest))
@@ -282,7 +279,7 @@ export function createSync(given: SyncOptions): Sync {
     for (const one of changes) if (one.labels.length > 0 || one.edges || one.claims) options.onChanges?.(one)
   }
 
-  /** The registry to fill, rewound to the common ancestor. */
+  /** Returns the registry to fill, rewound to the common ancestor. */
   const prepare = async (latest: Header): Promise<Registry> => {
     const target = drafts.current() ?? registry
     if (target.head()) {

@@ -15,24 +15,24 @@ export type EndpointState = 'good' | 'lagging' | 'lying' | 'silent' | 'unknown'
 export interface EndpointStatus {
   readonly host: string
   readonly state: EndpointState
-  /** The newest block that it returned; -1 before the first. */
+  /** This is the newest block that the endpoint returned, or -1 before the first. */
   readonly height: number
-  /** The reason why it is not healthy. */
+  /** This says why the endpoint is not healthy. */
   readonly what: string | undefined
-  /** Time of its last answer; -Infinity if there was none. */
+  /** It is -Infinity before the first answer. */
   readonly answeredAt: number
 }
 
 export interface VotingOptions<Endpoint> {
   readonly endpoints: readonly Endpoint[]
-  /** Number of endpoints that must agree. */
+  /** This many endpoints must agree. */
   readonly need: number
-  /** Whether one of two endpoints decides alone while the other is silent or far behind. */
+  /** One of two endpoints decides alone while the other is silent or far behind. */
   readonly isOneEnough?: boolean
   readonly now: () => number
-  /** An endpoint that lies, lags or does not answer: at the start, and once a minute while it lasts. */
+  /** It is called when an endpoint starts to lie, lag or be silent, and once a minute while that lasts. */
   readonly onWarning: (host: string, what: string) => void
-  /** Longest pause for an endpoint that does not answer. */
+  /** An endpoint that does not answer is paused for at most this long. */
   readonly pauseMsMax: number
 }
 
@@ -53,7 +53,7 @@ export interface Member<Endpoint> {
   /** The endpoint answers with an old state of the chain. */
   isStale: boolean
   markedAt: number
-  /** State and time of the last warning. */
+  /** The last warning was about this state. */
   warned: EndpointState | undefined
   warnedAt: number
 }
@@ -65,9 +65,9 @@ export type Vote<Endpoint, Answer> =
 
 /** Counts the votes. */
 export interface Count<Endpoint, Answer, Result> {
-  /** Undefined as long as the votes so far do not suffice; `open` are still to come, and `need` must agree. */
+  /** Returns undefined while the votes do not suffice. `open` votes are still to come, and `need` must agree. */
   enough(votes: readonly Vote<Endpoint, Answer>[], open: number, need: number): Result | undefined
-  /** Called for a vote after the result. */
+  /** It is called for a vote that arrives after the result. */
   late(vote: Vote<Endpoint, Answer>, result: Result): void
   readonly what: string
 }
@@ -122,7 +122,7 @@ function createMembers<Endpoint extends { readonly host: string }>(options: Voti
   return {
     members,
     mark,
-    /** The endpoints that are not paused, or all if those are too few. */
+    /** Returns the endpoints that are not paused, or all if those are too few. */
     awake(): readonly Member<Endpoint>[] {
       const awake = members.filter(one => one.pausedUntil <= now() && one.pending < pendingMax)
       return awake.length >= (isOneEnough ? 1 : options.need) ? awake : members
@@ -209,8 +209,8 @@ export function createVoting<Endpoint extends { readonly host: string }>(options
     })
 
   /**
-   * The answer that `need` endpoints agree on; `what` completes "must agree on …". An endpoint whose other answer
-   * `isExcused` accepts is outvoted, but not marked as lying.
+   * Returns the answer that `need` endpoints agree on. `what` completes "must agree on …". An endpoint whose other
+   * answer `isExcused` accepts is outvoted, but not marked as lying.
    */
   const vote = async <A>(
     what: string,

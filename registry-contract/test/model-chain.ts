@@ -15,7 +15,7 @@ export interface Contract {
 }
 
 export interface ModelChain {
-  /** Seconds since the epoch of the last block. */
+  /** Returns the time of the last block in seconds since the epoch. */
   readonly now: () => number
   wait(seconds: number): void
   /** Sends one transaction, a second after the last one; false if it was rejected. */

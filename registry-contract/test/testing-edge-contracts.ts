@@ -9,7 +9,7 @@ export interface EdgeContracts {
   readonly edges: Contract
   readonly policy: Contract
   readonly token: Contract
-  /** The accounts that may stake. */
+  /** These accounts may stake. */
   readonly people: readonly string[]
 }
 

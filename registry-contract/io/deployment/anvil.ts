@@ -22,7 +22,7 @@ export const devnetMnemonic = 'test test test test test test test test test test
 
 export interface AnvilOptions {
   readonly host?: string
-  /** 0 for a free port. */
+  /** 0 selects a free port. */
   readonly port: number
   readonly chainId?: number
   readonly mnemonic?: string
@@ -30,7 +30,7 @@ export interface AnvilOptions {
   readonly stateFile?: string
   readonly stateIntervalMs?: number
   readonly startDeadlineMs?: number
-  /** Called if the state could not be written; the next interval tries again. */
+  /** It is called if the state could not be written. The next interval tries again. */
   readonly onFault?: (fault: Fault) => void
 }
 
@@ -60,7 +60,7 @@ const stateBytesMax = 500 * 1024 * 1024
  */
 const pausePerWrite = 5
 
-/** True if the file exists; Fault `state/broken` if anvil could not start from it. */
+/** Returns whether the file exists. Throws `state/broken` if anvil could not start from it. */
 async function checkState(file: string): Promise<boolean> {
   const state = await readJson(file)
   if (state === undefined) return false
@@ -118,7 +118,7 @@ function createStateWriter(rpc: Rpc, file: string): () => Promise<void> {
   }
 }
 
-/** As `keep`, but Faults are reported instead of thrown. */
+/** Wraps `keep` so that it reports Faults instead of throwing them. */
 function withFaultsReported(keep: () => Promise<void>, report: (fault: Fault) => void): () => Promise<void> {
   return () =>
     keep().catch(error => {

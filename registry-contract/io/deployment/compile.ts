@@ -18,15 +18,15 @@ import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { type ContractName, contractNames } from '../../deployment/contract-addresses.ts'
 
 export interface Artifact {
-  /** Solidity's JSON ABI. */
+  /** This is Solidity's JSON ABI. */
   readonly abi: readonly Record<string, unknown>[]
-  /** Creation code, 0x and hexadecimal, without constructor arguments. */
+  /** The creation code lacks constructor arguments, and is 0x and hexadecimal digits. */
   readonly bytecode: string
 }
 
 export type Artifacts = Readonly<Record<ContractName, Artifact>>
 
-/** In node_modules: one compilation serves tests, devnets and deployments of this checkout. */
+/** One compilation in node_modules serves the tests, devnets and deployments of this checkout. */
 export const artifactsCache = fileURLToPath(
   new URL('../../../node_modules/.cache/inxt/contracts', import.meta.url),
 )

@@ -41,18 +41,18 @@ export interface DeployOptions {
   readonly wallet: Wallet
   readonly artifacts: Artifacts
   readonly parameters: Parameters
-  /** Receivers other than the deployer. */
+  /** The deployer takes the roles that are left out. */
   readonly receivers?: Partial<Receivers>
-  /** The domain under which names lie. */
+  /** Names lie under this domain. */
   readonly suffix: string
-  /** The file for the addresses: one for each chain. */
+  /** The addresses are written to this file. Each chain needs its own. */
   readonly file: string
   /** Creates new contracts although the file has a finished deployment. */
   readonly replace?: boolean
 }
 
 export interface PlannedStep extends Step<ContractName> {
-  /** Gas of its creation; 0 for an existing contract. */
+  /** It is 0 for an existing contract. */
   readonly gas: number
 }
 
@@ -61,10 +61,10 @@ export interface DeploymentPlan {
   readonly deployer: string
   readonly receivers: Receivers
   readonly steps: readonly PlannedStep[]
-  /** The deployment that is there already: nothing will be sent. */
+  /** If a finished deployment exists, nothing will be sent. */
   readonly finished: Addresses | undefined
   readonly gasPrice: GasPrice
-  /** The deployer's, in wei. */
+  /** The deployer has this many wei. */
   readonly balance: bigint
 }
 
@@ -100,7 +100,7 @@ export async function confirmContracts(
 interface Unfinished {
   readonly chainId: number
   readonly contracts: Partial<Record<ContractName, Created>>
-  /** The creation that is being sent. It may succeed although the program ends meanwhile. */
+  /** This creation is being sent. It may succeed although the program ends meanwhile. */
   readonly sending?: { readonly name: ContractName } & Omit<Created, 'codeHash'>
 }
 
@@ -128,7 +128,7 @@ async function keptOn(
   return new Map(found.filter((_, i) => isThere[i]))
 }
 
-/** As long as wallets wait for a receipt. */
+/** Wallets wait equally long for a receipt. */
 const pendingMs = 300_000
 const pendingPauseMs = 1000
 
@@ -209,7 +209,7 @@ async function checkToken(wallet: Wallet, address: string): Promise<void> {
   throw new Fault('input/invalid', `The token ${address} has no permits as EIP-2612 describes them.`)
 }
 
-/** What the steps of a finished deployment are: all done. */
+/** Returns the steps of a finished deployment, which are all done. */
 function finishedSteps({ contracts }: Addresses): PlannedStep[] {
   return contractNames.flatMap(name => {
     const kept = contracts[name]

@@ -4,7 +4,7 @@
 import { readJson } from '../../../base/io/file.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 
-/** Undefined if the file does not exist; Fault `state/broken` if it is invalid. */
+/** Returns undefined if the file does not exist. Throws `state/broken` if it is invalid. */
 export async function readAddresses(file: string): Promise<Addresses | undefined> {
   const plain = await readJson(file)
   return plain === undefined ? undefined : parseAddresses(plain, file)

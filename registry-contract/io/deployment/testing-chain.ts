@@ -36,14 +36,14 @@ export function compiled(): Promise<Artifacts> {
 }
 
 interface Deployed {
-  /** As `anvil_dumpState` returns it. */
+  /** `anvil_dumpState` returns it. */
   readonly state: unknown
   readonly addresses: Addresses
-  /** Content of the file that a deployment writes. */
+  /** A deployment writes this text to its file. */
   readonly text: string
 }
 
-/** By parameters. */
+/** The keys are the parameters of the deployments. */
 const deployed = new Map<string, Deployed>()
 
 /** `given.stateFile` may name a new file in a folder of the caller. */

@@ -18,11 +18,11 @@ import { compiled } from './testing-chain.ts'
 export interface ProofTestChain {
   readonly rpc: Rpc
   readonly registry: string
-  /** The registrar, and the owner of what it registers for itself. */
+  /** This account is the registrar, and owns what it registers for itself. */
   readonly owner: string
   /** Sends a transaction and waits until it is in a block. */
   call(method: string, ...args: readonly unknown[]): Promise<void>
-  /** The record as the contract returns it. */
+  /** Returns the record as the contract has it. */
   read(node: string): Promise<Omit<NameRecord, 'node'>>
   stop(): Promise<void>
 }

@@ -7,30 +7,30 @@ import { quantity } from '../chain-endpoint.ts'
 import type { Rpc, RpcRefusal } from '../json-rpc.ts'
 
 export interface Call {
-  /** Absent for a deployment. */
+  /** A deployment has no receiver. */
   readonly to?: string
   readonly data: string
-  /** Wei to send along, as a hexadecimal quantity. */
+  /** This many wei are sent along, as a hexadecimal quantity. */
   readonly value?: string
 }
 
 /** Faults of every method: `chain/reverted` with the contract's reason, `chain/unreachable`. */
 export interface Reader {
-  /** Lower case. */
+  /** It is in lower case. */
   readonly address: string
   readonly chainId: number
-  /** The bytes that a view returns, at the newest block or an older one. */
+  /** Returns the result of a view, at the newest block or an older one. */
   read(call: Call, block?: number): Promise<string>
-  /** In wei. */
+  /** Returns wei. */
   balance(): Promise<bigint>
-  /** Timestamp of the newest block in seconds since the epoch. Contracts use it as their clock. */
+  /** Returns the timestamp of the newest block in seconds since the epoch. Contracts use it as their clock. */
   now(): Promise<number>
 }
 
 export interface ReaderOptions {
   readonly rpc: Rpc
   readonly chainId: number
-  /** The sender that contracts see; by default the zero address. */
+  /** Contracts see this sender. The default is the zero address. */
   readonly address?: string
 }
 

@@ -16,7 +16,7 @@ import { domainHash, tokenOf } from '../../names/domain-claims.ts'
 import type { Source } from '../../names/event-signatures.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
-import { type PlacedLog, parseQuantity } from '../../sync/parse-answers.ts'
+import { type MinedLog, parseQuantity } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { logsOf } from '../name-history.ts'
 import type { Call, Reader } from './contract-reader.ts'
@@ -111,7 +111,7 @@ export async function edgesOn(rpc: Rpc, addresses: Addresses): Promise<Registere
 }
 
 /** Applies logs of any blocks as if they were in one. */
-function registryOf({ chainId, suffixNode, contracts }: Addresses, logs: PlacedLog[]): Registry {
+function registryOf({ chainId, suffixNode, contracts }: Addresses, logs: MinedLog[]): Registry {
   const { NameRegistry, NameRegistrar, EdgeRegistry, DomainClaims } = contracts
   const registry = createRegistry({
     chainId,
@@ -133,7 +133,7 @@ export async function logsFrom(
   { contracts, deployedAtBlock }: Addresses,
   source: Source & ContractName,
   topics: readonly (string | null)[],
-): Promise<PlacedLog[]> {
+): Promise<MinedLog[]> {
   const { address } = contracts[source]
   const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
   const logs = await logsOf(rpc, { address, topics }, Math.min(deployedAtBlock, height), height)

@@ -22,17 +22,17 @@ import type { Receipt, Wallet } from './wallet.ts'
 export interface EdgeTransactionsOptions {
   readonly wallet: Wallet
   readonly addresses: Addresses
-  /** Owner of the entry; the wallet if it is left out. */
+  /** The wallet owns the entry unless an owner is given. */
   readonly owner?: string | undefined
 }
 
-/** Where an edge can be reached; ports are numbers from 1, `httpsPort` 0 for none. */
+/** An edge is reached at this address. Ports are numbers from 1, and `httpsPort` is 0 without HTTPS. */
 export interface EdgePlace {
-  /** Ed25519 public key, 0x and 64 hexadecimal digits. */
+  /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
-  /** Dotted. */
+  /** This is a dotted IPv4 address. */
   readonly address: string
-  /** '' for none. */
+  /** It is empty if the edge has none. */
   readonly ipv6?: string
   readonly dnsPort: number
   readonly httpPort: number
@@ -42,20 +42,20 @@ export interface EdgePlace {
 
 /** The edge's word for its owner, for the contract to pass on (names/edge-owner.ts). */
 export interface OwnerProof {
-  /** Seconds since the epoch. */
+  /** The unit is seconds since the epoch. */
   readonly signedAt: number
-  /** Ed25519 by the edge's key, 0x and hexadecimal digits. */
+  /** The edge's Ed25519 key makes it. It is 0x and hexadecimal digits. */
   readonly signature: string
 }
 
 export type SignByEdge = (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>
 
 export interface EdgeState {
-  /** Lower case; undefined for no entry. */
+  /** It is in lower case, and undefined if there is no entry. */
   readonly owner: string | undefined
-  /** INXT wei. */
+  /** The unit is INXT wei. */
   readonly stake: bigint
-  /** Milliseconds since the epoch; 0 for an edge that has not left. */
+  /** It is in milliseconds since the epoch, and 0 for an edge that has not left. */
   readonly withdrawableAt: number
 }
 
@@ -63,11 +63,11 @@ export interface EdgeState {
 export interface EdgeTransactions {
   readonly address: string
   edgeState(peerKey: string): Promise<EdgeState>
-  /** INXT wei. */
+  /** Returns INXT wei. */
   stakeMin(): Promise<bigint>
   /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
   registerEdge(place: EdgePlace, sign: SignByEdge, stake?: bigint): Promise<Receipt>
-  /** Creates an entry for a server that has a key of its own. Not in the first deployment. */
+  /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
   registerFor(place: EdgePlace, operatorKey: string, proof: OwnerProof, stake?: bigint): Promise<Receipt>
   readonly calls: EdgeCalls
 }
@@ -76,7 +76,7 @@ export interface EdgeTransactions {
 export interface EdgeCalls {
   /** Removes the edge from the list; the stake can be withdrawn after the unbonding term. */
   unbond(peerKey: string): Call
-  /** Puts it back on the list. Not in the first deployment. */
+  /** Puts the edge back on the list. The first deployment lacks this. */
   rebond(peerKey: string): Call
   withdraw(peerKey: string): Call
 }

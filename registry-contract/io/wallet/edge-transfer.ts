@@ -15,7 +15,7 @@ export function offerCall({ contracts }: Addresses, peerKey: string, to: string)
   return { to: contracts.EdgeRegistry.address, data: registry.encodeFunctionData('offer', [peerKey, to]) }
 }
 
-/** Undefined if `owner` has not offered the edge to the wallet. */
+/** Returns undefined if `owner` has not offered the edge to the wallet. */
 export async function acceptCall(
   { wallet, addresses }: EdgeTransactionsOptions,
   peerKey: string,

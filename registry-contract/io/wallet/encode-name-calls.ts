@@ -13,16 +13,16 @@ import type { Attempt, Wallet } from './wallet.ts'
 
 /** Ready to be estimated and sent. Faults: name/invalid, input/invalid. */
 export interface NameCalls {
-  /** Also for the name of somebody else; the wallet pays. Also Fault `wallet/empty`. */
+  /** The wallet pays, and the name may belong to somebody else. Also throws `wallet/empty`. */
   renew(label: string, years: number): Promise<Call>
   /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. */
   transfer(label: string, to: string): Promise<Call>
-  /** EIP-1577 as 0x and hexadecimal, at most 128 bytes; `0x` for none. */
+  /** The hash follows EIP-1577 and has at most 128 bytes in hexadecimal. `0x` removes the content. */
   setContenthash(label: string, contenthash: string): Promise<Call>
   setZonehash(label: string, zonehash: string): Promise<Call>
-  /** May set the content (in the first deployment also the zone); the zero address for none. */
+  /** The delegate may set the content, and in the first deployment also the zone. The zero address removes it. */
   setDelegate(label: string, delegate: string): Promise<Call>
-  /** May set the zone. Fault `input/invalid` for the first deployment, which has one delegate for both. */
+  /** The delegate may set the zone. The first deployment has one delegate for both, so it throws `input/invalid`. */
   setZoneDelegate(label: string, delegate: string): Promise<Call>
 }
 
@@ -39,7 +39,7 @@ interface Context {
 const yearsMax = 10
 const hashBytesMax = 128
 
-/** For input of people: Fault `input/invalid` unless it is hexadecimal text of so many bytes. */
+/** Checks a person's input. Throws `input/invalid` unless it is hexadecimal text of so many bytes. */
 export function requireHex(text: string, what: string, bytesMin: number, bytesMax: number): string {
   const bytes = text.startsWith('0x') ? fromHex(text) : undefined
   if (bytes && bytes.length >= bytesMin && bytes.length <= bytesMax) return text.toLowerCase()

@@ -27,7 +27,7 @@ export interface ExternalWalletOptions {
   readonly rpc: Rpc
   readonly chainId: number
   readonly address: string
-  /** For a wallet that does not know the chain yet. */
+  /** A wallet that does not know the chain yet is given this. */
   readonly chain: { readonly name: string; readonly url: string }
   /** Rejects with a WalletError. */
   readonly request: (method: string, params: readonly unknown[]) => Promise<unknown>

@@ -15,9 +15,9 @@ import { unwritten } from '../../../base/io/file.ts'
 
 /** The parts of a keystore that can be read without the pass phrase. */
 export interface Keystore {
-  /** Lower case, with 0x. */
+  /** It is in lower case, with 0x. */
   readonly address: string
-  /** The whole file. */
+  /** This is the whole file. */
   readonly text: string
 }
 
@@ -53,7 +53,7 @@ async function ethersWallet(): Promise<typeof import('ethers/wallet')> {
 }
 
 /**
- * Undefined if the text is not a keystore of version 3; Fault `state/broken` if the keystore is damaged or too
+ * Returns undefined if the text is not a keystore of version 3. Throws `state/broken` if the keystore is damaged or too
  * expensive.
  */
 export function parseKeystore(text: string, file: string): Keystore | undefined {
@@ -123,9 +123,9 @@ export async function openKeystore(keystore: Keystore, passphrase: string, file:
 export interface NewKeystore {
   readonly file: string
   readonly passphrase: string
-  /** 0x and 64 digits; a new key by default. */
+  /** It is 0x and 64 digits. By default a new key is made. */
   readonly privateKey?: string
-  /** For tests only: a low cost gives no protection. */
+  /** Only tests set this, because a low cost gives no protection. */
   readonly cost?: typeof usualCost
 }
 

@@ -34,9 +34,9 @@ export interface NameTransactionsOptions {
 }
 
 export interface RegisterOptions {
-  /** 1 to 10; the default is 1. */
+  /** The term is 1 to 10 years, and 1 by default. */
   readonly years?: number
-  /** EIP-1577 as 0x and hexadecimal; none for a name that points at nothing yet. */
+  /** It follows EIP-1577, in hexadecimal. Without it, the name points at nothing yet. */
   readonly contenthash?: string
   readonly progress?: Progress
 }
@@ -44,7 +44,7 @@ export interface RegisterOptions {
 /** INXT wei. */
 export interface Price {
   readonly rent: bigint
-  /** In addition to the rent, for a name that was released recently. */
+  /** A name that was released recently costs this in addition to the rent. */
   readonly premium: bigint
 }
 
@@ -65,13 +65,13 @@ export interface NameTransactions extends Sending {
   readonly calls: NameCalls
   record(label: string): Promise<NameRecord>
   price(label: string, years: number): Promise<Price>
-  /** Age from which a commitment can be used. */
+  /** A commitment can be used from this age on. */
   commitmentAgeMs(): Promise<number>
-  /** Fault `name/taken` for a name that cannot be registered now, also if the wallet owns it. */
+  /** Throws `name/taken` for a name that cannot be registered now, even if the wallet owns it. */
   requireFree(label: string): Promise<void>
-  /** What `registrationGas` returns at today's prices. */
+  /** Returns the result of `registrationGas` at today's prices. */
   registrationGas(hasContent: boolean): Promise<{ commit: number; register: number }>
-  /** Both transactions and the pause; the wallet becomes the owner. Also Fault `name/taken`. */
+  /** Commits, waits and registers, with the wallet as the owner. Also throws `name/taken`. */
   register(label: string, options?: RegisterOptions): Promise<Receipt>
 }
 
@@ -211,7 +211,7 @@ async function requireFree(
   throw new Fault('name/taken', `${label} belongs to ${owner}${what}.`)
 }
 
-/** In units of 1e-18 INXT. Needs no account. Faults: name/invalid, chain/*. */
+/** Returns the price in INXT wei, and needs no account. Throws `name/invalid` or `chain/*`. */
 export async function readPrice(
   reader: Reader,
   addresses: Addresses,

@@ -16,23 +16,23 @@ import type { Receipt, Wallet } from './wallet.ts'
 
 export interface PaymentOptions {
   readonly wallet: Wallet
-  /** Address of the INXT token. */
+  /** This is the address of the INXT token. */
   readonly token: string
 }
 
 export interface Payment {
-  /** The balance of the wallet, in INXT wei. */
+  /** Returns the INXT wei of the wallet. */
   balance(): Promise<bigint>
-  /** Fault `wallet/empty` with both amounts if the wallet has less. */
+  /** Throws `wallet/empty` with both amounts if the wallet has less. */
   requireFunds(cost: bigint): Promise<void>
   /**
-   * Call data that pays `cost` INXT wei to `spender` with `calls` of its functions. Fault `wallet/empty` if the wallet
+   * Returns call data that pays `cost` INXT wei to `spender` and makes the `calls`. Throws `wallet/empty` if the wallet
    * has less.
    */
   paying(spender: Spender, calls: readonly string[], cost: bigint): Promise<string>
   /**
-   * Sends it; signs again if another payment of the wallet used the number of the permit first. `purpose` as in
-   * `Attempt`; the default are the calls.
+   * Sends the payment, and signs again if another payment of the wallet used the nonce of the permit first. `purpose`
+   * is that of `Attempt`, and the calls are its default.
    */
   pay(
     spender: Spender,
@@ -44,7 +44,7 @@ export interface Payment {
 
 export interface Spender {
   readonly address: string
-  /** With `permit` and `multicall`. */
+  /** The contract must have `permit` and `multicall`. */
   readonly calls: Interface
 }
 
@@ -63,7 +63,6 @@ export async function inxtOf(reader: Reader, token: string, account: string): Pr
   return BigInt(value)
 }
 
-/** What the token calls itself. Faults as above. */
 export async function tokenName(reader: Reader, token: string): Promise<string> {
   const [name] = await createViewCaller(reader)(token, calls, 'name')
   return String(name)

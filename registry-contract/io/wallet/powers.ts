@@ -26,11 +26,11 @@ const powersOf = {
 export interface Grant {
   readonly contract: ContractName
   readonly power: string
-  /** In lower case. */
+  /** It is in lower case. */
   readonly holder: string
-  /** In seconds since the epoch. */
+  /** The unit is seconds since the epoch. */
   readonly startsAt: number
-  /** 0 for no end. */
+  /** 0 means that the grant does not end. */
   readonly endsAt: number
   /** Nobody can change who holds this power. */
   readonly isLocked: boolean

@@ -10,13 +10,13 @@ interface DevnetKey {
 
 export type WalletKey = DevnetKey | { readonly privateKey: string }
 
-/** Of each mnemonic: the key from which those of its accounts follow, and these. */
+/** Each mnemonic has its parent key, and the keys of the accounts that were derived so far. */
 const known = new Map<
   string,
   { readonly parent: HDNodeWallet; readonly accounts: Map<number, HDNodeWallet> }
 >()
 
-/** As bytes, for signatures without ethers. */
+/** Returns the key as bytes, for signatures without ethers. */
 export async function privateKeyOf(key: WalletKey): Promise<Uint8Array> {
   const { privateKey } = 'privateKey' in key ? key : await devnetAccount(key)
   return fromHex(privateKey)!

@@ -15,11 +15,10 @@ export interface SentTransaction {
   readonly from: string
   readonly nonce: number
   readonly hash: string
-  /** Signed, as it was sent: it can be sent again, and is still the same transaction. */
+  /** These are the signed bytes as they were sent. Sending them again makes no second transaction. */
   readonly signed: string
   /** Every attempt at one thing has the same purpose. */
   readonly purpose: string
-  /** Milliseconds since the epoch. */
   readonly sentAt: number
 }
 
@@ -79,7 +78,7 @@ export function openSentTransactions(folder: string, chainId: number, from: stri
   }
 }
 
-/** For wallets that keep nothing. */
+/** Wallets that keep no transactions use this. */
 export const noSentTransactions: SentTransactions = {
   find: async () => undefined,
   add: async () => {},

@@ -15,17 +15,17 @@ import type { EdgePlace, SignByEdge } from './edge-transactions.ts'
 import type { WalletKey } from './wallet.ts'
 
 export interface EdgeRegistration {
-  /** The endpoint to use. */
+  /** This is the URL of an Ethereum endpoint. */
   readonly url: string
   readonly chainId: number
   readonly key: WalletKey
   readonly addresses: Addresses
   readonly place: EdgePlace
-  /** Owner of the entry, if it is not the wallet. */
+  /** The wallet owns the entry unless an owner is given. */
   readonly owner?: string | undefined
-  /** INXT wei. */
+  /** The unit is INXT wei. */
   readonly stake: bigint
-  /** As in WalletOptions. */
+  /** `WalletOptions` explains it. */
   readonly sentFolder?: string
 }
 
@@ -37,7 +37,9 @@ export type ChildMessage =
 
 const program = fileURLToPath(new URL('./registration-child.ts', import.meta.url))
 
-/** As `Operator.registerEdge`; returns the owner's address in lower case. The process has ended when this settles. */
+/**
+ * Registers the edge in a child process, which has ended when this settles. Returns the owner's address in lower case.
+ */
 export async function registerInProcess(registration: EdgeRegistration, sign: SignByEdge): Promise<string> {
   const compiled = getCompileCacheDir()
   const child = fork(program, {

@@ -9,13 +9,12 @@ import type { Call, Reader } from './contract-reader.ts'
 const calls = new Interface(saleCalls)
 
 export interface Purchase {
-  /** Wei that the buyer paid. */
+  /** The buyer paid this many wei. */
   readonly paid: bigint
-  /** INXT wei that the buyer gets if the sale reaches its minimum. */
+  /** The buyer gets this many INXT wei if the sale reaches its minimum. */
   readonly tokens: bigint
-  /** `none`: nothing was bought, or everything was taken. `late`: the time for refunds is over. */
+  /** `none` means that nothing was bought, or everything was taken. `late` means that the time for refunds is over. */
   readonly state: 'none' | 'open' | 'claim' | 'refund' | 'late'
-  /** Milliseconds since the epoch. */
   readonly closesAt: number
   readonly refundsEndAt: number
 }

@@ -17,13 +17,13 @@ export interface Receipt {
   readonly blockNumber: number
   readonly blockHash: string
   readonly gasUsed: number
-  /** Address of the contract that a deployment created. */
+  /** A deployment created the contract at this address. */
   readonly contract: string | undefined
 }
 
 export interface Result {
   readonly receipt: Receipt
-  /** What the gas cost, in wei; undefined if the endpoint does not return the price. */
+  /** This is the cost of the gas. It is undefined if the endpoint does not return the price. */
   readonly costWei: bigint | undefined
   readonly succeeded: boolean
 }
@@ -31,13 +31,13 @@ export interface Result {
 export interface WaitOptions {
   readonly rpc: Rpc
   readonly receiptDeadlineMs: number
-  /** First pause between two requests; it grows to a second. */
+  /** The pause between two requests starts at this, and grows to a second. */
   readonly pollMs: number
-  /** Pause between two checks whether the transaction was forgotten or replaced. */
+  /** The wallet checks at this interval whether the transaction was forgotten or replaced. */
   readonly checkMs: number
-  /** Where a later run finds the transaction, if there is such a folder. */
+  /** A later run finds the transaction in this folder. */
   readonly sentFolder?: string | undefined
-  /** Called about every second while the transaction is not mined. */
+  /** It is called about every second while the transaction is not mined. */
   readonly onWait?: ((transaction: string, waitedMs: number) => void) | undefined
 }
 

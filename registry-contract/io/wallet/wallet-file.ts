@@ -24,8 +24,8 @@ export function defaultWalletFile(): string {
 }
 
 /**
- * Where commands keep transactions whose result is not known yet. None for a devnet: its blocks come at once, and a
- * new devnet has the same accounts.
+ * Returns the folder in which commands keep transactions whose result is not known yet. A devnet has none, because its
+ * blocks come at once and a new devnet has the same accounts.
  */
 export function sentFolderFor(chainId: number): string | undefined {
   return chainId === devnetChainId ? undefined : join(settingsFolder(), 'transactions')
@@ -33,7 +33,7 @@ export function sentFolderFor(chainId: number): string | undefined {
 
 export interface WalletUse {
   readonly chainId: number
-  /** Called only if the file is encrypted. */
+  /** It is called only if the file is encrypted. */
   readonly passphrase: () => Promise<string>
 }
 

@@ -31,16 +31,16 @@ export interface WalletOptions {
   readonly rpc: Rpc
   readonly chainId: number
   readonly key: WalletKey
-  /** From sending to receipt. */
+  /** The time counts from sending. */
   readonly receiptDeadlineMs?: number
   readonly pollMs?: number
-  /** As in WaitOptions. */
+  /** `WaitOptions` explains it. */
   readonly checkMs?: number
-  /** Folder for transactions whose result is not known yet, so that a later run finds them. */
+  /** Transactions whose result is not known yet are kept here, so that a later run finds them. */
   readonly sentFolder?: string | undefined
-  /** Called if `send` waits for a transaction of an earlier run instead of sending another one. */
+  /** It is called if `send` waits for a transaction of an earlier run instead of sending another one. */
   readonly onEarlier?: ((earlier: SentTransaction) => void) | undefined
-  /** Called about every second while a transaction is not mined. */
+  /** It is called about every second while a transaction is not mined. */
   readonly onWait?: ((transaction: string, waitedMs: number) => void) | undefined
 }
 
@@ -53,37 +53,39 @@ export interface TypedText {
 
 /** Wei per unit of gas. */
 export interface GasPrice {
-  /** The price in the next block. */
+  /** This is the price in the next block. */
   readonly now: bigint
-  /** The highest price that transactions offer. */
+  /** Transactions offer at most this price. */
   readonly max: bigint
 }
 
-/** How a later run recognises a transaction of an interrupted one. */
+/** A later run recognises the transaction of an interrupted one by this. */
 export interface Attempt {
   /**
-   * The same for each attempt at the same thing; the default is the call itself. It is needed for calls with a
-   * signature or date that differs each time.
+   * Each attempt at the same thing has the same purpose. The default is the call itself, so a call whose signature or
+   * date differs each time must give one.
    */
   readonly purpose?: string
-  /** True if the chain would accept the call twice and money would be spent twice; the default is a call with value. */
+  /**
+   * The chain would accept the call twice, and money would be spent twice. By default this holds for a call with value.
+   */
   readonly isPayment?: boolean
 }
 
 /** Faults of what it sends: `chain/reverted` with the contract's reason or `wallet/empty`, `chain/unreachable`. */
 export interface Wallet extends Reader {
-  /** Also Faults `wallet/refused` above the limit, and `wallet/replaced`. */
+  /** Also throws `wallet/refused` above the limit of gas, and `wallet/replaced`. */
   send(call: Call, attempt?: Attempt): Promise<Receipt>
   /** From now on all transactions together cost at most this many wei for gas. */
   limitGasCost(wei: bigint): void
-  /** The gas that `send` would use now. */
+  /** Returns the gas that `send` would use now. */
   estimate(call: Call): Promise<number>
   gasPrice(): Promise<GasPrice>
-  /** The next transaction's number. */
+  /** Returns the nonce of the next transaction. */
   nonce(): Promise<number>
-  /** Signs a text for people (EIP-191, "personal_sign"): 65 bytes as 0x and hexadecimal. */
+  /** Signs a text for people (EIP-191, "personal_sign"). Returns 65 bytes as 0x and hexadecimal digits. */
   sign(text: string): Promise<string>
-  /** EIP-712, as above. */
+  /** Signs typed data (EIP-712), and returns the same format as `sign`. */
   signTyped(text: TypedText): Promise<string>
 }
 
@@ -150,10 +152,10 @@ export async function estimateGas(rpc: Rpc, from: string, call: Call): Promise<n
   return gas
 }
 
-/** What may still be spent on gas, in wei; undefined without a limit. */
+/** A wallet may still spend this many wei on gas. Undefined means no limit. */
 interface Budget {
   left: bigint | undefined
-  /** The most that transactions without a receipt can cost, by hash. */
+  /** Each transaction without a receipt reserves the most that it can cost, under its hash. */
   readonly reserved: Map<string, bigint>
 }
 
@@ -247,8 +249,8 @@ export async function createWallet(given: WalletOptions): Promise<Wallet> {
     parseQuantity(await rpc.call('eth_getTransactionCount', [from, 'pending']), 'nonce')
 
   /**
-   * The transaction of an earlier run for the same purpose. Unless it is a payment, it counts only if it is the last
-   * one: later ones may have changed the same thing.
+   * Returns the transaction of an earlier run for the same purpose. Unless it is a payment, it counts only if it is the
+   * last one, because later ones may have changed the same thing.
    */
   const earlier = async (purpose: string, isPayment: boolean): Promise<SentTransaction | undefined> => {
     const found = await sent.find(purpose)

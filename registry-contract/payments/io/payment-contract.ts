@@ -21,9 +21,9 @@ const events = new Interface([
 ])
 
 export interface PaymentContracts {
-  /** PaymentAccounts. */
+  /** This is the address of PaymentAccounts. */
   readonly accounts: string
-  /** EdgePayments. */
+  /** This is the address of EdgePayments. */
   readonly payments: string
 }
 
@@ -39,26 +39,26 @@ export function paymentContracts({ contracts }: Addresses): PaymentContracts {
 
 export interface Approvers {
   readonly needed: number
-  /** Addresses in lower case, in ascending order. */
+  /** The keys are addresses in lower case and in ascending order. */
   readonly keys: readonly string[]
 }
 
 export interface Account {
-  /** All amounts in INXT wei. */
+  /** All amounts are in INXT wei. */
   readonly balance: bigint
-  /** What edges could take now. */
+  /** Edges could take this much now. */
   readonly available: bigint
-  /** Most that all edges together may take a day. */
+  /** All edges together may take this much a day. */
   readonly dailyMax: bigint
-  /** Announced for withdrawal. */
+  /** This amount is announced for withdrawal. */
   readonly leaving: bigint
-  /** In seconds since the epoch; 0 if nothing was announced. */
+  /** It is in seconds since the epoch, and 0 if nothing was announced. */
   readonly withdrawableAt: number
-  /** 24 bytes; zero for an account without approvers. */
+  /** The id has 24 bytes, and is zero for an account without approvers. */
   readonly approversId: string
-  /** Since when they sign, in seconds since the epoch. */
+  /** The approvers sign from this second on. */
   readonly approversFrom: number
-  /** The approvers who sign for use from `formerFrom` to `approversFrom`. */
+  /** These approvers sign for use from `formerFrom` to `approversFrom`. */
   readonly formerId: string
   readonly formerFrom: number
 }
@@ -133,9 +133,9 @@ export interface Payment {
   readonly approversId: string
   readonly start: number
   readonly end: number
-  /** What the payee got, in INXT wei. */
+  /** The payee got this many INXT wei. */
   readonly amount: bigint
-  /** What accounts were asked for, with the burned share. */
+  /** The accounts were asked for these amounts, which include the burned share. */
   readonly charges: readonly { readonly payer: string; readonly amount: bigint; readonly unpaid: bigint }[]
   readonly blockNumber: number
 }

@@ -25,9 +25,9 @@ async function read(
 }
 
 export interface EntryOnChain {
-  /** 0 for none. */
+  /** 0 means that there is no entry. */
   readonly entry: number
-  /** In lower case. */
+  /** It is in lower case. */
   readonly payout: string
 }
 
@@ -43,13 +43,13 @@ export async function readEdgeEntry(
 }
 
 interface AnnouncedFunds extends Funds {
-  /** Announced for withdrawal, in INXT wei. */
+  /** This many INXT wei are announced for withdrawal. */
   readonly leaving: bigint
-  /** In seconds since the epoch; 0 if nothing was announced. */
+  /** It is in seconds since the epoch, and 0 if nothing was announced. */
   readonly withdrawableAt: number
 }
 
-/** What an account can pay. */
+/** Reads what an account can pay. */
 export async function readFunds(rpc: Caller, accounts: string, payer: string): Promise<AnnouncedFunds> {
   const words = await read(rpc, accounts, 'account(address)', [payer], 11)
   const number = (i: number): bigint => BigInt(`0x${words[i]}`)
@@ -66,10 +66,10 @@ const paidEvent = 'EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)'
 const paymentsMax = 10_000
 
 export interface EdgePayment {
-  /** The span that was paid, in seconds. */
+  /** `start` and `end` are the span that was paid, in seconds. */
   readonly start: number
   readonly end: number
-  /** What the payee got, in INXT wei. */
+  /** The payee got this many INXT wei. */
   readonly amount: bigint
 }
 
@@ -93,7 +93,7 @@ export async function readPaymentsTo(
 
 export interface PaymentTerms {
   readonly periodS: number
-  /** In INXT wei. */
+  /** The unit is INXT wei. */
   readonly unconfirmedMax: bigint
 }
 
