@@ -8,7 +8,7 @@ import { type ActionState, ActionSteps, useAction } from './wallet/action.tsx'
 
 interface AccountFormsProps {
   readonly account: AccountOverview
-  /** The balance of the wallet. */
+  /** This is the balance of the wallet. */
   readonly inxtWei: string
   readonly onChange: () => void
 }
@@ -52,7 +52,7 @@ function withdrawalText(withdrawal: AccountOverview['withdrawal']): string {
 }
 
 interface AmountFormProps {
-  /** Name of the action. */
+  /** This names the server's action that the form runs. */
   readonly name: string
   readonly label: string
   readonly button: string

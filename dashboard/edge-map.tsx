@@ -4,7 +4,7 @@ import { useRef } from 'preact/hooks'
 import type { WhyResponse } from '../base/api/edge.ts'
 import { type EdgeOverview, isUp } from '../client/dashboard/edge-summaries.ts'
 import { msText } from './format-text.ts'
-import { layOut, type Place } from './map-layout.ts'
+import { layOut, type Point } from './map-layout.ts'
 import type { Rates } from './request-rates.ts'
 
 interface EdgeMapProps {
@@ -20,12 +20,12 @@ const [width, height, margin] = [600, 360, 50]
 const linkedMax = 16
 
 export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps) {
-  const places = useRef<readonly Place[]>([])
+  const points = useRef<readonly Point[]>([])
   const rttOf = (from: number, to: number): number | undefined =>
     edges[from]?.report?.rttMs[edges[to]!.address]
   if (edges.length === 0) return <p class="none">No edge is known yet.</p>
-  places.current = layOut(edges.length, rttOf, places.current)
-  const at = places.current.map(([x, y]) => ({
+  points.current = layOut(edges.length, rttOf, points.current)
+  const at = points.current.map(([x, y]) => ({
     x: margin + x * (width - 2 * margin),
     y: margin + y * (height - 2 * margin),
   }))

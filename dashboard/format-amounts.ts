@@ -3,7 +3,7 @@
 import { amountText } from '../base/text/token-amount.ts'
 import type { UseOfDay } from '../client/dashboard/payment-sums.ts'
 
-/** To six decimals; an amount that is smaller than all of them is not shown as nothing. */
+/** Rounds to six decimals, but never shows a positive amount as zero. */
 export function inxtText(wei: string): string {
   const amount = BigInt(wei)
   return amount > 0n && amount < 10n ** 12n ? '< 0.000001' : amountText(amount, 'down')
@@ -16,7 +16,7 @@ export function sumOf(rows: readonly { readonly wei: string }[]): string {
 export interface Bar {
   readonly day: string
   readonly wei: string
-  /** 0 to 1, of the largest. */
+  /** The largest bar has height 1. */
   readonly height: number
 }
 
@@ -32,9 +32,9 @@ export function barsOf(rows: readonly UseOfDay[], today: number, count: number):
   return sums.map(({ day, wei }) => ({ day, wei, height: Number(wei) / largest }))
 }
 
-/** What each site and service cost in all, largest first. */
+/** A cause is the total cost of one site and service. */
 export interface Cause extends Omit<UseOfDay, 'day'> {
-  /** 0 to 1, of the whole. */
+  /** The shares of all causes add up to 1. */
   readonly share: number
 }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { layOut, type Place } from './map-layout.ts'
+import { layOut, type Point } from './map-layout.ts'
 
-const distance = ([x, y]: Place, [otherX, otherY]: Place): number => Math.hypot(x - otherX, y - otherY)
+const distance = ([x, y]: Point, [otherX, otherY]: Point): number => Math.hypot(x - otherX, y - otherY)
 
 describe('the map of edges', () => {
   test('distances match the round trips', () => {
@@ -13,26 +13,26 @@ describe('the map of edges', () => {
       [80, 81, 0, 6],
       [82, 80, 6, 0],
     ]
-    const places = layOut(4, (i, k) => rtts[i]![k])
-    const far = distance(places[0]!, places[2]!)
+    const points = layOut(4, (i, k) => rtts[i]![k])
+    const far = distance(points[0]!, points[2]!)
     for (const [i, k] of [
       [0, 1],
       [2, 3],
     ] as const)
-      assert.ok(distance(places[i]!, places[k]!) < far / 8)
-    for (const [x, y] of places) assert.ok(x >= 0 && x <= 1 && y >= 0 && y <= 1)
+      assert.ok(distance(points[i]!, points[k]!) < far / 8)
+    for (const [x, y] of points) assert.ok(x >= 0 && x <= 1 && y >= 0 && y <= 1)
   })
 
-  test('unknown, single and equal edges have finite places', () => {
+  test('unknown, single and equal edges have finite points', () => {
     for (const size of [0, 1, 2, 7])
       for (const ms of [undefined, 0, 1e9])
-        for (const place of layOut(size, () => ms)) assert.ok(place.every(Number.isFinite), `${size} ${ms}`)
+        for (const point of layOut(size, () => ms)) assert.ok(point.every(Number.isFinite), `${size} ${ms}`)
   })
 
   test('the picture moves little when nothing changes', () => {
     const rtt = (i: number, k: number): number => 10 + 3 * Math.abs(i - k)
     const first = layOut(6, rtt)
     const second = layOut(6, rtt, first)
-    for (const [i, place] of second.entries()) assert.ok(distance(place, first[i]!) < 0.1)
+    for (const [i, point] of second.entries()) assert.ok(distance(point, first[i]!) < 0.1)
   })
 })

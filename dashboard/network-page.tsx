@@ -11,7 +11,7 @@ import { type Rates, ratesBetween } from './request-rates.ts'
 import { Site } from './site-versions.tsx'
 
 export interface Sample {
-  /** Time of a steady clock, in ms. */
+  /** The time is in ms of a steady clock. */
   readonly at: number
   readonly overview: NetworkOverview
 }

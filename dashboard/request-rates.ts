@@ -2,11 +2,11 @@
 
 import type { NetworkOverview } from '../client/dashboard/edge-summaries.ts'
 
-/** By address; an edge is absent until it has reported twice since its start. */
+/** The keys are addresses. An edge is absent until it has reported twice since its start. */
 export type Rates = Readonly<Record<string, { readonly requests: number; readonly queries: number }>>
 
 interface Sample {
-  /** In ms, of any steady clock. */
+  /** The time is in ms of a steady clock. */
   readonly at: number
   readonly overview: NetworkOverview
 }

@@ -1,10 +1,10 @@
 // The state of a request that is repeated while a page is open, and what the page shows of it.
 
 export interface ShownAnswer<Answer> {
-  /** Path and search part of the address. */
+  /** The question is the path and the query of the URL. */
   readonly question: string
   readonly answer: Answer | undefined
-  /** Why the last attempt failed; empty if it did not. */
+  /** This says why the last attempt failed, or is empty. */
   readonly problem: string
 }
 

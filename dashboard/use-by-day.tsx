@@ -10,7 +10,7 @@ import { inxtText, sumsByCause } from './format-amounts.ts'
 interface UseByDayProps {
   readonly rows: readonly UseOfDay[]
   readonly label: string
-  /** Who pays, or which edge is paid: `address` or `edge`. */
+  /** It has the `address` that pays, or the `edge` that is paid. */
   readonly whose: Readonly<Record<string, string>>
 }
 

@@ -7,8 +7,8 @@ import { afterFailure, type ShownAnswer } from './shown-answer.ts'
 const repeatMs = 10_000
 
 /**
- * Undefined for no question yet. `query` is the search part of the address. Another `round` asks at once, after the
- * visitor has changed something.
+ * Returns undefined while there is no question. `query` is the query of the URL. A new `round` asks again at once,
+ * after the visitor has changed something.
  */
 export function useAnswer<Answer>(
   path: string,

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import { withoutNameCalls } from './function-names.ts'
 
 describe('names of functions in the built program', () => {
-  it('removes the calls that change little, and keeps every place', () => {
+  it('removes the calls that change little, and keeps every position', () => {
     const program = [
       'const respond = /* @__PURE__ */ __name((query) => __name(() => query, "later"), "respond");',
       'const object = { find: __name(function() {}, "find"), other: __name(() => 1, "found") };',

@@ -3,7 +3,7 @@
 
 import { type AnyNode, type CallExpression, parse } from 'acorn'
 
-/** Blanks take the places of the calls, so that source maps still hold. */
+/** Blanks take the positions of the calls, so that source maps still hold. */
 export function withoutNameCalls(program: string): string {
   const parts: string[] = []
   let end = 0
@@ -41,7 +41,7 @@ function functionNamedAnyway(call: CallExpression, parent: AnyNode): AnyNode | u
   return isKnown ? target : undefined
 }
 
-/** The name that a function gets by its place. */
+/** The name that a function gets by its position. */
 function nameFrom(parent: AnyNode): string | undefined {
   if (parent.type === 'VariableDeclarator') return nameOf(parent.id)
   return parent.type === 'Property' && !parent.computed ? nameOf(parent.key) : undefined

@@ -7,18 +7,16 @@
 import type { Random } from '../base/random.ts'
 
 export type Weather = {
-  /** One way, without the tail. */
+  /** This is the one-way delay without the jitter. */
   latencyMs: number
-  /** Mean of the exponential tail. */
+  /** The jitter is exponential with this mean. */
   jitterMs: number
-  /** Share of lost frames, 0 to 1. */
   lossShare: number
-  /** Share of duplicated frames, 0 to 1. */
   duplicateShare: number
-  /** Share of frames that arrive `lateMs` later, 0 to 1. */
+  /** This share of the frames arrives `lateMs` later. */
   lateShare?: number
   lateMs?: number
-  /** The round trip between two peers, in place of twice `latencyMs`. */
+  /** Returns the round trip between two peers, which replaces twice `latencyMs`. */
   rttMs?: (from: number, to: number) => number
 }
 
@@ -43,7 +41,7 @@ export class Network {
     return () => this.#cuts.delete(isCut)
   }
 
-  /** The delays in ms of the copies of one frame: none, one or two. */
+  /** Returns the delay in ms of each copy of one frame. There are none, one or two. */
   delays(from: number, to: number): number[] {
     const { lossShare, duplicateShare } = this.weather
     // The number of random draws is constant, so a cut does not change the conditions of other peers.

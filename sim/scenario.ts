@@ -9,7 +9,10 @@ export type Figure = {
   readonly min: number
   readonly max: number
   readonly paper?: string
-  /** A mean of random values: with several seeds, only the mean over all of them must be within the bounds. */
+  /**
+   * The figure is a mean of random values. With several seeds, only the mean over all of them must be within the
+   * bounds.
+   */
   readonly isMean?: true
 }
 
@@ -17,7 +20,7 @@ export type Outcome = { readonly figures: readonly Figure[]; readonly hash: stri
 
 export type Scenario = {
   readonly name: string
-  /** One sentence. */
+  /** The description is one sentence. */
   readonly description: string
   /** Groups with more than `sizeMax` members are left out: a large one takes most of the time. */
   simulate(seed: number, sizeMax?: number): Outcome

@@ -1,4 +1,4 @@
-// A simulated group: n real membership machines with separate random streams on one virtual network with one
+// A simulated group: n real membership state machines with separate random streams on one virtual network with one
 // virtual clock.
 //
 // Frames pass through the real codec. Only signatures are replaced by 64 zero bytes, because no peer forges
@@ -31,16 +31,16 @@ export type Peer = {
   coordinates: Coordinates | undefined
   running: boolean
   frozenUntil: number
-  /** Frames that it sends while its network is blocked; the first one also stops its timers. */
+  /** The peer sent these frames while its network was blocked. The first one also stops its timers. */
   readonly held: (() => void)[]
   isBlocked: boolean
   readonly inbox: { frame: Frame; from: Peer }[]
-  /** Peers that it contacted on its own since it started; all others are strangers. */
+  /** The peer has contacted these on its own since it started. All others are strangers. */
   readonly contacted: Set<Peer>
-  /** Strangers that it pinged within a reply. A peer that answers is no stranger any more. */
+  /** The peer pinged these strangers within a reply. A peer that answers is no longer a stranger. */
   readonly pinged: Set<Peer>
   wakeSetAt: number
-  /** The highest incarnation that this peer announced. */
+  /** The peer has announced no higher incarnation. */
   incarnationMax: number
   sentFrames: number
   sentBytes: number
@@ -75,7 +75,7 @@ export class Swarm {
   now = 0
   readonly peers: Peer[]
   readonly network: Network
-  /** Called for every event of a machine. */
+  /** It is called for every event of a state machine. */
   onEvent: (event: SimulatedEvent) => void = () => {}
   readonly #tuning: MembershipTuning
   readonly #coordinates: CoordinatesTuning | undefined
@@ -172,7 +172,7 @@ export class Swarm {
     this.runUntil(() => false, durationMs)
   }
 
-  /** The virtual ms until `isDone` held after an event, or `Infinity` after `limitMs`. */
+  /** Returns the virtual ms until `isDone` held after an event, or `Infinity` after `limitMs`. */
   runUntil(isDone: () => boolean, limitMs: number): number {
     const startAt = this.now
     const endAt = startAt + limitMs
@@ -196,7 +196,7 @@ export class Swarm {
     return this.peers.filter(peer => peer.running)
   }
 
-  /** Whether every running peer knows exactly the other running peers and suspects none. */
+  /** Returns whether every running peer knows exactly the other running peers and suspects none. */
   agrees(): boolean {
     const running = this.running()
     return running.every(peer => {
@@ -292,7 +292,7 @@ export class Swarm {
     this.#approach(peer, effects)
   }
 
-  /** Whether its timers run. */
+  /** A peer is awake while its timers run. */
   #isAwake(peer: Peer): boolean {
     if (!peer.running) return false
     return peer.isBlocked ? peer.held.length === 0 : peer.frozenUntil <= this.now

@@ -3,7 +3,7 @@
 import { Heap } from '../base/heap.ts'
 
 export class VirtualTime {
-  /** Ms. */
+  /** The unit is milliseconds. */
   now = 0
   readonly #heap = new Heap<() => void>()
 

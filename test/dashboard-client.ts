@@ -11,9 +11,9 @@ export interface DashboardClient {
   get(target: string): Promise<string>
   post(target: string, fields: object): Promise<{ readonly status: number; readonly text: string }>
   signIn(wallet: Wallet): Promise<void>
-  /** With the wallet file of the dashboard's machine. */
+  /** Signs in with the wallet file of the dashboard's machine. */
   signInLocally(passphrase: string): Promise<void>
-  /** The last event of the action. */
+  /** Returns the last event of the action. */
   act(wallet: Wallet, name: string, fields: object): Promise<ActionEvent>
 }
 

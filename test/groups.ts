@@ -73,8 +73,8 @@ export function processesOf(files: readonly string[], kind: Kind): readonly (rea
 }
 
 function rank(file: string): number {
-  const place = longest.indexOf(file)
-  return place < 0 ? longest.length : place
+  const index = longest.indexOf(file)
+  return index < 0 ? longest.length : index
 }
 
 /** Every test file below the given folders or files, relative to the root; all of them without any. */

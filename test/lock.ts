@@ -26,18 +26,18 @@ function readLock(): Lock {
 }
 
 function withoutHash({ packages }: Lock): string[] {
-  return Object.entries(packages).flatMap(([place, { integrity, inBundle, link }]) =>
-    place === '' || integrity !== undefined || inBundle || link ? [] : place,
+  return Object.entries(packages).flatMap(([path, { integrity, inBundle, link }]) =>
+    path === '' || integrity !== undefined || inBundle || link ? [] : path,
   )
 }
 
-/** Packages without an entry or without a hash, by their place in node_modules. */
+/** Packages without an entry or without a hash, by their path in node_modules. */
 export function incompleteEntries(): readonly string[] {
   const lock = readLock()
   const { packages } = lock
-  const missing = Object.entries(packages).flatMap(([place, { optionalDependencies = {} }]) =>
+  const missing = Object.entries(packages).flatMap(([path, { optionalDependencies = {} }]) =>
     Object.keys(optionalDependencies)
-      .filter(name => !(`node_modules/${name}` in packages) && !(`${place}/node_modules/${name}` in packages))
+      .filter(name => !(`node_modules/${name}` in packages) && !(`${path}/node_modules/${name}` in packages))
       .map(name => `node_modules/${name}`),
   )
   return [...missing, ...withoutHash(lock)]
@@ -45,7 +45,7 @@ export function incompleteEntries(): readonly string[] {
 
 if (import.meta.main) {
   const lock = readLock()
-  for (const place of withoutHash(lock)) delete lock.packages[place]
+  for (const path of withoutHash(lock)) delete lock.packages[path]
   writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`)
   execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts'], { cwd: root, stdio: 'inherit' })
   const left = incompleteEntries()

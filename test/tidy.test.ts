@@ -183,7 +183,7 @@ describe('rules of the source', () => {
   })
 
   test('the lock file has every platform with its hashes, and names no host', () => {
-    const missing = incompleteEntries().map(place => `${place} is incomplete: npm run lock`)
+    const missing = incompleteEntries().map(path => `${path} is incomplete: npm run lock`)
     const lock = readFileSync(join(root, 'package-lock.json'), 'utf8')
     expectNone([...missing, ...(lock.includes('"resolved"') ? ['package-lock.json names a host'] : [])])
   })

@@ -66,7 +66,7 @@ console.log(`${counts.requests} requests, ${counts.failures.length} failures`)
 for (const failure of counts.failures.slice(0, 20)) console.log(failure)
 process.exitCode = counts.failures.length > 0 ? 1 : 0
 
-/** As a browser: asks an edge for the addresses, or another one if it is away, and tries them in turn. */
+/** Reads like a browser: it asks an edge for the addresses, or another edge if that is away, and tries them in turn. */
 async function readOn(first: NetworkEdge, signal: AbortSignal): Promise<void> {
   const order = [first, ...edges.filter(edge => edge !== first)]
   while (!signal.aborted) {

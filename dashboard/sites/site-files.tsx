@@ -3,7 +3,7 @@
 import { request, send } from '../api.ts'
 
 export interface SiteFile {
-  /** Within the folder, separated by '/'. */
+  /** The path is relative to the folder, and separated by '/'. */
   readonly path: string
   readonly file: File
 }

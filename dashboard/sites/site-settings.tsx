@@ -2,10 +2,10 @@
 
 export interface SiteSettings {
   readonly isEncrypted: boolean
-  /** Two-letter codes, separated by spaces. */
+  /** The two-letter codes are separated by spaces. */
   readonly countries: string
   readonly preferred: string
-  /** In INXT for 10⁹ bytes. */
+  /** The price is in INXT for 10⁹ bytes. */
   readonly priceMax: string
 }
 

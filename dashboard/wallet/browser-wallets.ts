@@ -4,9 +4,9 @@ export interface BrowserWallet {
   readonly info: {
     readonly uuid: string
     readonly name: string
-    /** A data URI. */
+    /** The icon is a data URI. */
     readonly icon: string
-    /** The same after each load of the page, unlike `uuid`. */
+    /** It stays the same when the page is loaded again, unlike `uuid`. */
     readonly rdns: string
   }
   readonly provider: {

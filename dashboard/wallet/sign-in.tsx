@@ -11,7 +11,7 @@ export function addressText(address: string): string {
   return `${address.slice(0, 6)}…${address.slice(-4)}`
 }
 
-/** In the header. */
+/** The header of the page shows this. */
 export function VisitorAccount() {
   const { visitor, signOut } = useVisitor()
   if (isSite) return null

@@ -10,10 +10,10 @@ import { type BrowserWallet, walletError, watchWallets } from './browser-wallets
 
 export interface VisitorState {
   readonly wallets: readonly BrowserWallet[]
-  /** Undefined before the sign-in. */
+  /** It is undefined before the sign-in. */
   readonly visitor: VisitorOverview | undefined
   readonly signIn: (wallet: BrowserWallet) => Promise<void>
-  /** With the wallet file of the machine that serves the page. */
+  /** Signs in with the wallet file of the machine that serves the page. */
   readonly signInLocally: (passphrase: string) => Promise<void>
   readonly signOut: () => void
   /** Reads balances and edges again. */

@@ -36,7 +36,7 @@ export type SimulatedProvider = {
   /** 1,250 is 10 Mbit/s. */
   readonly bytesPerMs: number
   readonly isWarm: boolean
-  /** Can change during a run. */
+  /** It can change during a run. */
   behaviour: Behaviour
 }
 
@@ -44,7 +44,7 @@ export type ContentWorldOptions = {
   readonly clock: VirtualClock
   readonly site: Fixture
   readonly providers: readonly SimulatedProvider[]
-  /** Duration of the look-up of providers. */
+  /** Finding the providers takes this long. */
   readonly lookUpMs: number
   readonly supportsCar: boolean
 }
@@ -53,7 +53,7 @@ export type ContentWorld = {
   readonly blocks: Blocks
   readonly meter: Meter
   readonly mismatches: readonly MismatchReport[]
-  /** Requests to providers so far. */
+  /** Counts the requests to providers so far. */
   requests(): number
   /** Reads the file at a path of the site from its first byte. */
   read(path: string): AsyncGenerator<Uint8Array>
@@ -182,7 +182,7 @@ function gatewayOf(
   }
 }
 
-/** For the messages of failed checks. */
+/** Describes the providers for the messages of failed checks. */
 export function describeProviders({ providers }: Pick<ContentWorldOptions, 'providers'>): string {
   return providers.map(({ id, behaviour, rttMs }) => `${id} ${behaviour} ${Math.round(rttMs)} ms`).join(', ')
 }

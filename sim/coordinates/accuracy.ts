@@ -11,9 +11,9 @@ export type Predict = (i: number, j: number) => number | undefined
 
 export type Accuracy = {
   median: number
-  /** Over all pairs; NPRE in the papers. */
+  /** It is taken over all pairs. The papers call it NPRE. */
   p90: number
-  /** The median over pairs below 50 ms; NaN if there are none. */
+  /** This is the median over pairs below 50 ms, or NaN if there are none. */
   short: number
   hit20: number
 }
@@ -57,7 +57,7 @@ function relativeError(predictedMs: number, rttMs: number): number {
   return Math.abs(predictedMs - rttMs) / (Math.min(predictedMs, rttMs) + 0.1)
 }
 
-/** Of sorted values; NaN if there are none. */
+/** Returns NaN if there are no values. */
 export function percentile(sorted: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? Number.NaN
 }

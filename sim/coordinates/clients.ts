@@ -17,10 +17,10 @@ export const methods = ['queried edge', 'nearest observer', 'fit'] as const
 export type Method = (typeof methods)[number]
 
 export type Choice = {
-  /** Share of clients whose first answer is within 10 ms of the best edge. */
+  /** This share of the clients gets a first answer within 10 ms of the best edge. */
   good: number
   best: number
-  /** Additional ms of the first answer over the best edge: median and 90th percentile. */
+  /** The first answer is this much farther than the best edge, at the median. The next field is the 90th percentile. */
   medianMs: number
   p90Ms: number
 }
@@ -78,9 +78,9 @@ function byFit(
 ): number {
   const samples = [...claimedMs].map(([k, rttMs]) => ({ k, point: points[k]!, rttMs }))
   const plausible = plausibleSamples(samples, points)
-  const place = estimatePosition(plausible, points, random)!
+  const position = estimatePosition(plausible, points, random)!
   const expectedMs = (k: number): number =>
-    plausible.find(sample => sample.k === k)?.rttMs ?? distanceMs(place, points[k]!)
+    plausible.find(sample => sample.k === k)?.rttMs ?? distanceMs(position, points[k]!)
   return reached.reduce((a, b) => (expectedMs(a) <= expectedMs(b) ? a : b))
 }
 

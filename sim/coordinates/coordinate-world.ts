@@ -1,4 +1,4 @@
-// A group of real `Coordinates` machines that probe each other over a matrix, as membership does.
+// A group of real `Coordinates` state machines that probe each other over a matrix, as membership does.
 //
 // In each period every peer probes the next one in its round robin and the one that its coordinates request.
 // Every answered probe counts as a sample, including those used to form clusters. Predictions are evaluated by
@@ -20,7 +20,7 @@ export type CommunityOptions = {
   periodMs: number
   /** The peers with the lowest numbers lie. */
   lies?: Lies
-  /** The measured time of a probe on a route with this round trip. */
+  /** Returns the time that a probe measures on a route with this round trip. */
   jitter?: (rttMs: number, random: Random) => number
 }
 
@@ -74,7 +74,7 @@ export class CoordinateGroup {
     return this.samples.reduce((sum, count) => sum + count, 0) / this.samples.length
   }
 
-  /** The current predictions of the observer. */
+  /** Returns the current predictions of the observer. */
   predict(): Predict {
     const tuning = { ...this.#options.tuning, peersMax: this.nodes.length }
     const self = peerIdOf(createHash('sha256').update('onlooker').digest())
@@ -86,7 +86,7 @@ export class CoordinateGroup {
     return (i, j) => observer.between(this.#ids[i]!, this.#ids[j]!, now)
   }
 
-  /** The round robin of membership: every peer once in random order, then again in another order. */
+  /** Returns every peer once in random order, and then again in another order, as membership does. */
   #next(i: number): number | undefined {
     const order = this.#orders[i]!
     if (this.#positions[i]! >= order.length) {
@@ -107,7 +107,7 @@ export class CoordinateGroup {
     this.nodes[i]!.observe(this.#ids[j]!, tookMs, this.#claimed(j, i), this.now)
   }
 
-  /** The coordinate that `from` sends to `to`. */
+  /** Returns the coordinate that `from` sends to `to`. */
   #claimed(from: number, to: number): Uint8Array {
     const own = this.nodes[from]!.own()
     const { lies } = this.#options

@@ -13,7 +13,7 @@ import type { Matrix } from './matrix.ts'
 import { pcoord, pharos, pharosPcoord, type Trial, vivaldi } from './systems.ts'
 
 export type Row = Accuracy & {
-  /** Mean number of probes per peer. */
+  /** A peer made this many probes on average. */
   readonly samples: number
 }
 
@@ -28,7 +28,7 @@ export const systems = {
   pharos: (matrix, seed) => evaluated(matrix, seed, pharos(matrix, seed)),
   pcoord: (matrix, seed) => evaluated(matrix, seed, pcoord(matrix, seed)),
   pharosPcoordFixed: (matrix, seed) => evaluated(matrix, seed, pharosPcoord(matrix, seed)),
-  /** The product with all its parts, clusters included. */
+  /** This is the product with all its parts, clusters included. */
   pharosPcoord: (matrix, seed) => {
     const peersMax = Math.min(wideTuning.peersMax, Math.floor(pairsMax / matrix.size))
     const group = new CoordinateGroup({ matrix, seed, tuning: { ...wideTuning, peersMax }, periodMs })

@@ -10,7 +10,7 @@ import { decodeCoordinate, dimensions, encodeCoordinate } from '../../overlay/co
 export type Lies = {
   readonly liars: number
   delayMs(random: Random): number
-  /** The coordinate that liar `from` sends to a peer with the coordinate `victim`. */
+  /** Returns the coordinate that the liar `from` sends to a peer with the coordinate `victim`. */
   coordinate(from: number, victim: Uint8Array, now: number, random: Random): Uint8Array
 }
 
@@ -21,7 +21,7 @@ export function lies(kind: 'random' | 'repulsion', liars: number): Lies {
   const somewhere = (random: Random): number[] =>
     Array.from({ length: dimensions }, () => reachMs * (2 * random.next() - 1))
   const positions = new Map<number, number[]>()
-  const placeOf = (from: number, random: Random): number[] => {
+  const pointOf = (from: number, random: Random): number[] => {
     if (kind === 'random') return somewhere(random)
     if (!positions.has(from)) positions.set(from, somewhere(random))
     return positions.get(from)!
@@ -30,7 +30,7 @@ export function lies(kind: 'random' | 'repulsion', liars: number): Lies {
     liars,
     delayMs: random => (kind === 'random' ? reachMs * random.next() : reachMs * (0.5 + random.next() / 2)),
     coordinate: (from, victim, now, random) => {
-      const position = { point: [...placeOf(from, random), 0], error: claimed }
+      const position = { point: [...pointOf(from, random), 0], error: claimed }
       const { label } = decodeCoordinate(victim)
       return encodeCoordinate({ madeAtS: Math.floor(now / 1000), label, base: position, local: position })
     },

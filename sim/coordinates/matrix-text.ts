@@ -16,7 +16,7 @@ export function readRows(name: string, text: string, sizeMax: number): number[][
   return pairRows(name, lines, sizeMax) ?? tableRows(name, lines, sizeMax)
 }
 
-/** Undefined if the lines are not pairs of hosts. */
+/** Returns undefined if the lines are not pairs of hosts. */
 function pairRows(name: string, lines: readonly string[], sizeMax: number): number[][] | undefined {
   const pairs = lines
     .filter(line => !/^\s*(node|topology|failure)\b/i.test(line))

@@ -22,17 +22,16 @@ export class Matrix {
       for (let j = 0; j < i; j++) this.#rttsMs[i * size + j] = this.#rttsMs[j * size + i] = rttMs(i, j)
   }
 
-  /** NaN for a pair that was not measured and for a peer with itself. */
+  /** Returns NaN for a pair that was not measured, and for a peer with itself. */
   rttMs(i: number, j: number): number {
     return this.#rttsMs[i * this.size + j]!
   }
 
-  /** The peers that can be measured from `i`. */
+  /** Returns the peers that can be measured from `i`. */
   others(i: number): number[] {
     return Array.from({ length: this.size }, (_, j) => j).filter(j => this.rttMs(i, j) > 0)
   }
 
-  /** The same matrix with all round trips multiplied. */
   scaled(factor: number): Matrix {
     const name = `${this.name} × ${factor.toPrecision(2)}`
     return new Matrix(name, this.size, (i, j) => factor * this.rttMs(i, j))

@@ -21,12 +21,12 @@ const days = 30
 const gb = 10 ** 9
 /** INXT wei for 10⁹ bytes. */
 const price = one / 100n
-/** What a stake would earn elsewhere. */
+/** A stake would earn this elsewhere. */
 const interestPerYear = 0.05
 
 const edgeCount = 12
 const siteCount = 12
-/** Of one site at one edge in a period. */
+/** One edge serves this much of one site in a period. */
 const bytesMean = 5 * gb
 /** Relative, between edges that are equally near. */
 const bytesDeviation = 0.2
@@ -47,16 +47,16 @@ const useOf = (site: number, amount: number, service = 'traffic'): SiteUse => ({
 
 interface Edge {
   readonly address?: string
-  /** What it reports instead of what it served. */
+  /** Returns what the edge reports instead of what it served. */
   readonly forge?: (uses: readonly SiteUse[]) => readonly SiteUse[]
   /** Others see it in every second period only. */
   readonly isOftenAbsent?: boolean
-  /** It says of all edges that they were present. */
+  /** The edge reports that all edges were present. */
   readonly vouches?: boolean
 }
 
 /**
- * What each edge earns in 30 days, in INXT before the burned share; with `only`, what the edge with this key does. The
+ * Returns the INXT that each edge earns in 30 days, before the burned share. `only` selects one edge by its key. The
  * same seed gives the same readers.
  */
 export function earn(all: readonly Edge[], random: Random, only?: string): number[] {
@@ -102,7 +102,7 @@ const honest = Array.from({ length: edgeCount }, (): Edge => ({}))
 const times = (factor: number) => (uses: readonly SiteUse[]) =>
   uses.map(use => ({ ...use, amount: factor * use.amount }))
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0)
-/** What the edge keeps of a payment. */
+/** The edge keeps this share of a payment. */
 const kept = 1 - payments.burnedBips / 10_000
 
 /** An owner pays edges of their own for readers that do not exist. The edges have a neighbourhood to themselves. */
@@ -156,7 +156,7 @@ function forgedAvailability(random: () => Random): Outcome {
   return { costInxt: stakeCost(4), gainInxt: kept * (income(true) - income(false)) }
 }
 
-/** What all edges together serve a site for nothing. Each looks once a minute, and allows 0.01 INXT. */
+/** Returns how much all edges together serve a site for nothing. Each checks once a minute, and allows 0.01 INXT. */
 function creditUsed(): number {
   const credit = one / 100n
   const used = (price * BigInt(bytesMean) * 60n) / BigInt(gb * payments.periodS)

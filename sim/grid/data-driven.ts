@@ -28,13 +28,13 @@ import type { Section } from './section.ts'
 
 type Peer = {
   path: Path
-  /** Number of peers at its path: an estimate while the group is too large to be known completely. */
+  /** This many peers are at its path. It is an estimate while the group is too large to be known completely. */
   peers: number
   readonly keys: Set<GridKey>
   readonly references: Set<Peer>[]
-  /** Peers on the same path: replicas, and those above and below. */
+  /** These are its replicas, and the peers above and below on the same path. */
   readonly near: Set<Peer>
-  /** Rounds to its next exchange, and the round of that exchange. */
+  /** This many rounds lie between its exchanges. The next field is the round of the next one. */
   gap: number
   due: number
 }
@@ -124,7 +124,7 @@ class Grid {
     for (const key of this.#keys) for (const peer of sample(random, this.#peers, nMin)) peer.keys.add(key)
   }
 
-  /** Number of exchanges until 99 % of the final bits existed. */
+  /** Returns the number of exchanges until 99 % of the final bits existed. */
   build(): number {
     const bitsAt: [exchanges: number, bits: number][] = []
     for (let round = 0; round < roundsMax; round++)
@@ -242,8 +242,8 @@ class Grid {
   }
 
   /**
-   * The exchanges that the probabilities of the paper need for the splits of this trie, by the closed form of
-   * each split.
+   * Returns how many exchanges the paper's probabilities need for the splits of this trie, by the closed form of each
+   * split.
    */
   #costUnder(path: Path, peers: readonly Peer[], keys: readonly GridKey[]): number {
     const sides = ['0', '1'].map(bit => peers.filter(peer => peer.path.startsWith(path + bit)))

@@ -173,8 +173,8 @@ class Grid {
   }
 
   /**
-   * Depth first, longest match first, each peer asked once. If no peer of the level answers, peers below are
-   * asked, which have other references for that level; the origin finally asks any peer.
+   * Searches depth first and longest match first, and asks each peer once. If no peer of the level answers, it asks
+   * peers below, which have other references for that level. The origin finally asks any peer.
    */
   #query(
     at: Peer,

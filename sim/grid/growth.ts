@@ -1,7 +1,7 @@
-// The structure machines of the product: a grid grows from nothing, records are stored, and a third of the
+// The structure state machines of the product: a grid grows from nothing, records are stored, and a third of the
 // peers fails at once.
 //
-// Real machines and codec (see `structure-world.ts`), devnet options, 5 to 10 ms one way. A record is lost if
+// Real state machines and codec (see `structure-world.ts`), devnet options, 5 to 10 ms one way. A record is lost if
 // no responsible peer has it; a level is empty if the peer knows no live peer of the other side. A minute of
 // churn follows.
 

@@ -1,4 +1,4 @@
-// Look-ups of names with a Zipf distribution under churn: 1,000 real query machines with measured round trips.
+// Look-ups of names with a Zipf distribution under churn: 1,000 real query state machines with measured round trips.
 //
 // 128 partitions of about eight peers, 40,960 names, exponent .91 (the load of Beehive §4 and CoDoNS). Each
 // minute 10 % of the peers fail and return a minute later with empty caches; references to them stay outdated

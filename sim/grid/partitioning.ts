@@ -87,13 +87,13 @@ function divide(
 ): { share: number; exchanges: number } {
   const sides = new Int8Array(count).fill(-1)
   const undecided = Int32Array.from({ length: count }, (_, i) => i)
-  const places = Int32Array.from(undecided)
+  const indexes = Int32Array.from(undecided)
   let left = count
   let exchanges = 0
   const decide = (peer: number, side: number): void => {
     const last = undecided[--left]!
-    undecided[places[peer]!] = last
-    places[last] = places[peer]!
+    undecided[indexes[peer]!] = last
+    indexes[last] = indexes[peer]!
     sides[peer] = side
   }
   while (left > 0) {

@@ -1,5 +1,5 @@
 // Range queries on a static trie: number of frames for the shower and the min-max traversal (P-Grid, Datta 2005
-// §5), with real query machines.
+// §5), with real query state machines.
 //
 // Only requests are counted, as in the paper; each has one answer on the same path. The trie is full, with one
 // peer per partition and ten references per level. Ranges begin at random partitions.

@@ -17,7 +17,7 @@ export type Headline = {
 
 export type Section = {
   readonly name: string
-  /** One sentence. */
+  /** The description is one sentence. */
   readonly description: string
   /** It provides some of the figures for `--json`; other sections do not run then. */
   readonly isHeadline?: true

@@ -1,4 +1,4 @@
-// Real structure machines on a virtual network with the real codec and one virtual clock.
+// Real structure state machines on a virtual network with the real codec and one virtual clock.
 //
 // Membership is simplified: every peer learns of a start or a failure after `noticeMs`. So is the
 // synchronisation of replicas, which the query half of the product does: each peer periodically copies the
@@ -44,8 +44,8 @@ export class StructureWorld extends VirtualTime {
   readonly random: Random
   readonly #options: Required<StructureWorldOptions>
   readonly #byId: Map<PeerId, SimulatedNode>
-  readonly #places = new Map<string, string>()
-  /** All running peers, as known to each of them. */
+  readonly #gridKeys = new Map<string, string>()
+  /** Every peer knows all running peers. */
   #members = new Map<PeerId, Member>()
   #memberList: readonly Member[] = []
 
@@ -56,17 +56,17 @@ export class StructureWorld extends VirtualTime {
     this.nodes = Array.from({ length: options.size }, (_, index) => {
       const id = peerIdOf(createHash('sha256').update(`tree ${index}`).digest())
       const random = seededRandom(Math.imul(options.seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca77))
-      const partition = new MemoryPartition(this.placeOf)
+      const partition = new MemoryPartition(this.gridKeyOf)
       const counts = { isRunning: false, wakeSetAt: Number.POSITIVE_INFINITY, sentFrames: 0, sentBytes: 0 }
       return { id, random, partition, machine: this.#machine(id, random, partition), ...counts }
     })
     this.#byId = new Map(this.nodes.map(node => [node.id, node]))
   }
 
-  readonly placeOf = (key: string): string => {
-    const place = this.#places.get(key) ?? gridKeyOf(key)
-    this.#places.set(key, place)
-    return place
+  readonly gridKeyOf = (key: string): string => {
+    const bits = this.#gridKeys.get(key) ?? gridKeyOf(key)
+    this.#gridKeys.set(key, bits)
+    return bits
   }
 
   /** Starts a peer with only the records in its store. */
@@ -96,10 +96,10 @@ export class StructureWorld extends VirtualTime {
   }
 
   responsibleFor(key: string): SimulatedNode[] {
-    return this.running().filter(node => covers(node.machine.self().path, this.placeOf(key)))
+    return this.running().filter(node => covers(node.machine.self().path, this.gridKeyOf(key)))
   }
 
-  /** The virtual ms until `isDone` holds, checked every `stepMs`; `Infinity` after `limitMs`. */
+  /** Returns the virtual ms until `isDone` holds, which is checked every `stepMs`, or `Infinity` after `limitMs`. */
   runUntil(isDone: () => boolean, limitMs: number, stepMs = 100): number {
     const startAt = this.now
     while (this.now < startAt + limitMs) {

@@ -1,5 +1,5 @@
 // Updates: a new record is distributed to all replicas of a partition, most of which are offline (P-Grid, Datta
-// 2003 §5), with real query machines.
+// 2003 §5), with real query state machines.
 //
 // Updates and their acknowledgements are counted per replica that was online at the start. No peer knows which
 // replicas are online, and 5 % of them leave each second. Coverage refers to the replicas online at the end.

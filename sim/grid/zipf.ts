@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.ts'
 export const exponent = 0.91
 
 export class ZipfRanks {
-  /** Cumulative weights. */
+  /** Each element is the sum of the weights up to its rank. */
   readonly #sums: Float64Array
   readonly #random: Random
 
@@ -15,7 +15,7 @@ export class ZipfRanks {
     for (let i = 0; i < count; i++) this.#sums[i] = (this.#sums[i - 1] ?? 0) + (i + 1) ** -exponent
   }
 
-  /** From 0, the most frequent one. */
+  /** Rank 0 is the most frequent one. */
   next(): number {
     const wanted = this.#random.next() * this.#sums.at(-1)!
     let low = 0

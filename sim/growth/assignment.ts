@@ -3,9 +3,9 @@
 import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
 
 export type AssignmentGrowth = {
-  /** Roots assigned to one edge. */
+  /** This many roots are assigned to one edge. */
   readonly assigned: number
-  /** Computing time after one edge left. */
+  /** The assignment takes this long to compute after one edge has left. */
   readonly changeMs: number
 }
 

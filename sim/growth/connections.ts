@@ -12,7 +12,7 @@ export class Connections {
   readonly #pairs = new Set<number>()
   readonly #streams = new Map<number, Stream>()
 
-  /** When a frame that is sent now arrives. `protocol` is a small number. */
+  /** Returns when a frame arrives that is sent now. `protocol` is a small number. */
   arrivalOf(from: number, to: number, protocol: number, rttMs: number, now: number): number {
     const id = idOf(from, to, protocol)
     const pair = idOf(Math.min(from, to), Math.max(from, to), 0)
@@ -27,7 +27,7 @@ export class Connections {
     return Math.max(now, stream.readyAt) + rttMs / 2
   }
 
-  /** Round trips until the answer to a frame arrives. */
+  /** Returns the number of round trips until the answer to a frame arrives. */
   roundTripsTo(from: number, to: number, protocol: number, now: number): number {
     const stream = this.#streams.get(idOf(from, to, protocol))
     if (stream !== undefined && now - stream.usedAt <= idleMs) return answerRoundTrips

@@ -4,7 +4,7 @@ import { wideQueries } from '../../overlay/pgrid/queries/query-context.ts'
 import { wideGridTuning } from '../../overlay/pgrid/structure/structure-options.ts'
 import { syntheticRtts } from '../io/latency.ts'
 import { recordKeysOf, simulateLookups } from './lookups.ts'
-import { RecordPlaces } from './record-places.ts'
+import { RecordPositions } from './record-positions.ts'
 
 test('peers that join one after the other find every record, also after a tenth has failed', () => {
   const sites = Array.from({ length: 400 }, (_, i) => `site${i}`)
@@ -16,7 +16,7 @@ test('peers that join one after the other find every record, also after a tenth 
     isConnecting: false,
     structure: wideGridTuning,
     queries: wideQueries,
-    records: new RecordPlaces(sites.flatMap(recordKeysOf), 2 * sites.length),
+    records: new RecordPositions(sites.flatMap(recordKeysOf), 2 * sites.length),
   })
   assert.ok(partitions >= 5 && partitions <= 20, `${partitions} partitions`)
   assert.ok(peersMin >= 3, `a partition with ${peersMin} peers`)

@@ -10,18 +10,18 @@ import type { StructureTuning } from '../../overlay/pgrid/structure/structure-op
 import { ZipfRanks } from '../grid/zipf.ts'
 import { mean, quantile } from '../scenario.ts'
 import { PgridWorld, type SimulatedPeer } from './pgrid-world.ts'
-import type { RecordPlaces } from './record-places.ts'
+import type { RecordPositions } from './record-positions.ts'
 
 export type LookupGrowthOptions = {
   readonly size: number
   readonly seed: number
-  /** Labels of the sites, most popular first. */
+  /** The most popular site comes first. */
   readonly sites: readonly string[]
-  readonly records: RecordPlaces
+  readonly records: RecordPositions
   readonly structure: StructureTuning
   readonly queries: QueryTuning
   readonly rttMs: (from: number, to: number) => number
-  /** See `PgridWorldOptions`. */
+  /** `PgridWorldOptions` explains it. */
   readonly isConnecting: boolean
 }
 
@@ -35,13 +35,13 @@ export type LookupFigures = {
 
 export type LookupGrowth = {
   readonly partitions: number
-  /** Peers that are responsible for the partition with the fewest and with the most of them. */
+  /** The smallest partition has this many peers. The next field is for the largest. */
   readonly peersMin: number
   readonly peersMax: number
-  /** Frames that a peer sent while the network grew. */
+  /** A peer sent this many frames while the network grew. */
   readonly framesPerPeer: number
   readonly healthy: LookupFigures
-  /** In the half minute after a tenth of the peers failed. */
+  /** These figures cover the half minute after a tenth of the peers failed. */
   readonly reduced: LookupFigures
 }
 
@@ -49,7 +49,7 @@ const firstPeers = 64
 const doublingMs = 60_000
 /** After this, peers know most positions that changed while the network grew. */
 const settleMs = 600_000
-/** Of one peer. */
+/** Each peer has this rate. */
 const lookupsPerS = 0.05
 /** Popular records are copied according to the requests of a few minutes. */
 const warmUpMs = 180_000
@@ -125,7 +125,7 @@ class Load {
     }
   }
 
-  /** The figures of the look-ups that ended in this time. */
+  /** Returns the figures of the look-ups that ended in this time. */
   run(durationMs: number): LookupFigures {
     const world = this.#world
     this.#hops = []

@@ -1,6 +1,6 @@
 // Membership in growing networks: what each member sends, and how many healthy members are declared dead.
 //
-// The machines are linked and configured as in an edge, on measured round trips with lost and late frames. No
+// The state machines are linked and configured as in an edge, on measured round trips with lost and late frames. No
 // member fails.
 
 import type { CoordinatesTuning } from '../../overlay/coordinates/coordinates-options.ts'
@@ -13,19 +13,19 @@ export type GrowthOptions = {
   readonly seed: number
   readonly membership: MembershipTuning
   readonly coordinates: CoordinatesTuning
-  /** By index. */
+  /** `from` and `to` are indexes of members. */
   readonly rttMs: (from: number, to: number) => number
 }
 
 export type MembershipGrowth = {
   readonly framesPerS: number
   readonly bytesPerS: number
-  /** Healthy members that any other suspected, and that any other declared dead. */
+  /** This many healthy members were suspected by any other. The next field counts those declared dead. */
   readonly suspected: number
   readonly lost: number
 }
 
-/** Until coordinates have a position. */
+/** Coordinates have a position after this time. */
 const warmUpMs = 30_000
 const lateMs = 500
 

@@ -1,4 +1,4 @@
-// A P-Grid of thousands of peers that builds itself and answers look-ups: structure and query machines are
+// A P-Grid of thousands of peers that builds itself and answers look-ups: structure and query state machines are
 // linked as in an edge.
 //
 // Membership is simplified: all peers learn together of those that started or failed. Frames are neither encoded
@@ -17,15 +17,15 @@ import type { StructureMessage } from '../../overlay/pgrid/structure/structure-w
 import { idOf } from '../../overlay/pgrid/testing-trie.ts'
 import { VirtualTime } from '../virtual-time.ts'
 import { Connections } from './connections.ts'
-import type { RecordPlaces } from './record-places.ts'
+import type { RecordPositions } from './record-positions.ts'
 
 export type PgridWorldOptions = {
   readonly seed: number
   readonly size: number
   readonly structure: StructureTuning
   readonly queries: QueryTuning
-  readonly records: RecordPlaces
-  /** By number of the city. */
+  readonly records: RecordPositions
+  /** `from` and `to` are numbers of cities. */
   readonly rttMs: (from: number, to: number) => number
   /** Frames wait until there is a connection with streams. Otherwise all of them exist already. */
   readonly isConnecting: boolean
@@ -39,11 +39,11 @@ export type SimulatedPeer = {
   readonly queries: Queries
   isRunning: boolean
   wakeSetAt: number
-  /** Frames of the structure. */
+  /** This counts the frames of the structure only. */
   sentFrames: number
 }
 
-/** How long until all peers know who started or failed: a suspicion in a group of 10,000 takes 16 s and more. */
+/** All peers know after this time who started or failed. A suspicion in a group of 10,000 takes 16 s and more. */
 const noticeMs = 20_000
 const address = { host: '10.0.0.1', port: 7000 }
 const cities = 1_000_000
@@ -52,12 +52,12 @@ export class PgridWorld extends VirtualTime {
   readonly peers: SimulatedPeer[]
   readonly random: Random
   onEvent: (peer: SimulatedPeer, event: QueryEvent) => void = () => {}
-  /** Frames of queries. */
+  /** This counts frames. */
   sentQueries = 0
   readonly #options: PgridWorldOptions
   readonly #connections: Connections | undefined
   readonly #byId: Map<PeerId, SimulatedPeer>
-  /** All running peers, as known to each of them. */
+  /** Every peer knows all running peers. */
   #members = new Map<PeerId, Member>()
   #memberList: readonly Member[] = []
   #isNoticing = false

@@ -10,22 +10,22 @@ export interface GrowthOptions {
   readonly seed: number
   readonly machines: number
   readonly countMax: number
-  /** Requests a second that one machine can answer. */
+  /** One machine can answer this many requests a second. */
   readonly capacity: number
-  /** Requests a second before and after the peak; it has ten times as many. */
+  /** This many requests a second arrive before and after the peak, which has ten times as many. */
   readonly requests: number
 }
 
 export interface GrowthResult {
   readonly most: number
   readonly atEnd: number
-  /** Starts and stops of machines. */
+  /** This counts the starts and stops of machines. */
   readonly changes: number
-  /** Seconds in which more requests came than the machines could answer. */
+  /** For this long, more requests came than the machines could answer. */
   readonly overloadedS: number
-  /** Share of all requests that came too many. */
+  /** This share of all requests exceeded the capacity. */
   readonly unanswered: number
-  /** Machines in each minute. */
+  /** Each element is the number of machines in one minute. */
   readonly minutes: readonly number[]
 }
 
@@ -68,7 +68,7 @@ export function simulateGrowth(options: GrowthOptions): GrowthResult {
     all += requests
     most = Math.max(most, running.length)
     if (second % 60 === 0) minutes.push(running.length)
-    for (const [place, one] of machines.entries()) {
+    for (const [index, one] of machines.entries()) {
       if (second < one.lookAt) continue
       const isRunning = one.runsFrom <= second
       one.lookAt = second + (isRunning ? 1 : lookS)
@@ -76,13 +76,13 @@ export function simulateGrowth(options: GrowthOptions): GrowthResult {
         const { runsFrom } = machines[Number(peer)]!
         return runsFrom <= second ? 'running' : runsFrom < Number.POSITIVE_INFINITY ? 'starting' : 'none'
       }
-      const before = machines.slice(0, place)
+      const before = machines.slice(0, index)
       const isNeeded = one.growth.isNeeded(
         {
           loads: before.filter(({ peer }) => stateOf(peer) === 'running').map(({ load }) => load),
           own: isRunning ? one.load : undefined,
           isPreceded: before.some(({ peer }) => stateOf(peer) !== 'running'),
-          isFollowed: place + 1 < machines.length && stateOf(`${place + 1}`) !== 'none',
+          isFollowed: index + 1 < machines.length && stateOf(`${index + 1}`) !== 'none',
           countMax,
         },
         1000 * second,

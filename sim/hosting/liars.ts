@@ -8,11 +8,11 @@ import { measurersOf, measuringOrder, summaryOf } from '../../overlay/offers/mea
 import { misfit } from '../../services/hosting/placement.ts'
 
 export interface LiarsResult {
-  /** Of the machines that fit by what they declare: share that is too slow. */
+  /** This share of the machines that fit by their own declaration is too slow. */
   readonly declared: number
-  /** The same by what others measured. */
+  /** This share of the machines that fit by the measurements of others is too slow. */
   readonly measured: number
-  /** Share of the machines that are fast enough, and do not fit by what others measured. */
+  /** This share of the machines that are fast enough does not fit by the measurements of others. */
   readonly wronged: number
 }
 

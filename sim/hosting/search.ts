@@ -27,13 +27,13 @@ export interface SearchOptions {
 }
 
 export interface SearchCost {
-  /** Requests and answers of a query. */
+  /** This counts the requests and answers of a query. */
   readonly messages: number
-  /** Round trips one after the other. */
+  /** This counts round trips that follow each other. */
   readonly roundTrips: number
-  /** Offers that the asker received. */
+  /** The client received this many offers. */
   readonly offers: number
-  /** Fitting machines that were found, as a share of those that were wanted. */
+  /** This share of the wanted machines was found. */
   readonly found: number
 }
 

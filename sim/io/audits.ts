@@ -46,7 +46,7 @@ function rowOf(scenario: Parameters<typeof simulateAudit>[0], count: number) {
   return {
     ...scenario,
     excludedPercent: (100 * times.length) / count,
-    /** The median. */
+    /** This is the median. */
     excludedAfterS: times[times.length >> 1] ?? null,
     records: mean('records'),
     bytes: mean('bytes'),

@@ -47,8 +47,7 @@ export function run(args: readonly string[]): void {
 }
 
 /**
- * As many seeds as take less than a minute on one core: for 490 peers three for `--json`, or two for
- * everything.
+ * Returns as many seeds as take less than a minute on one core. For 490 peers that is three with `--json`, or else two.
  */
 function seedsFor(size: number, isHeadline: boolean): number {
   const most = isHeadline ? 3 : 2

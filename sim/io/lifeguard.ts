@@ -32,8 +32,8 @@ const paper: { readonly [of in Configuration]: readonly string[] } = {
 const titles: { readonly [of in Configuration]: string } = {
   swim: 'SWIM (5, 1)',
   lifeguard: 'Lifeguard (5, 6)',
-  inxt: 'this machine (5, 6)',
-  inxtFast: 'this machine (4, 6)',
+  inxt: 'INXT (5, 6)',
+  inxtFast: 'INXT (4, 6)',
 }
 const heads = ['FP %', 'at healthy %', '1st median s', '1st 99 % s', 'messages %', 'bytes %']
 

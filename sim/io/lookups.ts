@@ -11,7 +11,7 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { queryTuning, structureTuning } from '../../overlay/protocol-options.ts'
 import { domain } from '../grid/data-driven.ts'
 import { type LookupFigures, recordKeysOf, simulateLookups } from '../growth/lookups.ts'
-import { RecordPlaces } from '../growth/record-places.ts'
+import { RecordPositions } from '../growth/record-positions.ts'
 import { measuredRtts } from './latency.ts'
 
 export const usage =
@@ -45,7 +45,7 @@ export function run(args: readonly string[]): void {
   const { name, rttMs } = measuredRtts()
   const random = seededRandom(seed)
   const sites = Array.from({ length: names }, (_, i) => `${domain(random)}${i % 100}`)
-  const records = new RecordPlaces(sites.slice(0, sampledMax).flatMap(recordKeysOf), 2 * names)
+  const records = new RecordPositions(sites.slice(0, sampledMax).flatMap(recordKeysOf), 2 * names)
   const settings = settingsFrom([])
   const queries = queryTuning(settings)
   if (values['without-copies']) queries.popularityIntervalMs = Number.MAX_SAFE_INTEGER

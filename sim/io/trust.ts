@@ -48,7 +48,7 @@ export async function run(args: readonly string[]): Promise<void> {
   else print(graph, attack ? [attack] : attacks, share === undefined ? shares : [share], seeds)
 }
 
-/** As many seeds as take some seconds. */
+/** Returns as many seeds as take some seconds. */
 function seedsFor({ from }: Graph): number {
   return Math.max(1, Math.min(5, Math.floor(200_000 / from.length)))
 }

@@ -10,7 +10,7 @@ import { type MembershipTuning, wideTuning } from '../../overlay/membership/memb
 import { Swarm } from '../swarm.ts'
 
 const size = 128
-/** As in the paper. */
+/** The paper uses the same time. */
 const intervalExperimentMs = 120_000
 /** After the freeze; 999 of 1000 first detections of the paper take less than 21.2 s. */
 const thresholdExperimentMs = 25_000

@@ -16,14 +16,14 @@ const lossShare = 0.8
 const flapMs = 20_000
 
 export type Views = {
-  /** Healthy members whose routing view is exactly the healthy members. */
+  /** This many healthy members route through exactly the healthy members. */
   readonly exact: number
   readonly observers: number
   readonly sizeLeast: number
   readonly sizeMost: number
-  /** Healthy members that any healthy member left out of its routing view at any time. */
+  /** This many healthy members were left out of the routing view of a healthy member at some time. */
   readonly wronglyRemoved: number
-  /** When the last healthy routing view became exact for good, in ms; `Infinity` if one never did. */
+  /** The last healthy routing view became exact for good at this time. It is `Infinity` if one never did. */
   readonly settledMs: number
 }
 

@@ -32,8 +32,8 @@ const step = 265
 /** An even share of the grid, 0 to 1. Each cell has its own seed. */
 export function cells(share: number, seed: number): Cell[] {
   return Array.from({ length: Math.round(share * gridSize) }, (_, i) => {
-    const place = (i * step) % gridSize
-    return { ...grid[place]!, seed: Math.imul(seed, 1_000_003) + place }
+    const index = (i * step) % gridSize
+    return { ...grid[index]!, seed: Math.imul(seed, 1_000_003) + index }
   })
 }
 

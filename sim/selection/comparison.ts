@@ -28,7 +28,7 @@ const crowdFactor = 10
 
 export interface Assignment {
   readonly costMs: number
-  /** Largest distance from a limit, as a share of all traffic. */
+  /** This is the largest distance from a limit, as a share of all traffic. */
   readonly splitError: number
 }
 
@@ -38,9 +38,9 @@ export interface Comparison {
   readonly nearest: Assignment
   readonly roundRobin: Assignment
   readonly weightedRandom: Assignment
-  /** Cost of `ours` over the optimum that may exceed the limits as much. */
+  /** The cost of `ours` is divided by that of an optimum that may exceed the limits as much. */
   readonly costOverOptimum: number
-  /** Rounds until both requirements hold for good; more than `roundsMax` if they do not. */
+  /** Both requirements hold for good after this many rounds. It exceeds `roundsMax` if they never do. */
   readonly rounds: number
 }
 
@@ -80,7 +80,7 @@ export function compare(matrix: Matrix, seed: number, tolerance: number): Compar
 }
 
 export interface Reaction {
-  /** Rounds until the traffic is within the limits again. */
+  /** The traffic is within the limits again after this many rounds. */
   readonly deadEdge: number
   readonly crowd: number
 }
@@ -134,7 +134,7 @@ export function nearAfterTen(matrix: Matrix, seed: number): number {
   return nearShare(matrix, createTrace(matrix, random), observations, random)
 }
 
-/** Between one and three parts each; the sum is 1. */
+/** Gives each edge one to three parts. The weights add up to 1. */
 function weightsOf(edges: number, random: Random): number[] {
   const parts = Array.from({ length: edges }, () => 1 + 2 * random.next())
   const sum = parts.reduce((total, part) => total + part, 0)

@@ -15,7 +15,7 @@ import type { Trace } from './trace.ts'
 
 /** Probes among edges until their coordinates have settled. */
 const periods = 120
-/** In an answer; the first one is random. Owners sign sets of up to three. */
+/** An answer has this many addresses, of which the first is random. Owners sign sets of up to three. */
 const addresses = 3
 const nearRatio = 1.2
 

@@ -9,12 +9,12 @@ import type { ClientGroup } from '../../resolver/selection/balance-load.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
 
 export interface Trace {
-  /** Hosts of the matrix. */
+  /** The edges are hosts of the matrix. */
   readonly edges: readonly number[]
   readonly clients: readonly number[]
-  /** Of the clients, in their order; the sum of all demand is 1. */
+  /** The groups stand in the order of the clients. Their demands add up to 1. */
   readonly groups: readonly ClientGroup[]
-  /** Groups by the edge that they ask. */
+  /** Each element lists the groups that ask one edge. */
   readonly nodes: readonly (readonly number[])[]
 }
 

@@ -1,5 +1,5 @@
 // Browsing for services in the P-Grid, as an edge does that has just started: one range query for a type in a domain,
-// with the real query machines, keys and records, while services come and go.
+// with the real query state machines, keys and records, while services come and go.
 //
 // Ten domains belong to one site, and each domain has a discovery proxy with ten devices. The trie is the one that
 // peers form by themselves: partitions with many records are split, down to five peers.
@@ -24,22 +24,25 @@ export interface BrowsingOptions {
   readonly seed: number
   readonly proxies: number
   readonly services: number
-  /** Share of the services that a minute replaces by others. */
+  /** This share of the services is replaced each minute. */
   readonly churnPerMinute: number
   readonly queries: number
 }
 
 export interface BrowsingResult {
-  /** Requests and answers of one query, for all services of a type in a domain. */
+  /** This counts the requests and answers of one query for all services of a type in a domain. */
   readonly messages: number
-  /** The same for all services of a site, which has ten domains. */
+  /** This counts those of a query for all services of a site, which has ten domains. */
   readonly siteMessages: number
   readonly partitions: number
   readonly medianMs: number
-  /** Shares of services that were missed, or still shown, two seconds after they came or went. */
+  /**
+   * This share of the services was missed two seconds after they came. The next field is for those still shown after
+   * they went.
+   */
   readonly missed: number
   readonly outdated: number
-  /** Mean number of services of the type, and of those with the subtype `_color`. */
+  /** A query found this many services of the type on average. The next field is for the subtype `_color`. */
   readonly found: number
   readonly foundColour: number
 }

@@ -9,18 +9,18 @@ export interface SpreadingOptions {
   readonly seed: number
   readonly edges: number
   readonly services: number
-  /** Share of the services that a minute replaces by others. */
+  /** This share of the services is replaced each minute. */
   readonly churnPerMinute: number
   readonly seconds: number
 }
 
 export interface SpreadingResult {
-  /** Registrations and withdrawals. */
+  /** This counts registrations and withdrawals. */
   readonly changes: number
-  /** Until 99 % of the edges know a change, in ms: the median, and the longest. */
+  /** After this time 99 % of the edges know a change, at the median. The next field is the longest time. */
   readonly medianMs: number
   readonly longestMs: number
-  /** Share of all changes and edges that the news never reached. The P-Grid delivers these. */
+  /** This share of all pairs of a change and an edge was never delivered. The P-Grid delivers these. */
   readonly missed: number
   readonly messagesPerEdgeAndS: number
   readonly changesPerMessage: number

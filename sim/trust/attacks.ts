@@ -14,9 +14,9 @@ export type Attack = (typeof attacks)[number]
 export interface World {
   readonly ratings: Ratings
   readonly isMalicious: readonly boolean[]
-  /** Probability that a transaction with the peer is satisfactory. */
+  /** A transaction with each peer is satisfactory with this probability. */
   readonly quality: Float64Array
-  /** Honest peers that are known in advance, for example by their stake and age. */
+  /** These honest peers are known in advance, for example by their stake and age. */
   readonly vetted: readonly number[]
 }
 

@@ -28,15 +28,15 @@ const findsLie = 1 - 0.99 ** 300
 const auditMsMax = 8000
 
 export interface AuditOutcome {
-  /** When most edges excluded the accused one, in seconds; undefined if they did not. */
+  /** Most edges excluded the accused one after this time. It is undefined if they did not. */
   readonly excludedAfterS: number | undefined
-  /** Records that all edges published, and their values in bytes. */
+  /** All edges together published this many records. The next field is the bytes of their values. */
   readonly records: number
   readonly bytes: number
 }
 
 export interface AuditScenario {
-  /** Whether the accused edge falsifies one answer in a hundred. */
+  /** The accused edge falsifies one answer in a hundred. */
   readonly isLiar: boolean
   readonly lazyShare: number
   readonly hasCommitments: boolean
@@ -47,10 +47,10 @@ interface Edge {
   readonly rounds: AuditRounds
   readonly results: OwnResults
   readonly isLazy: boolean
-  /** Its result, once it has one. */
+  /** It is undefined until the edge has a result. */
   isWrong: boolean | undefined
   readAt: number
-  /** When its audit ends. */
+  /** Its audit ends at this time. */
   readyAt: number | undefined
 }
 
@@ -144,14 +144,14 @@ function decide(edge: Edge, isWrong: boolean, now: number): void {
   edge.results.add(target, isWrong, now)
 }
 
-/** As the product does. */
+/** Hides the result at first, as the product does. */
 function hidden({ results }: Edge, now: number): AuditResult | undefined {
   return results.published(target, 1, edges, now).audit
 }
 
 const nonce = new Uint8Array(auditBytes)
 
-/** At once, so that others can copy it; with a commitment before, so that it counts. */
+/** Shows the result at once, so that others can copy it. A commitment comes first, so that the result counts. */
 function shown({ id, isWrong }: Edge, isFirst: boolean): AuditResult | undefined {
   if (isWrong === undefined) return undefined
   if (isFirst) return commitmentOf({ publisher: id, about: target }, isWrong, nonce)

@@ -11,7 +11,7 @@ import {
 
 export interface Result {
   readonly scores: Float64Array
-  /** Rounds of messages until the scores are final. */
+  /** The scores are final after this many rounds of messages. */
   readonly iterations: number
   readonly powerNodes?: readonly number[]
 }

@@ -7,13 +7,15 @@ import { cumulative, pick } from './graph.ts'
 
 export interface Figures {
   readonly iterations: number
-  /** Share of the pairs of an honest and a malicious peer in which the malicious one ranks higher; half at a tie. */
+  /**
+   * In this share of the pairs of an honest and a malicious peer, the malicious one ranks higher. A tie counts half.
+   */
   readonly rankingError: number
-  /** Share of all reputation that malicious peers have. */
+  /** Malicious peers have this share of all reputation. */
   readonly maliciousSharePercent: number
-  /** Share of malicious peers among the tenth of all peers with the highest scores. */
+  /** This share of the tenth of all peers with the highest scores is malicious. */
   readonly maliciousTopTenthPercent: number
-  /** Share of the downloads by honest peers that deliver correct data. */
+  /** This share of the downloads by honest peers delivers correct data. */
   readonly successPercent: number
 }
 

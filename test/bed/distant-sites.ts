@@ -17,9 +17,9 @@ const homes = 3
 export interface DistantSite {
   readonly name: string
   readonly root: string
-  /** Content of `page.html`. */
+  /** This is the content of `page.html`. */
   readonly page: Buffer
-  /** Addresses of the edges that store it. */
+  /** The edges at these addresses store the site. */
   readonly holders: readonly string[]
 }
 

@@ -15,7 +15,7 @@ import { compileContracts } from '../../registry-contract/io/deployment/compile.
 import { removeFolder } from '../remove-folder.ts'
 import type { Testbed } from './testbed.ts'
 
-/** Where the processes run. */
+/** The processes run on these machines. */
 type Machines = Pick<Testbed, 'hub' | 'address' | 'inside' | 'own'> & Pick<StartOptions, 'nodeFlags'>
 
 const suffix = 'inxt'
@@ -50,7 +50,7 @@ export async function openTestbedChain(
 }
 
 export interface TestbedNetwork extends Network {
-  /** A funded wallet for each edge. Publishing several sites at the same time needs several wallets. */
+  /** Each edge has a funded wallet. Publishing several sites at the same time needs several wallets. */
   readonly walletFiles: readonly string[]
 }
 

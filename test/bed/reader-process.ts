@@ -12,20 +12,20 @@ import { buffer } from 'node:stream/consumers'
 import { setInterval } from 'node:timers/promises'
 
 export interface ReaderTask {
-  /** Nearest first. */
+  /** The nearest server comes first. */
   readonly servers: readonly string[]
   readonly everyMs: number
   readonly sites: readonly { readonly name: string; readonly sha256: string }[]
 }
 
 export interface PageLoad {
-  /** Unix time in ms. */
+  /** The unit is milliseconds since the epoch. */
   readonly at: number
-  /** The addresses in the DNS answer, in its order. */
+  /** The DNS answer had these addresses, in this order. */
   readonly named: readonly string[]
-  /** Addresses that were asked for the page and failed before one sent it. */
+  /** These addresses failed before one sent the page. */
   readonly failed: readonly string[]
-  /** `lost`: no address sent the page. `wrong`: it had other bytes. */
+  /** A page is `lost` if no address sent it, and `wrong` if it had other bytes. */
   readonly result: 'good' | 'wrong' | 'lost'
 }
 

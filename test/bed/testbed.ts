@@ -16,12 +16,12 @@ import type { Rtts } from './matrix.ts'
 
 /** Machines are numbered from 1; machine k has row and column k - 1 of the matrix. */
 export interface Testbed {
-  /** The address of this process, without delay or loss. A chain can listen here for all machines. */
+  /** This process has this address, without delay or loss. A chain can listen here for all machines. */
   readonly hub: string
-  /** The process that forwards every packet. */
+  /** This process forwards every packet. */
   readonly relayPid: number
   address(machine: number): string
-  /** Arguments that run the following command on the machine. */
+  /** Returns the arguments that run the following command on the machine. */
   inside(machine: number): readonly string[]
   /**
    * From now on packets pass only within a group. Machines in no group form another one. The hub reaches all.
@@ -36,7 +36,7 @@ export interface Testbed {
   close(): Promise<void>
 }
 
-/** False, or the reason why this machine cannot make a test bed. */
+/** Returns the reason why this machine cannot make a test bed, or false. */
 export function testbedMissing(): false | string {
   if (process.getuid?.() !== 0) return 'needs root, for network namespaces'
   if (!existsSync('/dev/net/tun')) return 'the kernel has no /dev/net/tun'

@@ -18,7 +18,7 @@ export interface Question {
   readonly manner: Manner
   readonly address: string
   readonly port: number
-  /** Without a port. */
+  /** The host has no port. */
   readonly host: string
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
@@ -118,7 +118,7 @@ export function openConnections(localAddress: string, authority: string): Connec
   }
 }
 
-interface Place {
+interface Client {
   readonly localAddress: string
   readonly ca: string
   readonly kept: { readonly plain: http.Agent; readonly secure: https.Agent }
@@ -127,7 +127,7 @@ interface Place {
 function requestAlone(
   question: Question,
   responseEvents: ResponseEvents,
-  { localAddress, ca, kept }: Place,
+  { localAddress, ca, kept }: Client,
 ): () => void {
   const { manner, address, port, host, path } = question
   const headers = { ...question.headers, host: `${host}:${port}` }

@@ -18,7 +18,7 @@ export interface Disks {
   lose(edge: TestedEdge, share: number, random: Random): Promise<number>
   /** Fills the disk, including space that is freed later, until the returned function is called. */
   fill(edge: TestedEdge): Promise<() => Promise<void>>
-  /** Whether none of these blocks is still damaged on this edge. */
+  /** Returns whether none of these blocks is still damaged on this edge. */
   isSound(edge: TestedEdge, blocks: readonly string[]): Promise<boolean>
 }
 
@@ -44,7 +44,7 @@ const atOnce = 16
 /** `canFailToRead` adds read errors to the kinds of damage. */
 export function createDisks(edges: readonly TestedEdge[], canFailToRead: boolean): Disks {
   const waysHere = canFailToRead ? ways : ways.filter(way => way !== makeUnreadable)
-  /** By edge: blocks that were damaged and have not been seen intact since. */
+  /** These blocks of each edge were damaged and have not been seen intact since. */
   const damaged = new Map<TestedEdge, Set<string>>(edges.map(edge => [edge, new Set()]))
   const fileOf = (edge: TestedEdge, block: string): string =>
     join(edge.shardsFolder, block.slice(-3, -1), block)

@@ -19,14 +19,14 @@ export interface HonestyOptions {
   readonly sites: readonly Published[]
   readonly liars: readonly number[]
   readonly disks: Disks
-  /** The fault. */
+  /** Returns the fault that the edge has at present. */
   readonly suffers: (edge: TestedEdge) => string | undefined
 }
 
 export interface Honesty {
-  /** The edge's fault has ended. */
+  /** Call it when the edge's fault has ended. */
   returned(edge: TestedEdge): void
-  /** Versions without another healthy provider, and the problem of each edge. */
+  /** Returns the versions without another healthy provider, with the problem of each edge. */
   dependOn(edge: TestedEdge): Promise<readonly string[]>
 }
 
@@ -38,7 +38,7 @@ export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOp
     if (liars.includes(edge.number)) return 'lies'
     return suffers(edge) ?? (isBack(edge) ? undefined : 'is just back')
   }
-  /** By version, the problem of the edge's copy; undefined if there is none. */
+  /** Returns for each version the problem of the edge's copy, or undefined. */
   const flaws = async (edge: TestedEdge, needed: readonly Replica[]): Promise<(string | undefined)[]> => {
     const view = flaw(edge) === undefined ? await statusOf(edge) : undefined
     const problemOf = async ({ root, blocks }: Replica): Promise<string | undefined> => {
@@ -75,7 +75,7 @@ export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOp
   }
 }
 
-/** Undefined if the edge does not answer. */
+/** Returns undefined if the edge does not answer. */
 function statusOf(edge: TestedEdge): Promise<EdgeStatus | undefined> {
   return requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: answerMs }).catch(() => undefined)
 }

@@ -16,13 +16,13 @@ const lossShare = 0.5
 export interface FaultInjector {
   /** Starts a fault and returns at once; `say` receives the log lines. */
   begin(fault: PlannedFault): void
-  /** Whether this edge was killed or frozen at any time since `sinceAt`. */
+  /** Returns whether this edge was killed or frozen at any time since `sinceAt`. */
   wasDown(address: string, sinceAt: number): 'killed' | 'frozen' | undefined
-  /** The active faults, for the report of a failure. */
+  /** Lists the active faults, for the report of a failure. */
   current(): string
-  /** Number of faults by kind. */
+  /** Counts the faults by kind. */
   counts(): Readonly<Record<string, number>>
-  /** Faults that could not be started or ended, for example an edge that did not start again. */
+  /** Lists the faults that could not be started or ended, for example an edge that did not start again. */
   errors(): readonly string[]
   /** Resolves when all faults have ended and all killed edges run again. */
   end(): Promise<void>
@@ -52,7 +52,7 @@ export function createFaultInjector({ network, sites, plan, writeLog }: FaultInj
   const inTurn = createKeyedMutex()
   const over = new AbortController()
 
-  /** The reason for skipping a fault. */
+  /** Returns the reason for skipping a fault. */
   const obstacle = async (fault: PlannedFault, edge: TestedEdge): Promise<string | undefined> => {
     if (suffering.has(edge)) return 'the edge suffers already'
     if (edge.pid() === undefined) return 'the edge does not run'
@@ -64,7 +64,7 @@ export function createFaultInjector({ network, sites, plan, writeLog }: FaultInj
     return undefined
   }
 
-  /** Whether the fault starts. Faults are checked one after the other, because each may be one too many. */
+  /** Returns whether the fault starts. Faults are checked one after the other, because each may be one too many. */
   const admit = async (fault: PlannedFault, edge: TestedEdge): Promise<boolean> => {
     const why = over.signal.aborted ? 'the faults are over' : await obstacle(fault, edge)
     const words = `edge ${edge.number} ${fault.kind} for ${fault.durationMs} ms`
@@ -110,7 +110,7 @@ export function createFaultInjector({ network, sites, plan, writeLog }: FaultInj
   }
 }
 
-/** By address: the last interruption of the edge's readers, and its end. */
+/** Each address has the last interruption of the edge's readers, and its end. */
 type Downs = Map<string, { readonly how: 'killed' | 'frozen'; readonly untilAt: number }>
 
 function takesDown({ kind }: PlannedFault): boolean {

@@ -33,8 +33,8 @@ if (values.neighbours) {
   )
 }
 /**
- * Enough for the assigned sites, three eighths on average, but not for all that readers request. So edges evict and
- * fetch all the time.
+ * This is enough for the assigned sites, three eighths on average, but not for all that readers request. So edges evict
+ * and fetch all the time.
  */
 const storeShare = 0.9
 const interruption = new AbortController()

@@ -43,7 +43,7 @@ import { type Site, type SiteFile, writeSite } from './sites.ts'
 
 export const suffix = 'inxt'
 const ports = { dnsPort: 5391, httpPort: 8091, httpsPort: 8491, overlayPort: 4092, relayPort: 8092 }
-/** How long an edge that is not assigned keeps an upload; short, because the stores are small. */
+/** An edge that is not assigned keeps an upload only this long, because the stores are small. */
 const uploadGraceMs = 30_000
 /**
  * The same for the edge that keeps every new version: longer than the slowest publication and the time to the next.
@@ -57,9 +57,9 @@ const publishMsMax = 30_000
 export interface TestedEdge extends Omit<NetworkEdge, 'pid'> {
   readonly plan: EdgePlan
   readonly relay: Relay
-  /** The folder of its blocks: `<two characters>/<CID>`. */
+  /** Blocks lie in this folder as `<two characters>/<CID>`. */
   readonly shardsFolder: string
-  /** Undefined while the edge is down. */
+  /** Returns undefined while the edge is down. */
   pid(): number | undefined
   /** Kills the edge and resolves when its process has ended. */
   kill(): Promise<void>
@@ -69,31 +69,29 @@ export interface TestedEdge extends Omit<NetworkEdge, 'pid'> {
 
 export interface Replica {
   readonly root: string
-  /** CIDs of all blocks. */
+  /** Blocks are given by their CIDs. */
   readonly blocks: readonly string[]
 }
 
 export interface Published extends Site {
-  /** The versions that readers may still be downloading. */
+  /** Returns the versions that readers may still be downloading. */
   replicas(): readonly Replica[]
-  /**
-   * The files of each version that is a valid answer to a request made at that time, by `performance.now`.
-   */
+  /** Returns the files of each version that is a valid answer to a request made at that time, by `performance.now`. */
   versionsSince(requestedAt: number): readonly (readonly SiteFile[])[]
 }
 
 export interface PublishOptions {
-  /** Called before the name points at the version, when two edges hold it. */
+  /** It is called when two edges hold the version, before the name points at it. */
   readonly onNamed?: (replica: Replica) => void
-  /** Before that, the reference edge is instructed to hold the version, and does. */
+  /** The reference edge is made to hold the version before that. */
   readonly isOnReference?: boolean
-  /** For each wait of the publication; 30 s by default. */
+  /** Each wait of the publication has this deadline, 30 s by default. */
   readonly deadlineMs?: number | undefined
 }
 
 export interface TestedNetwork {
   readonly edges: readonly TestedEdge[]
-  /** PEM of the edges' certificate authority. */
+  /** This is the edges' certificate authority, in PEM. */
   readonly authority: string
   /** Without it no disk can be filled. */
   readonly hasDisks: boolean
@@ -106,7 +104,7 @@ export interface TestedNetwork {
 export interface NetworkOptions {
   readonly edges: number
   readonly storeBytesMax: number
-  /** An edge ended without being killed. It is started again. */
+  /** It is called when an edge ended without being killed. The edge is started again. */
   readonly onCrash: (edge: number, how: string) => void
 }
 

@@ -20,20 +20,20 @@ export const faultKinds = {
 export type FaultKind = keyof typeof faultKinds
 
 export interface PlannedFault {
-  /** Since the first fault. */
+  /** The time counts from the first fault. */
   readonly atMs: number
   readonly durationMs: number
   readonly kind: FaultKind
-  /** From 1. */
+  /** Edges are numbered from 1. */
   readonly edge: number
-  /** Seed of the fault's own random choices. */
+  /** The fault makes its own random choices with this seed. */
   readonly seed: number
 }
 
 export interface Plan {
-  /** Edges that lie at times. They never count as healthy providers. */
+  /** These edges lie at times. They never count as healthy providers. */
   readonly liars: readonly number[]
-  /** In the order of time. */
+  /** The earliest fault comes first. */
   readonly faults: readonly PlannedFault[]
 }
 

@@ -13,7 +13,7 @@ import { makeChapter, type Site, type SiteFile } from './sites.ts'
  * An edge that was frozen for the longest time reads the chain before it serves again, which takes a moment.
  */
 const staleMs = 30_000
-/** By then, readers who began with the previous version have finished. */
+/** Readers who began with the previous version have finished after this time. */
 const readingMs = 10_000
 /** One in this many publications is a new site. */
 const freshEvery = 3
@@ -25,7 +25,7 @@ export interface Publishing {
   /** New sites are added to it. */
   readonly sites: Published[]
   readonly everyMs: number
-  /** As in PublishOptions. */
+  /** `PublishOptions` explains it. */
   readonly deadlineMs: number | undefined
   readonly signal: AbortSignal
 }
@@ -33,7 +33,7 @@ export interface Publishing {
 export interface Publications {
   changes: number
   freshSites: number
-  /** Failed attempts by the code of their fault. */
+  /** This counts failed attempts by the code of their Fault. */
   readonly failed: Record<string, number>
   readonly tookMs: number[]
 }
@@ -50,9 +50,9 @@ export interface ChangingSite extends Published {
 
 interface Version {
   readonly files: readonly SiteFile[]
-  /** From when the name may point at it. */
+  /** It is set as soon as the name may point at this version. */
   replica?: Replica
-  /** When its successor was confirmed. */
+  /** Its successor was confirmed at this time. */
   supersededAt: number
 }
 

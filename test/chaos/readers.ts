@@ -13,7 +13,7 @@ import { types } from '../../resolver/wire/codes.ts'
 import { type Connections, isPlain, type Manner, manners } from './connections.ts'
 import { describeFailure } from './diagnostics.ts'
 import { type Published, suffix, type TestedNetwork } from './network.ts'
-import { type Outcome, type Place, type Seen, send, type Wanted } from './request.ts'
+import { type Outcome, type Seen, send, type Target, type Wanted } from './request.ts'
 
 /** The figures of one phase of a run. */
 export interface Figures {
@@ -21,14 +21,14 @@ export interface Figures {
   readonly failures: string[]
   wrongBytes: number
   bytes: number
-  /** Addresses that refused the connection. */
+  /** This counts the addresses that refused the connection. */
   vain: number
-  /** Requests that started again at another address, because their edge was killed or frozen. */
+  /** This counts the requests that started again at another address, because their edge was killed or frozen. */
   moved: number
-  /** Kept connections that ended before the response. */
+  /** This counts the kept connections that ended before the response. */
   reopened: number
   readonly byManner: Record<Manner, number>
-  /** Milliseconds to the headers of the right response, including the DNS query and failed attempts. */
+  /** Each time ends with the headers of the right response, and includes the DNS query and failed attempts. */
   readonly headMs: number[]
 }
 
@@ -36,11 +36,11 @@ export interface ReaderOptions {
   readonly network: TestedNetwork
   readonly sites: readonly Published[]
   readonly random: Random
-  /** The current phase. */
+  /** Returns the figures of the current phase. */
   readonly figures: () => Figures
-  /** Whether an interruption of the edge since then excuses the failure. */
+  /** Returns the interruption of the edge since then that excuses a failure. */
   readonly wasDown: (address: string, sinceAt: number) => string | undefined
-  /** The active faults, for the report. */
+  /** Lists the active faults, for the report. */
   readonly around: () => string
   readonly signal: AbortSignal
   readonly connections: Connections
@@ -116,11 +116,11 @@ type Visit = { readonly wanted: Wanted; readonly figures: Figures; readonly star
 
 interface Failure {
   readonly what: string
-  /** The edge that answered, if any. */
+  /** The edge at this address answered. */
   readonly address?: string
 }
 
-/** Undefined for a right response, otherwise the problem. */
+/** Returns the problem, or undefined for a right response. */
 async function visit(
   options: ReaderOptions,
   resolve: Resolve,
@@ -128,12 +128,12 @@ async function visit(
   { wanted, figures, startedAt }: Visit,
 ): Promise<Failure | undefined> {
   const { connections, network, wasDown } = options
-  const places = await resolve(wanted.host)
-  if (typeof places === 'string') return { what: places }
+  const targets = await resolve(wanted.host)
+  if (typeof targets === 'string') return { what: targets }
   const { httpPort, httpsPort } = network.edges[0]!
   const port = isPlain(wanted.manner) ? httpPort : httpsPort
   const vain: string[] = []
-  for (const address of places) {
+  for (const address of targets) {
     const sentAt = performance.now()
     const outcome = await retry(wanted, { connections, address, port }, seenVersions, figures)
     if (outcome.kind === 'good') {
@@ -148,7 +148,7 @@ async function visit(
     else figures.moved++
     vain.push(description)
   }
-  return { what: `none of the places that DNS named: ${vain.join('; ')}` }
+  return { what: `none of the targets that DNS named: ${vain.join('; ')}` }
 }
 
 /** Kept connections of one reader to one edge, which may all have ended together. */
@@ -156,12 +156,12 @@ const staleMax = 4
 
 async function retry(
   wanted: Wanted,
-  place: Place,
+  target: Target,
   previous: Map<string, Seen>,
   figures: Figures,
 ): Promise<Outcome> {
   for (let stale = 0; ; stale++) {
-    const outcome = await send(wanted, place, previous)
+    const outcome = await send(wanted, target, previous)
     figures.bytes += outcome.bytes
     if (outcome.kind !== 'stale' || stale === staleMax) return outcome
     figures.reopened++
@@ -177,7 +177,7 @@ type Resolve = (host: string) => Promise<readonly string[] | string>
 
 function createResolver({ network, random }: ReaderOptions): Resolve {
   const { edges } = network
-  const known = new Map<string, { places: readonly string[]; untilAt: number }>()
+  const known = new Map<string, { targets: readonly string[]; untilAt: number }>()
   let turn = integerBelow(random, edges.length)
   const lookUp: Resolve = async name => {
     for (let tries = 0; tries < 2 * edges.length; tries++) {
@@ -187,19 +187,19 @@ function createResolver({ network, random }: ReaderOptions): Resolve {
       )
       if (answer === undefined) turn = (turn + 1) % edges.length
       else {
-        const places = answer.answers.flatMap(({ data }) =>
+        const targets = answer.answers.flatMap(({ data }) =>
           data.kind === 'address' ? [addressText(data.bytes)] : [],
         )
-        return places.length > 0 ? places : `${server} names no place, rcode ${answer.flags & 0xf}`
+        return targets.length > 0 ? targets : `${server} names no target, rcode ${answer.flags & 0xf}`
       }
     }
     return 'no name server answers'
   }
   return async host => {
     const kept = known.get(host)
-    if (kept !== undefined && kept.untilAt > performance.now()) return kept.places
-    const places = await lookUp(host)
-    if (typeof places !== 'string') known.set(host, { places, untilAt: performance.now() + ttlMs })
-    return places
+    if (kept !== undefined && kept.untilAt > performance.now()) return kept.targets
+    const targets = await lookUp(host)
+    if (typeof targets !== 'string') known.set(host, { targets, untilAt: performance.now() + ttlMs })
+    return targets
   }
 }

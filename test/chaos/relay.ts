@@ -14,7 +14,7 @@ export interface Relay {
   mode: RelayMode
   /** A lying relay falsifies one response in so many. */
   liesEvery: number
-  /** Number of falsified responses. */
+  /** Counts the falsified responses. */
   lies(): number
   close(): Promise<void>
 }

@@ -8,18 +8,18 @@ import type { Connections, Manner } from './connections.ts'
 
 export interface Wanted {
   readonly manner: Manner
-  /** Without a port. */
+  /** The host has no port. */
   readonly host: string
   readonly path: string
   readonly sizeBytes: number
   /** `resume` is a range requested with `If-Range`. */
   readonly kind: 'whole' | 'range' | 'resume' | 'revalidate' | 'missing'
-  /** First and last byte of a range. */
+  /** `first` and `last` are the inclusive bounds of a range. */
   readonly first: number
   readonly last: number
   /**
-   * All versions of the file, each of `sizeBytes`, that are valid for a request made at that time, by
-   * `performance.now`.
+   * Returns all versions of the file that are valid for a request made at that time, by `performance.now`. Each has
+   * `sizeBytes`.
    */
   readonly versionsSince: (requestedAt: number) => readonly Buffer[]
 }
@@ -32,17 +32,17 @@ export interface Seen {
 
 export interface Outcome {
   /**
-   * `vain`: no connection. `stale`: a kept connection ended before the response; a client repeats a safe request (RFC
-   * 9112 §9.3.1). `cut`: the response ended or stopped too early. `wrong`: a wrong response.
+   * `vain` means that there was no connection. `stale` means that a kept connection ended before the response, so a
+   * client repeats a safe request (RFC 9112 §9.3.1). A `cut` response ended or stopped too early.
    */
   readonly kind: 'good' | 'vain' | 'stale' | 'cut' | 'wrong' | 'wrong bytes'
   readonly what: string
   readonly bytes: number
-  /** When the first byte of the response came, by `performance.now`. */
+  /** The first byte of the response came at this time, by `performance.now`. */
   readonly headAt: number
 }
 
-export interface Place {
+export interface Target {
   readonly connections: Connections
   readonly address: string
   readonly port: number
@@ -53,7 +53,7 @@ const connectMs = 3000
 const silenceMs = 40_000
 
 /** `had` remembers the last response by URL. */
-export function send(wanted: Wanted, place: Place, seenVersions: Map<string, Seen>): Promise<Outcome> {
+export function send(wanted: Wanted, target: Target, seenVersions: Map<string, Seen>): Promise<Outcome> {
   const { manner, host, kind } = wanted
   const path = kind === 'missing' ? `/${wanted.path}.not` : `/${wanted.path}`
   const before = seenVersions.get(host + path)
@@ -75,8 +75,8 @@ export function send(wanted: Wanted, place: Place, seenVersions: Map<string, See
     const silence = setTimeout(() => {
       end('cut', `silent for ${silenceMs} ms after ${bodyCheck?.bytes() ?? 0} bytes`)
     }, silenceMs)
-    const question = { ...place, manner, host, path, headers: headersFor(wanted, before) }
-    const stop = place.connections.sendRequest(question, {
+    const question = { ...target, manner, host, path, headers: headersFor(wanted, before) }
+    const stop = target.connections.sendRequest(question, {
       connected(isReused) {
         connection = isReused ? 'reused' : 'new'
         clearTimeout(connecting)
@@ -119,15 +119,15 @@ function headersFor({ kind, first, last }: Wanted, previous: Seen | undefined): 
 interface Head {
   readonly status: number
   readonly headers: IncomingHttpHeaders
-  /** Versions that the response may belong to. */
+  /** The response may belong to any of these versions. */
   readonly versions: readonly Buffer[]
 }
 
 interface BodyCheck {
-  /** What is wrong with the response. */
+  /** This says what is wrong with the response. */
   readonly wrong: string | undefined
   bytes(): number
-  /** False if the bytes belong to no version. */
+  /** Returns false if the bytes belong to no version. */
   take(part: Buffer): boolean
   result(): { readonly bytes: number; readonly due: number; readonly seenVersions: Seen | undefined }
 }
@@ -177,7 +177,7 @@ function wrongStatus(
     resume: before === undefined ? [206] : [...(isSame ? [206] : []), ...(isOther ? [200] : [])],
     revalidate: [...(isSame ? [304] : []), ...(isOther ? [200] : [])],
   }[kind]
-  return due.includes(status) ? undefined : `status ${status} in place of ${due.join(' or ')}`
+  return due.includes(status) ? undefined : `status ${status} in target of ${due.join(' or ')}`
 }
 
 function wrongLengths(
@@ -188,10 +188,10 @@ function wrongLengths(
 ): string | undefined {
   const range = `bytes ${first}-${last}/${sizeBytes}`
   if (isPart && headers['content-range'] !== range) {
-    return `Content-Range ${headers['content-range']} in place of ${range}`
+    return `Content-Range ${headers['content-range']} in target of ${range}`
   }
   if (due > 0 && headers['content-length'] !== `${due}`) {
-    return `Content-Length ${headers['content-length']} in place of ${due}`
+    return `Content-Length ${headers['content-length']} in target of ${due}`
   }
   return undefined
 }

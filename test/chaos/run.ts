@@ -21,33 +21,32 @@ export interface RunSetup {
   readonly network: TestedNetwork
   /** The publisher adds more during the run. */
   readonly sites: Published[]
-  /** A site of the run. */
+  /** The publisher changes this site during the run. */
   readonly changing: ChangingSite
-  /** Edges that ended without being killed, with their last log lines. */
+  /** Each entry has the last log lines of an edge that ended without being killed. */
   readonly crashes: readonly string[]
 }
 
 export interface RunSetupOptions {
   readonly edges: number
-  /** 1 for files up to 64 MB. */
+  /** 1 gives files of up to 64 MB. */
   readonly sizeShare: number
-  /** Names of the sites; all of them by default. */
+  /** By default all sites are published. */
   readonly sites?: readonly string[]
-  /** Store size of an edge, as a share of all content. */
+  /** An edge's store holds this share of all content. */
   readonly storeShare: number
   readonly writeLog: (line: string) => void
 }
 
 export interface FaultRunOptions {
   readonly seed: number
-  /** Duration of the faults, without the phases before and after. */
+  /** Faults happen for this long. */
   readonly spanMs: number
-  /** Duration of the phases before and after the faults. */
+  /** The phases before and after the faults each take this long. */
   readonly peaceMs: number
   readonly readers: number
-  /** Interval between two publications. */
   readonly publishEveryMs: number
-  /** As in PublishOptions. */
+  /** `PublishOptions` explains it. */
   readonly publishDeadlineMs?: number
   readonly writeLog: (line: string) => void
   readonly signal?: AbortSignal
@@ -56,7 +55,7 @@ export interface FaultRunOptions {
 export interface ChaosReport {
   readonly plan: Plan
   readonly phases: Readonly<Record<'before' | 'faults' | 'after', Figures>>
-  /** Number of faults by kind. */
+  /** This counts the faults by kind. */
   readonly injector: Readonly<Record<string, number>>
   readonly errors: readonly string[]
   readonly watch: Watch

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 
 export interface SiteFile {
-  /** Without a leading slash. */
+  /** The path has no leading slash. */
   readonly path: string
   readonly bytes: Buffer
 }

@@ -8,16 +8,16 @@ import { delay } from '../../base/io/clock.ts'
 import { type TestedEdge, viewOf } from './network.ts'
 
 export interface Sample {
-  /** Of the run. */
+  /** The time counts from the start of the run. */
   readonly atMs: number
   readonly pid: number
   readonly residentBytes: number
 }
 
 export interface Watch {
-  /** By the number of the edge. */
+  /** The keys are the numbers of the edges. */
   readonly samples: ReadonlyMap<number, readonly Sample[]>
-  /** Sum over all edges and all their processes. */
+  /** Returns the sums over all edges and all their processes. */
   totals(): Readonly<Record<string, number>>
 }
 
@@ -72,7 +72,7 @@ export async function cpuSecondsOf(pid: number): Promise<number> {
 
 export interface ThreadTimes {
   readonly runningS: number
-  /** Ready to run, while other threads had the processors. */
+  /** The thread was ready for this long while other threads had the CPUs. */
   readonly waitingS: number
 }
 

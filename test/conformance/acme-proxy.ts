@@ -16,9 +16,9 @@ export interface ProxyOptions {
   readonly pebblePort: number
   readonly certificateFile: string
   readonly keyFile: string
-  /** The renewalInfo response for a certificate (RFC 9773 §4.1). */
+  /** Returns the renewalInfo response for a certificate (RFC 9773 §4.1). */
   readonly renewalInfo: (certId: string) => Info
-  /** Called before a request is forwarded, with its path and the payload of a POST. */
+  /** It is called before a request is forwarded, with its path and the payload of a POST. */
   readonly onRequest: (path: string, payload: Readonly<Record<string, unknown>>) => void
 }
 

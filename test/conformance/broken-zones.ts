@@ -11,7 +11,7 @@ export type SignZone = (zone: string, text: string, flags?: readonly string[]) =
 const same = (ds: string): string => ds
 
 interface Recipe {
-  /** For dnssec-signzone. */
+  /** dnssec-signzone gets these flags. */
   readonly flags?: readonly string[]
   /** Changes the DS record in the parent. */
   readonly ds?: (ds: string) => string

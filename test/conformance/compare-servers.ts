@@ -239,7 +239,7 @@ export const differences: readonly Difference[] = [
 
 export interface Comparison {
   readonly alike: number
-  /** How many responses each reason of `differences` explains. */
+  /** This counts the responses that each reason of `differences` explains. */
   readonly explained: ReadonlyMap<string, number>
   readonly unexplained: readonly string[]
 }

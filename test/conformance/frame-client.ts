@@ -40,7 +40,7 @@ export class FrameClient {
     return new FrameClient(socket)
   }
 
-  /** The preface, our SETTINGS, and the acknowledgement of theirs. */
+  /** Sends the preface, our SETTINGS, and the acknowledgement of theirs. */
   greet(settings: Buffer = frame(frameTypes.settings, 0, 0, Buffer.alloc(0))): void {
     this.send(preface, settings, frame(frameTypes.settings, 1, 0, Buffer.alloc(0)))
   }
@@ -72,7 +72,7 @@ export class FrameClient {
     await this.until(() => undefined)
   }
 
-  /** For the messages of failed tests. */
+  /** Summarises the received frames for the message of a failed test. */
   summary(): string {
     return this.allFrames.map(({ type, stream, payload }) => `${type}@${stream}[${payload.length}]`).join(' ')
   }

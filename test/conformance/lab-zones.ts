@@ -137,18 +137,18 @@ www A 192.0.2.90
 `
 
 export interface LabZones {
-  /** Zone name to the file that the tested server loads. */
+  /** The tested server loads these files. The keys are the names of the zones. */
   readonly subject: ReadonlyMap<string, string>
-  /** Zones that are signed in wrong or unusual ways, for validating resolvers. */
+  /** These zones are signed in wrong or unusual ways, for validating resolvers. */
   readonly broken: ReadonlyMap<string, string>
-  /** The same for unsigned zones, whose keys are in `keyFolder`. */
+  /** The tested server signs these zones itself, with the keys in `keyFolder`. */
   readonly online: ReadonlyMap<string, string>
   readonly keyFolder: string
-  /** An owner's signed zone and its presigned addresses. */
-  readonly owner: { readonly zone: string; readonly places: string }
+  /** The files contain an owner's signed zone and its presigned addresses. */
+  readonly owner: { readonly zone: string; readonly presigned: string }
   readonly root: string
   readonly lab: string
-  /** Files for validators: the trust anchor as DNSKEY and as DS record, and the root hints. */
+  /** Validators need this and the next two files: the trust anchor as DNSKEY and as DS record, and the root hints. */
   readonly keyFile: string
   readonly dsFile: string
   readonly hintsFile: string
@@ -282,9 +282,9 @@ export async function makeZones(namespace: Namespace, hasBroken: boolean): Promi
     (zone, text) => zoneFile(namespace, zone, text),
     hasBroken ? text : undefined,
   )
-  const places = join(namespace.folder, 'owner.places')
+  const presigned = join(namespace.folder, 'owner.presigned')
   const edges = await namespace.file('owner.edges', JSON.stringify(placedEdges))
-  const how = ['--edges', edges, '--site', '@', '--site', 'www', '--bundle', places]
+  const how = ['--edges', edges, '--site', '@', '--site', 'www', '--bundle', presigned]
   const owner = await signed(namespace, ownerZone, owned, how)
   const children = new Map<string, SignedFile>([
     ...(await Promise.all(whole)),
@@ -318,7 +318,7 @@ ${serverLines(servers, zone)}${ds}`
     broken: new Map([...(await broken)].map(([zone, { file }]) => [zone, file])),
     online: new Map([...online].map(([zone, { file }]) => [zone, file])),
     keyFolder: join(namespace.folder, onlineKeys),
-    owner: { zone: owner.file, places },
+    owner: { zone: owner.file, presigned },
     root: root.file,
     lab: lab.file,
     keyFile: await namespace.file('root.key', key),

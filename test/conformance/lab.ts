@@ -30,7 +30,7 @@ export const resolverAddresses = {
   named: '10.0.0.2',
   recursor: '10.0.0.3',
   kresd: '10.0.0.4',
-  /** `inxt resolver`. */
+  /** `inxt resolver` listens here. */
   ours: '10.0.0.5',
 } as const
 
@@ -66,7 +66,7 @@ async function startSubject(namespace: Namespace, { subject, online, keyFolder }
   const certificate = ['-keyout', 'tls.key', '-out', 'tls.crt', '-subj', '/CN=ns1.example.lab', '-nodes']
   const words = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-days', '2']
   await namespace.run('openssl', [...words, ...certificate, '-addext', 'subjectAltName=DNS:ns1.example.lab'])
-  const places = subjectAddresses.flatMap(address => [
+  const listeners = subjectAddresses.flatMap(address => [
     '--dns',
     address.includes(':') ? `[${address}]` : address,
   ])
@@ -76,7 +76,7 @@ async function startSubject(namespace: Namespace, { subject, online, keyFolder }
     'edge',
     '--standalone',
     ...files,
-    ...places,
+    ...listeners,
     '--sign-online',
     keyFolder,
     '--dot',
@@ -93,7 +93,7 @@ async function startSubject(namespace: Namespace, { subject, online, keyFolder }
 /** An owner's zone, served as edges serve it. */
 export async function startOwner({ namespace, zones: { owner } }: Lab): Promise<void> {
   const script = join(import.meta.dirname, 'owner-server.ts')
-  await namespace.start('owner', process.execPath, [script, owner.zone, owner.places, ...ownerAddresses])
+  await namespace.start('owner', process.execPath, [script, owner.zone, owner.presigned, ...ownerAddresses])
   await answers(namespace, 'owner', ownerAddresses[0], ownerZone)
 }
 

@@ -13,14 +13,14 @@ import { type Ran, ran } from '../e2e/devnet.ts'
 import { removeFolder } from '../remove-folder.ts'
 
 export interface Namespace {
-  /** As `ip netns` lists it. */
+  /** `ip netns` lists this name. */
   readonly name: string
   readonly folder: string
   /** Runs a program in the namespace until it ends. */
   run(program: string, args: readonly string[], timeoutMs?: number): Promise<Ran>
   /** Runs a program in the namespace until the stack is disposed; its output goes to `<label>.log`. */
   start(label: string, program: string, args: readonly string[]): Promise<ChildProcess>
-  /** The output of a program of `start` so far. */
+  /** Returns the output so far of a program of `start`. */
   logOf(label: string): Promise<string>
   /** Writes a file into the folder and returns its path. */
   file(name: string, text: string): Promise<string>

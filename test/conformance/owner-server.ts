@@ -15,14 +15,14 @@ import { serveTcp } from '../../resolver/io/tcp.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
 import { placedEdges } from './lab-zones.ts'
 
-const [zoneFile, placesFile, ...addresses] = process.argv.slice(2) as [string, string, ...string[]]
+const [zoneFile, presignedFile, ...addresses] = process.argv.slice(2) as [string, string, ...string[]]
 const log = createLog({ name: 'owner', level: 'info' })
 const meter = createMeter()
 const zones = new OwnerZones(
   {
     claimOf: () => ({ root: 'published', sequence: 1, owner: 'A' }),
     labels: () => [],
-    read: async () => ({ zone: await readFile(zoneFile), addresses: await readFile(placesFile) }),
+    read: async () => ({ zone: await readFile(zoneFile), addresses: await readFile(presignedFile) }),
     validate: createZoneValidator(new AbortController().signal),
     serves: () => true,
     withSite: zone => zone,

@@ -20,21 +20,21 @@ import { removeFolder } from '../remove-folder.ts'
 
 export interface Pebble {
   readonly directoryUrl: string
-  /** PEM of the authority of its own HTTPS address. */
+  /** This authority, in PEM, signed the certificate of Pebble's own HTTPS address. */
   readonly authorities: string
-  /** Certificate and key of its own HTTPS address, also for a proxy before it. */
+  /** A proxy in front of Pebble can use the certificate and key of Pebble's HTTPS address too. */
   readonly own: { readonly certificateFile: string; readonly keyFile: string }
-  /** Ports at 127.0.0.1 for HTTP-01 and TLS-ALPN-01. */
+  /** Pebble validates HTTP-01 at this port of 127.0.0.1, and TLS-ALPN-01 at the next. */
   readonly httpPort: number
   readonly tlsPort: number
-  /** Kills it, as a failed machine would end. */
+  /** Kills Pebble, as a failure of its machine would. */
   stop(): Promise<void>
 }
 
 export interface PebbleOptions {
-  /** Rejected nonces, in percent. */
+  /** This percentage of the nonces is rejected. */
   readonly badNonces: number
-  /** Lifetime of each certificate. */
+  /** Each certificate is valid for this long. */
   readonly validityS?: number
 }
 

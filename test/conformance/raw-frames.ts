@@ -18,7 +18,7 @@ export interface Case {
   readonly title: string
   readonly send: readonly Uint8Array[]
   readonly outcome: Outcome
-  /** Sent instead of the preface and SETTINGS. */
+  /** The client sends this instead of the preface and SETTINGS. */
   readonly greeting?: readonly Uint8Array[]
 }
 

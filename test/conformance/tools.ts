@@ -22,12 +22,12 @@ const labTools = [
   'dnsviz',
 ] as const
 
-/** False, or the reason why there can be no lab: no network namespaces, or a missing program. */
+/** Returns the reason why there can be no lab, or false. */
 export function labMissing(): false | string {
   return namespaceMissing() || toolsMissing(...labTools)
 }
 
-/** False, or the reason why there can be no network namespace. */
+/** Returns the reason why there can be no network namespace, or false. */
 export function namespaceMissing(): false | string {
   if (process.getuid?.() !== 0) return 'needs root, for network namespaces'
   const missing = toolsMissing('ip')

@@ -39,7 +39,7 @@ interface VerifiedPayment {
   readonly recomputed: string
 }
 
-/** Of the devnet's mnemonic. The edge of this account serves its sites for nothing. */
+/** The edge of this account of the devnet's mnemonic serves the account's sites for nothing. */
 const ownerAccount = 5
 const missing = toolsMissing('chromium', 'certutil')
 

@@ -12,7 +12,7 @@ export interface CommandRequest {
 }
 
 export interface CommandProcess {
-  /** One at a time. */
+  /** Run one command at a time. */
   run(words: readonly string[]): Promise<Ran>
   stop(): void
 }

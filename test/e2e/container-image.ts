@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
-/** For the image, and to run containers. */
+/** The image is made of some of these programs, and the others run containers. */
 export const containerTools = [
   'podman',
   'runc',

@@ -96,7 +96,7 @@ export interface Devnet {
   readonly flags: readonly string[]
   readonly process: ChildProcess
   readonly startMs: number
-  /** The output so far. */
+  /** Returns the output so far. */
   output(): string
   network(): Promise<Network>
   edge(number: number): Promise<NetworkEdge>

@@ -8,7 +8,7 @@ import { createHttpClient } from '../../base/io/http-client.ts'
 
 export interface FreePlan {
   readonly url: string
-  /** Requests by method, and those that were refused. */
+  /** This counts the requests by method, and those that were refused. */
   readonly counts: ReadonlyMap<string, number>
   close(): Promise<void>
 }

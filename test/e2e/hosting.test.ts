@@ -59,7 +59,7 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.equal(code, 0, `${stderr}\n${devnet.output()}`)
     return JSON.parse(stdout)
   }
-  /** Of any edge: a command for each look would keep a core busy. */
+  /** Asks any edge directly, because a command for each check would keep a core busy. */
   const ask = async <T>(path: string): Promise<T> => {
     const { edges } = await devnet.network()
     const asked = edges.map(edge => requestEdge<T>(edge, path, { timeoutMs: 10_000 }))

@@ -73,7 +73,7 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
   const stack = new AsyncDisposableStack()
   let testMachines: Testbed
   let network: TestbedNetwork
-  /** Those that no test has killed. */
+  /** No test has killed these edges. */
   let living: readonly NetworkEdge[]
   /** By root: its providers before any failure. */
   const providersByRoot = new Map<string, ReadonlySet<string>>()

@@ -58,8 +58,8 @@ export async function publishFrom(page: Page, folder: string, name: string): Pro
 }
 
 /**
- * Of the edge that belongs to the account. Other edges refuse as long as they lack a report, and nothing can be
- * collected of a period that has just ended.
+ * Collects for the edge of the account. Other edges refuse as long as they lack a report, and nothing can be collected
+ * of a period that has just ended.
  */
 export async function collectEarnings(page: Page): Promise<void> {
   await page.getByRole('link', { name: 'Earnings' }).click()

@@ -11,11 +11,11 @@ import { dig, digShort } from './tools.ts'
 
 export interface EdgeView extends NetworkEdge {
   readonly peer: string
-  /** Roots that the edge holds completely. */
+  /** The edge holds these roots completely. */
   readonly holds: readonly string[]
   readonly counts: Readonly<Record<string, number>>
   readonly aliveAddresses: readonly string[]
-  /** Addresses of the edges that it names in DNS. */
+  /** The edge names these addresses in DNS. */
   readonly serving: readonly string[]
 }
 

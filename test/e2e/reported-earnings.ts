@@ -30,7 +30,7 @@ interface Report {
   readonly uses: readonly Use[]
 }
 
-/** Those of periods that begin in [from, until), in seconds, as one edge stores them. */
+/** Returns the reports that one edge stores of the periods that begin in [from, until), in seconds. */
 export async function reportsOf(
   { address, httpPort }: NetworkEdge,
   from: number,
@@ -49,7 +49,7 @@ export async function reportsOf(
 interface Span {
   readonly peerKey: string
   readonly payer: string
-  /** In seconds. */
+  /** The unit is seconds. */
   readonly start: number
   readonly end: number
 }
@@ -85,7 +85,7 @@ function servicesOf(own: Report, payer: string, reports: readonly Report[]): num
   return new Set(supported.map(({ service }) => service)).size
 }
 
-/** In INXT wei. `source` is any edge, `periodS` that of the network. */
+/** Returns INXT wei. `source` is any edge, and `periodS` is the period of the network. */
 export async function reportedEarnings(
   source: NetworkEdge,
   { peerKey, payer, start, end }: Span,

@@ -11,9 +11,9 @@ import { edgeView } from './reader.ts'
 export interface SharedDevnet {
   readonly devnet: Devnet
   readonly network: Network
-  /** For `--data`. */
+  /** Commands take this folder as `--data`. */
   readonly data: string
-  /** An empty folder for the suite. */
+  /** The suite has this empty folder to itself. */
   readonly folder: string
 }
 

@@ -9,16 +9,16 @@ import { type Profiler, Session } from 'node:inspector'
 
 /** A stretch of source without a branch, as far as V8 has distinguished it. */
 export interface Block {
-  /** File and position of its function. */
+  /** This names the file and the position of the block's function. */
   readonly where: string
   readonly start: number
   ran: boolean
 }
 
 export interface Coverage extends Disposable {
-  /** Blocks that ran for the first time since the last call of any function here. */
+  /** Returns the blocks that ran for the first time since the last call of any function here. */
   fresh(): Block[]
-  /** Those of `blocks` that ran since the last call of any function here. */
+  /** Returns those of `blocks` that ran since the last call of any function here. */
   again(blocks: readonly Block[]): Block[]
   readonly blocks: { readonly ran: number; readonly known: number }
 }

@@ -33,9 +33,9 @@ export interface Outcome {
 export interface LoopOptions {
   readonly random: Random
   readonly coverage: Coverage
-  /** Called before each batch with the number of inputs so far. */
+  /** It is called before each batch with the number of inputs so far. */
   readonly goesOn: (executions: number) => boolean
-  /** Called for each finding at once. */
+  /** It is called for each finding at once. */
   readonly onFinding?: (finding: Finding) => void
 }
 
@@ -59,7 +59,7 @@ export function fuzz(target: Target, options: LoopOptions): Outcome {
       options.onFinding?.(finding)
     }
   }
-  /** Those of `inputs` that reach some of `blocks`. One of them reached each block. */
+  /** Returns those of `inputs` that reach some of `blocks`. One of them reached each block. */
   const reaching = (inputs: readonly Uint8Array[], blocks: readonly Block[]): Uint8Array[] => {
     if (blocks.length === 0) return []
     if (inputs.length === 1) return [...inputs]

@@ -9,11 +9,10 @@ import type { MisuseTarget, Neighbourhood } from './network.ts'
 
 export interface Cost {
   readonly attemptsPerS: number
-  /** Processor cores of all edges together. */
+  /** All edges together use this many cores. */
   readonly edgeCores: number
-  /** The part of it on the threads that answer requests. */
+  /** The threads that answer requests use this part of them. */
   readonly answeringCores: number
-  /** Processor cores of the clients. */
   readonly clientCores: number
 }
 

@@ -12,7 +12,7 @@ import type { MisuseTarget } from './network.ts'
 
 export interface MisuseProcess {
   readonly pid: number
-  /** From now on the clients get what is left of the processors. On a busy machine, that is hardly anything. */
+  /** From now on the clients get only the CPU time that is left. On a busy machine, that is hardly any. */
   yieldCpus(): void
   /** The returned function stops the misuse and resolves to the number of attempts by kind. */
   start(target: MisuseTarget): () => Promise<Record<string, number>>

@@ -34,7 +34,7 @@ const greedyAccount = 3
 
 export interface Neighbourhood {
   readonly network: TestbedNetwork
-  /** The wallet of `greedyName`. */
+  /** This wallet owns `greedyName`. */
   readonly greedyWallet: string
   readonly pages: readonly SiteFile[]
   readonly scripts: readonly string[]
@@ -43,13 +43,13 @@ export interface Neighbourhood {
 export type MisuseTarget = Pick<Neighbourhood, 'network' | 'greedyWallet' | 'scripts'> & {
   /** Runs only the kinds of misuse whose name contains this text. */
   readonly only: string
-  /** Factor for all rates. */
+  /** All rates are multiplied by this. */
   readonly rate: number
 }
 
 export interface Misuse {
   readonly target: MisuseTarget
-  /** The client's own address. */
+  /** The client sends from this address. */
   readonly address: string
   readonly signal: AbortSignal
   /** Counts an attempt. */

@@ -17,11 +17,11 @@ import { openUdpClient } from './udp-client.ts'
 export interface Figures {
   count: number
   failed: number
-  /** The first failures. */
+  /** Only the first failures are kept. */
   readonly failures: string[]
-  /** Queries that were sent again, as resolvers do, and requests without an answer in time, as readers do. */
+  /** This counts queries that were sent again, as by a resolver, and requests that were repeated, as by a reader. */
   repeated: number
-  /** Until the last byte of the right answer. */
+  /** Each time ends with the last byte of the right answer. */
   readonly ms: number[]
 }
 
@@ -32,14 +32,14 @@ export function noFigures(): Figures {
 export interface LoadOptions {
   readonly edges: readonly NetworkEdge[]
   readonly perS: number
-  /** Of the current phase. */
+  /** Returns the figures of the current phase. */
   readonly figures: () => Figures
   readonly signal: AbortSignal
 }
 
 const clientsCount = 20
 const failuresShownMax = 20
-/** Of an attempt. A busy machine can be slow. */
+/** Each attempt has this long, because a busy machine can be slow. */
 const deadlineMs = 60_000
 const attemptsMax = 3
 
@@ -155,7 +155,7 @@ interface Query {
   readonly figures: Figures
   readonly startedAt: number
   sentAt: number
-  /** Until the query is sent again. */
+  /** The query is sent again after this time. */
   waitMs: number
   isOverTcp: boolean
 }

@@ -10,31 +10,31 @@ export interface Load {
 }
 
 export interface CpuUsage {
-  /** Cores that all edges used together. */
+  /** All edges together used this many cores. */
   readonly cores: number
   /**
-   * How much of the time the answering thread of an edge was ready, but other programs had the processors. Clients
+   * For this share of the time, the answering thread of an edge was ready while other programs had the CPUs. Clients
    * notice it as latency that the edges do not cause.
    */
   readonly waitingShare: number
 }
 
 export interface Phase extends Load, CpuUsage {
-  /** Memory of each edge. */
+  /** The samples show the memory of each edge. */
   readonly samples: ReadonlyMap<number, readonly Sample[]>
 }
 
 export interface NeighboursReport {
   readonly quiet: Phase
   readonly misused: Phase
-  /** Attempts by kind. */
+  /** This counts the attempts by kind. */
   readonly misuse: Readonly<Record<string, number>>
-  /** Broken promises that have no figure. */
+  /** These promises were broken and have no figure. */
   readonly errors: readonly string[]
 }
 
 const slowdownMax = 2
-/** Of the last quarter, compared with the second one. By then caches are full. */
+/** Memory may grow by this factor from the second quarter, when caches are full, to the last. */
 const growthMax = 1.2
 /** A shorter phase says nothing about memory. */
 const judgedMsMin = 60_000

@@ -29,7 +29,7 @@ import {
 
 const pagesPerS = 200
 const queriesPerS = 2000
-/** Until caches are warm and connections open, after each change. Its requests count only if they fail. */
+/** After each change, caches warm up and connections open. Requests in this time count only if they fail. */
 const settlingMsMax = 5000
 /** A busy machine can be slow. */
 const timeoutMs = 60_000
@@ -84,7 +84,7 @@ function noLoad(): Load {
   return { pages: noFigures(), names: noFigures() }
 }
 
-/** What the edges use of the processors during the next `spanMs`. */
+/** Measures the CPU time that the edges use during the next `spanMs`. */
 async function usageDuring(edges: readonly NetworkEdge[], spanMs: number): Promise<CpuUsage> {
   const read = async () => {
     const threads = await Promise.all(edges.map(({ pid }) => mainThreadTimesOf(pid)))

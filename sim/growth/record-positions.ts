@@ -11,10 +11,10 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 /** A double has 53 significant bits. */
 const bitsMax = 52
 
-export class RecordPlaces {
-  /** First bits of all grid keys, as fractions of the key space. */
-  readonly #places: Float64Array
-  /** Number of records that one place stands for. */
+export class RecordPositions {
+  /** These are the first bits of all grid keys, as fractions of the key space. */
+  readonly #positions: Float64Array
+  /** Each position stands for this many records. */
   readonly #weight: number
   readonly #counts = new Map<Path, number>()
   readonly #gridKeys = new Map<string, GridKey>()
@@ -22,7 +22,7 @@ export class RecordPlaces {
   /** `keys` are a sample of those of `total` records. */
   constructor(keys: readonly string[], total: number) {
     this.#weight = total / keys.length
-    this.#places = Float64Array.from(keys, key => fractionOf(gridKeyOf(key))).sort()
+    this.#positions = Float64Array.from(keys, key => fractionOf(gridKeyOf(key))).sort()
   }
 
   readonly gridKeyOf = (key: string): GridKey => {
@@ -42,7 +42,7 @@ export class RecordPlaces {
     return count
   }
 
-  /** What a peer stores. Every key that is looked up has a record. */
+  /** Returns what a peer stores. Every key that is looked up has a record. */
   partitionOf(pathOf: () => Path): Partition {
     return {
       get: key => (covers(pathOf(), this.gridKeyOf(key)) ? [recordOf(key)] : []),
@@ -56,11 +56,11 @@ export class RecordPlaces {
     }
   }
 
-  #before(place: number): number {
-    let [low, high] = [0, this.#places.length]
+  #before(position: number): number {
+    let [low, high] = [0, this.#positions.length]
     while (low < high) {
       const middle = (low + high) >> 1
-      if (this.#places[middle]! < place) low = middle + 1
+      if (this.#positions[middle]! < position) low = middle + 1
       else high = middle
     }
     return low
