@@ -1,6 +1,7 @@
 // `inxt promote|history|rollback|diff`: the versions of a site.
 
 import { stat } from 'node:fs/promises'
+import { resolve, sep } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
@@ -158,20 +159,26 @@ export async function diff(
 ): Promise<void> {
   const network = await findEdges(options)
   using blocks = readBlocksFrom(await liveEdges(network))
-  const treeOf = async (text: string): Promise<SiteTree> => {
+  const treeOf = async (text: string, other: string): Promise<SiteTree> => {
     const cid = versionIn(text)
     if (cid !== undefined) return { root: parseCid(cid), get: blocks.get }
-    if (/^\.|[/\\]/.test(text) || (await isFolder(text)))
+    // In `inxt diff mysite ./mysite`, the first word is the name, although a folder has this name too.
+    const containsOther = isPath(other) && `${resolve(other)}${sep}`.startsWith(`${resolve(text)}${sep}`)
+    if (isPath(text) || (!containsOther && (await isFolder(text))))
       return localTree(await hashFiles(await scanFolder(text)))
     return { root: await liveRoot(await siteLabel(text), options), get: blocks.get }
   }
-  const [left, right] = [await treeOf(before), await treeOf(after)]
+  const [left, right] = [await treeOf(before, after), await treeOf(after, before)]
   const changes = await compareVersions(left, right)
   if (options.json) return printJson(changes)
   const terminal = createTerminal()
   terminal.line()
   printChanges(terminal, changes, Number.POSITIVE_INFINITY)
   terminal.line()
+}
+
+function isPath(text: string): boolean {
+  return /^\.|[/\\]/.test(text)
 }
 
 async function isFolder(path: string): Promise<boolean> {
