@@ -47,7 +47,7 @@ This page shows how other programs judge the name server. A test writes it from 
 test installs missing programs.
 
 The lab is a network namespace with a signed root at the addresses of the real root servers and a signed top-level
-domain (both NSD), so that unmodified programs start at their usual addresses. Below it \`inxt edge --standalone\`
+domain (both NSD), so that unmodified programs start at their usual addresses. Below it \`inxt serve dns\`
 serves zones that were signed by \`inxt zone sign\`: \`example.lab\` with NSEC and \`third.lab\` with NSEC3 (ECDSA
 P-256), \`ed.lab\` and \`ed3.lab\` the same with Ed25519. The server signs two more zones online (\`--sign-online\`,
 denial by RFC 9824): \`live.lab\` with P-256 and \`edlive.lab\` with Ed25519. \`owner.lab\` is served like the
@@ -70,36 +70,17 @@ ${compared}
 | \`dig\` | NOERROR for 65 types of query |
 `
 
-// Measured once and recorded here: ten minutes are too long for a test.
 const fuzzing = `## Fuzzing
 
 The fuzzer keeps inputs that reach new blocks of code, as V8 counts them, and mutates them further. Invalid input may
 only cause a Fault, encoding must restore the decoded bytes, the text of a record must contain all of its octets, and a
-response must respect the limits of its query. Ten minutes on two busy cores (load average 6),
-\`npm run fuzz -- wire responder data transfer master --minutes 10 --seed 11\`:
+response must respect the limits of its query.
 
-| target | inputs | per second | blocks reached | inputs kept | MiB of heap after warm-up and at the end | findings |
-|---|---|---|---|---|---|---|
-| wire | 748439 | 6225 | 315 of 339 | 333 | 14.1 → 13.9 | 1 |
-| responder | 4143479 | 34527 | 366 of 384 | 175 | 15.2 → 17.2 | 0 |
-| data | 3650739 | 30422 | 199 of 206 | 177 | 15.9 → 15.6 | 0 |
-| transfer | 1110508 | 9246 | 388 of 432 | 80 | 16.9 → 17.1 | 0 |
-| master | 836765 | 6963 | 223 of 230 | 209 | 16.6 → 16.3 | 0 |
+\`\`\`sh
+npm run fuzz -- wire responder data transfer master --minutes 10
+npm run fuzz -- bundle subnet frames doh --minutes 2
+npm run fuzz -- flood --seconds 10
+\`\`\`
 
-Two minutes for smaller targets, \`npm run fuzz -- bundle subnet frames doh --minutes 2 --seed 21\`:
-
-| target | inputs | per second | blocks reached | inputs kept | MiB of heap after warm-up and at the end | findings |
-|---|---|---|---|---|---|---|
-| bundle | 844751 | 28142 | 76 of 82 | 17 | 12.5 → 12.1 | 0 |
-| subnet | 4744746 | 158112 | 17 of 17 | 10 | 12.3 → 11.9 | 0 |
-| frames | 1572960 | 52401 | 12 of 12 | 4 | 12.3 → 11.9 | 0 |
-| doh | 1063587 | 35429 | 710 of 875 | 92 | 14.2 → 15.5 | 0 |
-
-The finding has been fixed: the reserved parameter 65535 of an SVCB record (RFC 9460 §14.3.2) was accepted in messages
-and refused in zone files. The table counts blocks of functions that were called.
-
-\`npm run fuzz -- flood --seconds 10\` sends 100,000 packets repeatedly to a responder with five zones, four of them
-signed. A quarter of the packets is noise, and the others are mutated queries. It handled 1,800,000 packets, 168,157
-per second at that load and 259,804 per second of processor time. The heap had 36.6 MiB before and 36.9 MiB after
-the run, and no response was SERVFAIL.
+The last command sends noise and mutated queries to a responder with five zones, and reports the growth of its heap.
 `

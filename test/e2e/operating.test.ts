@@ -232,7 +232,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       await runAll(host, page, 'Install')
       await runAll(host, page, 'Configure')
       for (const command of await commandsIn(page, 'Start'))
-        if (!command.startsWith('inxt doctor')) await run(host, command)
+        if (!command.includes('inxt doctor')) await run(host, command)
     }
     await Promise.all(operators.map(start))
     await until('all edges name each other', 120_000, async () => {
