@@ -34,6 +34,10 @@ export const faultCodes = {
     'This client used up its share of the edge.',
     'Try again in a few seconds, or use another edge.',
   ],
+  'edge/failed': [
+    'The edge sent an error or a response that this version cannot use.',
+    'Try again, or use another edge. `inxt status` shows the version of each edge.',
+  ],
   'state/broken': ['A file that an earlier run saved is damaged.', 'Move the file away to start without it.'],
   'state/unwritten': [
     'A file cannot be written. Its previous content is unchanged.',

@@ -4,9 +4,10 @@
 // make itself a recipient. Which of them are near, and in the countries of `_edges`, is known from the edges.
 
 import type { RegisteredEdge } from '../base/api/edge.ts'
-import { type WhyResponse, whyPath } from '../base/api/edge.ts'
-import { Fault, isFault } from '../base/fault.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { edgeApi } from '../base/api/edge.ts'
+import { isEdgeFailure } from '../base/api/response.ts'
+import { Fault } from '../base/fault.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import { readBlocksFrom } from '../client/io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../client/network-profile.ts'
 import { listEdges } from '../client/registry-from-edges.ts'
@@ -87,12 +88,12 @@ async function readZoneFiles(live: readonly NetworkEdge[], root: string): Promis
 
 /** The addresses that DNS answers name for a site, by the first edge that answers. */
 async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<readonly string[]> {
-  const query = new URLSearchParams({ name: host })
+  const query = { name: host }
   for (const edge of live) {
     try {
-      return (await requestEdge<WhyResponse>(edge, `${whyPath}?${query}`, { timeoutMs })).addresses
+      return (await callEdge(edge, edgeApi.why, { query, timeoutMs })).addresses
     } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
+      if (!isEdgeFailure(error)) throw error
     }
   }
   return []

@@ -1,8 +1,8 @@
 // What the functions of a site print, from all its edges.
 
-import { type FunctionLogResponse, logsPath } from '../base/api/edge.ts'
+import { publisherApi } from '../base/api/publisher.ts'
 import { type Fault, isFault } from '../base/fault.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { encodeGrant, grantText, logsRoot } from '../registry-contract/signed/upload-grant.ts'
 import type { NetworkEdge } from './network-profile.ts'
@@ -38,20 +38,11 @@ export function openFunctionLog({ wallet, edges, name, now }: LogRequest): () =>
   }
   const ask = async ({ address, httpPort }: NetworkEdge): Promise<FunctionLogLine[] | Fault> => {
     try {
-      const path = `${logsPath}/${name}?after=${lastIds.get(address) ?? 0}`
-      const { authorization } = grant
-      const answer = await requestEdge<FunctionLogResponse>({ address, httpPort }, path, {
-        authorization,
-        timeoutMs,
-      })
-      const lines = Array.isArray(answer?.lines) ? answer.lines : []
-      if (lines.length > 0) lastIds.set(address, Number(lines.at(-1)!.id))
-      return lines.map(({ at, level, text }) => ({
-        edge: address,
-        at: Number(at) || 0,
-        level: `${level}`,
-        text: `${text}`,
-      }))
+      const query = { after: lastIds.get(address) }
+      const call = { params: { name }, query, authorization: grant.authorization, timeoutMs }
+      const { lines } = await callEdge({ address, httpPort }, publisherApi.logs, call)
+      if (lines.length > 0) lastIds.set(address, lines.at(-1)!.id)
+      return lines.map(({ at, level, text }) => ({ edge: address, at, level, text }))
     } catch (error) {
       if (isFault(error)) return error
       throw error

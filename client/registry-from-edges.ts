@@ -1,19 +1,9 @@
 // What edges tell of the registry: its edges, the claims to a domain, and where the events of a name are. Commands read
 // the chain themselves if their endpoint lists enough events.
 
-import {
-  type DomainClaimsResponse,
-  domainsPath,
-  type EdgesResponse,
-  edgesPath,
-  type HoldersResponse,
-  holdersPath,
-  type NameChangesResponse,
-  namesPath,
-  type RegisteredEdge,
-} from '../base/api/edge.ts'
+import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
 import { Fault, isFault } from '../base/fault.ts'
-import { type EdgeEndpoint, requestEdge } from '../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import {
   claimsOn,
   confirmClaims,
@@ -30,21 +20,21 @@ const askedMax = 8
 
 type EdgeSource = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
 
-/** The first usable answer of an edge. If there is none, `failure` is thrown: why the chain was not read. */
-async function askEdges<T>(
+/** The first answer of an edge. If there is none, `failure` is thrown: why the chain was not read. */
+function askEdges<T>(
   edges: readonly EdgeEndpoint[],
-  path: string,
   failure: Fault,
-  isUsable: (answer: T) => boolean,
+  ask: (edge: EdgeEndpoint) => Promise<T>,
 ): Promise<T> {
-  const ask = async (edge: EdgeEndpoint): Promise<T> => {
-    const answer = await requestEdge<T>(edge, path)
-    if (!isUsable(answer)) throw new Error('the answer is of no use')
-    return answer
-  }
   return Promise.any(edges.slice(0, askedMax).map(ask)).catch(() => {
     throw failure
   })
+}
+
+/** An edge that has not read the chain yet lists nothing, and must not be the first to answer. */
+function requireSome<T>(list: readonly T[]): readonly T[] {
+  if (list.length === 0) throw new Fault('edge/failed', 'the edge knows nothing yet')
+  return list
 }
 
 /**
@@ -56,9 +46,7 @@ export async function listEdges({ rpc, addresses, edges }: EdgeSource): Promise<
     return await edgesOn(rpc, addresses)
   } catch (error) {
     if (!isFault(error)) throw error
-    const isUsable = (answer: EdgesResponse): boolean =>
-      Array.isArray(answer.edges) && answer.edges.length > 0
-    return (await askEdges(edges, edgesPath, error, isUsable)).edges
+    return askEdges(edges, error, async edge => requireSome((await callEdge(edge, edgeApi.edges)).edges))
   }
 }
 
@@ -77,9 +65,10 @@ export async function listClaims(
     )
   } catch (error) {
     if (!isFault(error)) throw error
-    const isUsable = ({ claims }: DomainClaimsResponse): boolean =>
-      Array.isArray(claims) && claims.every(({ owner, label }) => isAddress(owner) && isLabel(label))
-    const { claims: named } = await askEdges(edges, `${domainsPath}/${domain}`, error, isUsable)
+    const { claims } = await askEdges(edges, error, edge =>
+      callEdge(edge, edgeApi.domainClaims, { params: { domain } }),
+    )
+    const named = claims.filter(({ label }) => isLabel(label))
     const labels = new Map(named.map(({ label }) => [childNode(addresses.suffixNode, label), label]))
     const confirmed = await confirmClaims(reader, addresses, domain, named)
     return confirmed.map(claim => ({ claim, label: labels.get(claim.site) }))
@@ -92,12 +81,10 @@ export async function changeBlocksOf(
   label: string,
   failure: Fault,
 ): Promise<readonly number[]> {
-  const isUsable = ({ blocks }: NameChangesResponse): boolean =>
-    Array.isArray(blocks) && blocks.length > 0 && blocks.every(Number.isSafeInteger)
-  return (await askEdges(edges, `${namesPath}/${label}/changes`, failure, isUsable)).blocks
+  return askEdges(edges, failure, async edge =>
+    requireSome((await callEdge(edge, edgeApi.nameChanges, { params: { label } })).blocks),
+  )
 }
-
-const isAddress = (value: unknown): boolean => typeof value === 'string' && /^0x[0-9a-f]{40}$/.test(value)
 
 async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {
   const registered = await listEdges(source)
@@ -132,7 +119,7 @@ export async function withRegisteredEdges(network: Network): Promise<Network> {
 export async function requireStored(chain: OpenChain, root: string): Promise<void> {
   const edges = (await edgesInRegistry(chain)).slice(0, askedMax)
   const isStored = async (edge: NetworkEdge): Promise<void> => {
-    const { holders } = await requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`)
+    const { holders } = await callEdge(edge, edgeApi.holders, { params: { cid: root } })
     if (holders.length === 0)
       throw new Fault('content/missing', `${edge.address} knows no edge that stores it`)
   }

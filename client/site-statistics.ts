@@ -3,9 +3,10 @@
 // Each edge reports what it counted itself, and nobody can check that. Impossible figures are left out, and their edge
 // is named, like one that does not answer.
 
-import { type UsageResponse, usagePath } from '../base/api/edge.ts'
+import type { UsageResponse } from '../base/api/publisher.ts'
+import { publisherApi } from '../base/api/publisher.ts'
 import { isFault } from '../base/fault.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { encodeGrant, grantText, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
 import type { NetworkEdge } from './network-profile.ts'
@@ -75,13 +76,9 @@ export async function siteStatistics(request: StatisticsRequest): Promise<SiteSt
   const dates = Array.from({ length: days }, (_, i) => dateOf(now - (days - 1 - i) * dayMs))
   const ask = async ({ address, httpPort }: NetworkEdge) => {
     try {
-      const path = `${usagePath}/${name}?days=${days}`
-      const answer = await requestEdge<UsageResponse>({ address, httpPort }, path, {
-        authorization,
-        timeoutMs,
-      })
-      const usage = plausibleUsage(answer, dateOf(now + dayMs))
-      if (usage === undefined) return { address, why: 'it reports impossible figures' }
+      const call = { params: { name }, query: { days }, authorization, timeoutMs }
+      const { usage } = await callEdge({ address, httpPort }, publisherApi.usage, call)
+      if (!isPlausible(usage, dateOf(now + dayMs))) return { address, why: 'it reports impossible figures' }
       return { address, usage: usage.filter(({ day }) => dates.includes(day)) }
     } catch (error) {
       if (!isFault(error)) throw error
@@ -140,22 +137,10 @@ function servicesOf(usage: Usage): SiteStatistics['services'] {
   return [...sums.values()]
 }
 
-/** Undefined for figures that no edge can have counted. */
-function plausibleUsage(answer: UsageResponse | null, lastDay: string): Usage | undefined {
-  const usage: unknown = answer?.usage
-  const isValid = (one: Partial<Usage[number]> | null): boolean =>
-    [one?.day, one?.service, one?.unit].every(text => typeof text === 'string') &&
-    Number.isFinite(one!.amount) &&
-    one!.amount! >= 0 &&
-    /^\d{4}-\d{2}-\d{2}$/.test(one!.day!) &&
-    one!.day! <= lastDay
-  if (!Array.isArray(usage) || !usage.every(isValid)) return undefined
-  const valid = usage as Usage
-  for (const day of new Set(valid.map(one => one.day))) {
-    const { requests, cacheHits, functions, errors, serverErrors } = trafficOf(
-      valid.filter(one => one.day === day),
-    )
-    if (Math.max(cacheHits + functions, errors) > requests || serverErrors > errors) return undefined
-  }
-  return valid
+/** Returns false for figures that no edge can have counted. */
+function isPlausible(usage: Usage, lastDay: string): boolean {
+  return [...Map.groupBy(usage, ({ day }) => day)].every(([day, ofDay]) => {
+    const { requests, cacheHits, functions, errors, serverErrors } = trafficOf(ofDay)
+    return day <= lastDay && Math.max(cacheHits + functions, errors) <= requests && serverErrors <= errors
+  })
 }

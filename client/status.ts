@@ -1,8 +1,8 @@
 // The state of a network as its edges report it.
 
-import { type EdgeStatus, statusPath } from '../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../base/api/edge.ts'
 import { Fault } from '../base/fault.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import type { Network, NetworkEdge } from './network-profile.ts'
 
 export interface EdgeReport {
@@ -18,7 +18,7 @@ export function edgeReports({ edges }: Pick<Network, 'edges'>): Promise<EdgeRepo
   return Promise.all(
     edges.map(async edge => ({
       edge,
-      status: await requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs }).catch(() => undefined),
+      status: await callEdge(edge, edgeApi.status, { timeoutMs }).catch(() => undefined),
     })),
   )
 }

@@ -59,10 +59,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
     sites,
     peers: createPeers(parts),
-    callers: {
-      granted: createGrantCheck({ publishersOf: sites.publishersOf, now: Date.now }, limits),
-      countSignature: limits.countSignature,
-    },
+    publishers: createGrantCheck({ publishersOf: sites.publishersOf, now: Date.now }, limits),
     origins: parts.origins,
     certificates: parts.certificates,
   }

@@ -7,9 +7,9 @@ import { get } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { type EdgeStatus, statusPath } from '../base/api/edge.ts'
+import { edgeApi } from '../base/api/edge.ts'
 import { isFault } from '../base/fault.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import { eventually } from '../base/io/eventually.ts'
 import { silentLog } from '../base/io/log.ts'
 import { readSettings } from '../config/io/read-settings.ts'
@@ -68,7 +68,7 @@ describe('the data folder of commit 97878b6', () => {
   })
 
   test('keeps its names and content', async () => {
-    const status = await requestEdge<EdgeStatus>({ address, httpPort }, statusPath)
+    const status = await callEdge({ address, httpPort }, edgeApi.status)
     assert.equal(status.names, 1)
     assert.deepEqual(status.content.holds, [root])
     const query = { server: address, port: 39_530, name: 'mysite.inxt', type: types.A, timeoutMs: 60_000 }

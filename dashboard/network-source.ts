@@ -1,7 +1,8 @@
 // Where the page gets its answers if it is a site of the network and has no server of its own: from edges, and from an
 // endpoint of the chain or the browser's wallet (client/dashboard/public-network.ts).
 
-import { publicPath, type RegisteredEdge } from '../base/api/edge.ts'
+import { publicPath } from '../base/api/edge.ts'
+import type { PageResponse } from '../client/dashboard/public-network.ts'
 import { PublicNetwork } from '../client/dashboard/public-network.ts'
 import type { PublicNetwork as NetworkProfile } from '../client/network-profile.ts'
 import { watchWallets } from './wallet/browser-wallets.ts'
@@ -19,6 +20,14 @@ async function fetchJson<Answer>(url: string, init: RequestInit = {}): Promise<A
   const answer = (await response.json()) as Answer & { what?: string; hint?: string }
   if (response.ok) return answer
   throw new Error([answer.what, answer.hint].filter(Boolean).join('\n'))
+}
+
+/** Rejects if the server at `url` has no such route, as a local resolver or a gateway. */
+async function askEdge(url: string): Promise<PageResponse> {
+  const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) })
+  const isJson = response.headers.get('content-type') === 'application/json'
+  if (!isJson || response.status === 404) throw new Error(`${url} is not a route of an edge`)
+  return { status: response.status, text: await response.text() }
 }
 
 /** The endpoints of the profile in turn, then the wallets in the browser that are on the same chain. */
@@ -60,24 +69,23 @@ let opened: Promise<PublicNetwork> | undefined
 
 async function open(): Promise<PublicNetwork> {
   const profile = await fetchJson<NetworkProfile>(profilePath!)
-  const askAt = <Answer>(address: string, port: number, path: string): Promise<Answer> =>
-    fetchJson<Answer>(`http://${address.includes(':') ? `[${address}]` : address}:${port}${path}`)
+  const askAt = (address: string, port: number, target: string): Promise<PageResponse> =>
+    askEdge(`http://${address.includes(':') ? `[${address}]` : address}:${port}${target}`)
   return new PublicNetwork({
     suffix: profile.addresses.suffix,
     addresses: profile.addresses,
     rpc: chainReader(profile),
-    async askAny<Answer>(path: string): Promise<Answer> {
+    async askAny(target) {
       try {
-        return await fetchJson<Answer>(path.replace(/^\/inxt/, publicPath))
+        return await askEdge(target.replace(/^\/inxt/, publicPath))
       } catch (error) {
         // A local resolver or a gateway sent the page.
         if (!canAskEdges || profile.edges.length === 0) throw error
-        return Promise.any(profile.edges.map(edge => askAt<Answer>(edge.address, edge.httpPort, path)))
+        return Promise.any(profile.edges.map(edge => askAt(edge.address, edge.httpPort, target)))
       }
     },
     askEdge: canAskEdges
-      ? <Answer>({ addresses, httpPort }: RegisteredEdge, path: string) =>
-          askAt<Answer>(addresses[0]!, httpPort, path)
+      ? ({ addresses, httpPort }, target) => askAt(addresses[0]!, httpPort, target)
       : undefined,
   })
 }
@@ -89,7 +97,7 @@ export async function askNetwork(path: string, query: URLSearchParams): Promise<
   const network = await opened
   const now = Math.floor(Date.now() / 1000)
   if (path === '/network') return network.edges()
-  if (path === '/why') return network.why(`${query}`)
+  if (path === '/why') return network.why(query)
   if (path === '/earnings') return network.payments.earnings(query.get('edge') ?? '', now)
   if (path === '/receipts') {
     const text = (name: string): string => query.get(name) ?? ''

@@ -3,6 +3,7 @@
 // Sites map a name to its content, Content delivers that content, and Routes are the edge's own interface. Looking up a
 // site is synchronous, from a snapshot of the registry, so a host name never makes a request wait.
 
+import type { RouteDefinition } from '../base/api/route.ts'
 import type { BodyPart } from '../base/file-part.ts'
 import type { OriginAnswer, OriginRequest } from './proxy/origin-messages.ts'
 import type { Field, Handler, Source, Tunnel } from './semantics/message.ts'
@@ -80,8 +81,6 @@ export interface FunctionTable {
 }
 
 export interface RouteRequest {
-  /** As sent, percent-encoding included. */
-  readonly path: string
   /** Decoded values of the `<name>` segments of the pattern. */
   readonly params: Readonly<Record<string, string>>
   readonly query: URLSearchParams
@@ -89,6 +88,8 @@ export interface RouteRequest {
   /** Throws Fault 'bytes/too-large' after `bytesMax` bytes. */
   readonly body: AsyncIterable<Uint8Array>
   readonly client: string
+  /** Milliseconds since the Unix epoch. */
+  readonly receivedAt: number
   readonly signal: AbortSignal
 }
 
@@ -103,11 +104,11 @@ export type RouteAnswer = { readonly status: number } & (
   | { readonly protocol: string; readonly tunnel: Tunnel }
 )
 
+/** `serve` (serve-route.ts) creates a route from its row in the API table. */
 export interface Route {
-  /** Limit for the request body; 0 if the route takes none. */
-  readonly bytesMax: number
+  readonly definition: RouteDefinition
   answer(request: RouteRequest): Promise<RouteAnswer>
 }
 
-/** Keys are method and path, such as 'GET /inxt/holders/<cid>'; `<name>` matches one segment. */
+/** The keys are method and path, such as 'GET /inxt/holders/<cid>'. */
 export type Routes = Readonly<Record<string, Route>>

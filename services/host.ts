@@ -8,10 +8,11 @@ import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import type { Meter } from '../base/meter.ts'
 import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
-import type { RouteRequest, Routes, SiteFunctions } from '../edge/dependencies.ts'
+import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../edge/proxy/origin-messages.ts'
+import type { CallerCheck } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
@@ -48,7 +49,8 @@ export interface Host {
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
   readonly sites: HostedSites
   readonly peers: Peers
-  readonly callers: Callers
+  /** Checks the caller of a route for publishers: pass it to `serve`. */
+  readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
   readonly origins: OriginRules
   /** Undefined if HTTPS is off. */
   readonly certificates: Certificates | undefined
@@ -141,12 +143,4 @@ export interface Peers {
   readonly records: Records
   /** Requests one block from one edge, without storing it. Faults: content/*, net/unreachable. */
   download(from: Peer, cid: CID, bytesMax: number, signal: AbortSignal): Promise<Uint8Array>
-}
-
-/** Checks who sent a request to a route. */
-export interface Callers {
-  /** Returns the grant that the owner or the delegate of a name signed. Faults: publish/refused, net/limited. */
-  granted(request: RouteRequest): { readonly grant: Grant }
-  /** Call this before checking a signature. Fault net/limited if the client sends too many. */
-  countSignature(client: string): void
 }

@@ -8,9 +8,10 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { Interface } from 'ethers/abi'
-import { edgesPath, type UsageReportsResponse, usageReportsPath } from '../base/api/edge.ts'
+import { edgeApi } from '../base/api/edge.ts'
+import { paymentApi } from '../base/api/payments.ts'
 import { toHex } from '../base/bytes.ts'
-import { requestEdge } from '../base/io/edge-client.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import { eventually } from '../base/io/eventually.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
@@ -141,9 +142,9 @@ describe('payments', () => {
    */
   const awaitReports = async (): Promise<void> => {
     const from = Math.max(await opened.reader.now(), now())
-    const path = `${usageReportsPath}?from=${from}&until=${from + 3600}`
+    const query = { from, until: from + 3600 }
     await eventually('all edges report', async () => {
-      const { reports } = await requestEdge<UsageReportsResponse>({ address: addressOf(0), httpPort }, path)
+      const { reports } = await callEdge({ address: addressOf(0), httpPort }, paymentApi.reports, { query })
       return new Set(reports.map(report => (report as { peerKey: string }).peerKey)).size === edgeCount
     })
   }
@@ -227,12 +228,19 @@ describe('payments', () => {
       suffix: 'inxt',
       addresses: chain.addresses,
       rpc: chain.rpc,
-      async askAny<Answer>(path: string): Promise<Answer> {
-        if (path !== edgesPath) return requestEdge<Answer>(edge, path)
-        const entries = edges.map(({ peerKey, wallet }, i) => {
-          return { peerKey, owner: wallet.address, addresses: [addressOf(i)], httpPort }
-        })
-        return { edges: entries } as Answer
+      async askAny(target) {
+        if (target !== edgeApi.edges.path) {
+          const response = await fetch(`http://${edge.address}:${httpPort}${target}`)
+          return { status: response.status, text: await response.text() }
+        }
+        const ports = { httpPort, httpsPort: 0, dnsPort: 0, overlayPort: 0 }
+        const entries = edges.map(({ peerKey, wallet }, i) => ({
+          peerKey,
+          owner: wallet.address,
+          addresses: [addressOf(i)],
+          ...ports,
+        }))
+        return { status: 200, text: JSON.stringify({ edges: entries }) }
       },
     })
     const at = now()
@@ -381,8 +389,8 @@ describe('payments', () => {
     }
     const report = { ...facts, signature: `0x${toHex(identity.sign(reportBytes(facts)))}` }
     const other = { address: addressOf(1), httpPort }
-    await requestEdge(other, usageReportsPath, { body: JSON.stringify({ reports: [report] }) })
-    const stored = await requestEdge(other, `${usageReportsPath}?from=${start}&until=${start + 1}`)
+    await callEdge(other, paymentApi.sendReports, { body: { reports: [report] } })
+    const stored = await callEdge(other, paymentApi.reports, { query: { from: start, until: start + 1 } })
     assert.deepEqual(stored, { reports: [], next: null })
   })
 

@@ -15,12 +15,12 @@ export async function serveRoutes(
     const { pathname, searchParams } = new URL(request.url!, 'http://edge')
     const route = routes[`${request.method} ${pathname}`] as Route
     const asked = {
-      path: pathname,
       params: {},
       query: searchParams,
       fields: [],
       body: request,
       client: address,
+      receivedAt: Date.now(),
     }
     const signal = AbortSignal.timeout(60_000)
     const answer = await route.answer({ ...asked, signal }).catch(error => {

@@ -1,306 +1,302 @@
-// The JSON that an edge serves under /inxt/: paths, and types of the responses.
-// daemon/http/edge-api.ts serves it, base/io/edge-client.ts is the client.
+// The routes at which an edge tells what it knows of itself and of the network.
 
-/** In place of `/inxt` at the host of a site, for what pages may ask (edge/pipeline/public-routes.ts). */
+import * as v from 'valibot'
+import { about, hex, type Infer, nonNegative, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+
+/** Replaces `/inxt` at the host of a site, for the routes that pages may call (edge/pipeline/public-routes.ts). */
 export const publicPath = '/.well-known/inxt'
-export const statusPath = '/inxt/status'
-export const missingPath = '/inxt/uploads/missing'
-export const blocksPath = '/inxt/uploads/blocks'
-export const completePath = '/inxt/uploads/complete'
-export const holdPath = '/inxt/uploads/hold'
-export const previewPath = '/inxt/uploads/preview'
-export const listedBlocksPath = '/inxt/blocks'
-export const certificatesPath = '/inxt/certificates'
-export const holdersPath = '/inxt/holders'
-export const recordsPath = '/inxt/records'
-export const portsPath = '/inxt/ports'
-export const edgesPath = '/inxt/edges'
-export const receiptsPath = '/inxt/receipts'
-export const loadPath = '/inxt/load'
-export const whyPath = '/inxt/why'
-export const domainsPath = '/inxt/domains'
-/** Upgraded to a connection over which another edge supplies blocks. */
-export const supplyPath = '/inxt/supply'
-/** Statistics of a site, for its owner. */
-export const usagePath = '/inxt/usage'
-/** What the functions of a site print, for its owner. */
-export const logsPath = '/inxt/logs'
-/** Secrets of the functions of a site, for its owner. */
-export const secretsPath = '/inxt/secrets'
-/** Sealed questions of other edges about the values that sites store (services/cache). */
-export const valuesPath = '/inxt/values'
-export const usageReportsPath = '/inxt/usage-reports'
-export const vouchersPath = '/inxt/vouchers'
-export const namesPath = '/inxt/names'
-/** The registry of the edge as a file. */
-export const registryPath = '/inxt/registry'
 
-/** What an edge knows about the other edges. */
-export interface OverlayStatus {
-  /** This edge is the first entry. Round trips are measured from this edge, in ms; null if unknown. */
-  readonly members: readonly {
-    readonly peer: string
-    readonly host: string
-    readonly standing: string
-    /** True if routes use this member: it is alive and does not flap. */
-    readonly isRouted: boolean
-    readonly rttMs: { readonly predicted: number | null; readonly measured: number | null }
-  }[]
-  /** Factor by which this edge extends its timeouts because its own health is in doubt; 1 is healthy. */
-  readonly stretch: number
-  /** `error`: median relative error, 1 before the first update. */
-  readonly coordinate: {
-    readonly error: number
-    readonly cluster: string
-    /** Rejected coordinates and round trips, by reason. */
-    readonly refused: Readonly<Record<'malformed' | 'stale' | 'rtt', number>>
-  }
-  readonly grid: {
-    readonly path: string
-    /** Number of known peers on the other side of each bit of the path. */
-    readonly references: readonly number[]
-    readonly replicas: number
-    readonly records: { readonly records: number; readonly bytes: number; readonly bytesMax: number }
-    /** Cached keys of other partitions. */
-    readonly copies: number
-    /** Peers that are banned temporarily because they sent invalid records. */
-    readonly shunned: number
-  }
-}
+const texts = v.array(v.string())
+const roundTrip = v.nullable(v.number())
 
-/** Response of `/inxt/status`. */
-export interface EdgeStatus extends OverlayStatus {
-  readonly peer: string
-  readonly address: string
-  /** Empty if the edge has no IPv6 address. */
-  readonly ipv6: string
-  readonly version: string
-  /** Short hash of the commit; undefined if it is unknown. */
-  readonly commit?: string | undefined
-  readonly startedAt: number
-  /** Where this edge accepts Redis clients; 0 or undefined for nowhere. */
-  readonly redisPort?: number
-  /** Ports of this edge that other edges cannot reach: DNS does not name it. Undefined at an earlier version. */
-  readonly closedPorts?: readonly string[]
-  /** Whether other edges received wrong data from this one: DNS does not name it. Undefined at an earlier version. */
-  readonly isExcluded?: boolean
-  readonly chain: {
-    readonly height: number
-    readonly healthy: boolean
-    /** Age of the chain data; null if the edge has never caught up with the chain. */
-    readonly behindMs: number | null
-    readonly endpoints: readonly {
-      readonly host: string
-      readonly state: string
-      readonly height: number
-    }[]
-  }
-  readonly names: number
-  /** The most recent rejected chain events, oldest first. */
-  readonly refused: readonly {
-    readonly block: number
-    readonly event: string
-    readonly refusal: string
-    readonly of: string
-    readonly why: string
-  }[]
-  /** Frames per second, averaged over the last few seconds. */
-  readonly frames: { readonly sentPerS: number; readonly receivedPerS: number }
-  /** Addresses of the edges that DNS answers name at present. */
-  readonly serving: readonly string[]
-  readonly content: {
-    readonly blocks: number
-    readonly bytes: number
-    readonly bytesMax: number
-    /** Maximum size of one site; undefined at an edge of an earlier version. */
-    readonly siteBytesMax?: number
-    /** Maximum number of its blocks: one for each file, folder and 256 KiB. */
-    readonly siteBlocksMax?: number
-    /** Roots whose content is stored completely. */
-    readonly holds: readonly string[]
-  }
-  /** Custom domains: the number served, and a sample of those with a problem. */
-  readonly domains: {
-    readonly served: number
-    readonly problems: readonly { readonly domain: string; readonly site: string; readonly what: string }[]
-  }
-  /** Zones of name owners: the number served, and a sample of those with a problem. */
-  readonly zones: {
-    readonly served: number
-    readonly problems: readonly { readonly site: string; readonly what: string }[]
-  }
-  /**
-   * Certificates of a certificate authority: the number stored, a sample of the hosts whose last order failed, and the
-   * most recent transfers of a certificate and its key to another edge.
-   */
-  readonly certificates: {
-    readonly held: number
-    readonly letters: readonly { readonly host: string; readonly peer: string; readonly at: number }[]
-    readonly problems: readonly { readonly host: string; readonly what: string }[]
-  }
-  readonly memoryBytes: number
-  readonly counts: Readonly<Record<string, number>>
-}
+const overlayStatus = v.object({
+  members: about(
+    v.array(
+      v.object({
+        peer: v.string(),
+        host: v.string(),
+        standing: v.string(),
+        isRouted: about(v.boolean(), 'Routes use the member: it is alive and does not flap.'),
+        rttMs: about(
+          v.object({ predicted: roundTrip, measured: roundTrip }),
+          'The round trip from this edge.',
+        ),
+      }),
+    ),
+    'This edge is the first entry.',
+  ),
+  stretch: about(
+    v.number(),
+    'The edge multiplies its timeouts by this while its health is in doubt. 1 is healthy.',
+  ),
+  coordinate: v.object({
+    error: about(v.number(), 'The median relative error. It is 1 before the first update.'),
+    cluster: v.string(),
+    refused: about(
+      v.object({ malformed: v.number(), stale: v.number(), rtt: v.number() }),
+      'Rejected coordinates and round trips, by reason.',
+    ),
+  }),
+  grid: v.object({
+    path: v.string(),
+    references: about(
+      v.array(v.number()),
+      'The number of known peers on the other side of each bit of the path.',
+    ),
+    replicas: v.number(),
+    records: v.object({ records: v.number(), bytes: v.number(), bytesMax: v.number() }),
+    copies: about(v.number(), 'The number of cached keys of other partitions.'),
+    shunned: about(v.number(), 'The number of peers that are banned because they sent invalid records.'),
+  }),
+})
 
-/** Response of `/inxt/usage/<name>?days=`: what the site used of this edge (base/usage.ts). */
-export interface UsageResponse {
-  /** Oldest first; days without usage are missing. */
-  readonly usage: readonly {
-    /** In UTC, such as 2026-12-23. */
-    readonly day: string
-    readonly service: string
-    readonly unit: string
-    readonly amount: number
-  }[]
-}
+const edgeStatus = v.object({
+  peer: v.string(),
+  address: v.string(),
+  ipv6: about(v.string(), 'It is empty if the edge has no IPv6 address.'),
+  version: v.string(),
+  commit: v.optional(v.string()),
+  startedAt: v.number(),
+  redisPort: about(v.optional(v.number()), 'It is 0 if the edge accepts no Redis clients.'),
+  closedPorts: about(
+    v.optional(texts),
+    'Other edges cannot reach these ports, so DNS does not name this edge.',
+  ),
+  isExcluded: about(
+    v.optional(v.boolean()),
+    'Other edges received wrong data, so DNS does not name this edge.',
+  ),
+  chain: v.object({
+    height: v.number(),
+    healthy: v.boolean(),
+    behindMs: about(
+      v.nullable(v.number()),
+      'The age of the chain data. It is null until the edge has caught up.',
+    ),
+    endpoints: v.array(v.object({ host: v.string(), state: v.string(), height: v.number() })),
+  }),
+  names: wholeNumber,
+  refused: about(
+    v.array(
+      v.object({
+        block: v.number(),
+        event: v.string(),
+        refusal: v.string(),
+        of: v.string(),
+        why: v.string(),
+      }),
+    ),
+    'The most recent rejected chain events, oldest first.',
+  ),
+  ...overlayStatus.entries,
+  frames: about(
+    v.object({ sentPerS: v.number(), receivedPerS: v.number() }),
+    'The average of a few seconds.',
+  ),
+  serving: about(texts, 'The addresses of the edges that DNS answers name now.'),
+  content: v.object({
+    blocks: v.number(),
+    bytes: v.number(),
+    bytesMax: v.number(),
+    siteBytesMax: v.optional(v.number()),
+    siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
+    holds: about(texts, 'The roots whose content is stored completely.'),
+  }),
+  domains: about(
+    v.object({
+      served: v.number(),
+      problems: v.array(v.object({ domain: v.string(), site: v.string(), what: v.string() })),
+    }),
+    'Custom domains, with a sample of the problems.',
+  ),
+  zones: about(
+    v.object({ served: v.number(), problems: v.array(v.object({ site: v.string(), what: v.string() })) }),
+    'The zones of owners, with a sample of the problems.',
+  ),
+  certificates: v.object({
+    held: v.number(),
+    letters: about(
+      v.array(v.object({ host: v.string(), peer: v.string(), at: v.number() })),
+      'The most recent transfers of a certificate and its key to another edge.',
+    ),
+    problems: about(
+      v.array(v.object({ host: v.string(), what: v.string() })),
+      'A sample of the hosts whose last order failed.',
+    ),
+  }),
+  memoryBytes: v.number(),
+  counts: v.record(v.string(), v.number()),
+})
 
-/** Response of `/inxt/logs/<name>?after=`: the lines behind that with the id `after`, oldest first. */
-export interface FunctionLogResponse {
-  readonly lines: readonly {
-    readonly id: number
-    /** ms since the epoch. */
-    readonly at: number
-    readonly level: string
-    readonly text: string
-  }[]
-}
+const port = v.pipe(wholeNumber, v.maxValue(65_535))
 
-/** Response of `/inxt/secrets/<name>`: names without their values. */
-export interface SecretListResponse {
-  readonly secrets: readonly {
-    readonly key: string
-    /** When it was set, in ms since the epoch. */
-    readonly at: number
-  }[]
-}
+const registeredEdge = v.object({
+  peerKey: v.string(),
+  owner: v.string(),
+  operatorKey: about(v.optional(v.string()), 'The account that the server of the edge uses.'),
+  addresses: about(v.array(v.pipe(v.string(), v.regex(/^[0-9a-f.:]{2,45}$/i))), 'IPv4 first, then IPv6.'),
+  dnsPort: port,
+  httpPort: port,
+  httpsPort: port,
+  overlayPort: port,
+})
 
-/** Response of `/inxt/uploads/preview`. */
-export interface PreviewResponse {
-  /** Until when the edge serves the root under its CID, in milliseconds since the epoch. */
-  readonly expiresAt: number
-}
+const candidate = v.object({
+  address: v.string(),
+  peer: v.string(),
+  isChosen: v.boolean(),
+  reason: about(v.string(), 'Why the edge was chosen or left out, such as `nearest` or `overloaded`.'),
+  rttMs: about(roundTrip, 'The round trip between client and edge.'),
+  isMeasured: v.boolean(),
+  load: about(v.nullable(v.number()), 'It is 1 if the edge is fully loaded.'),
+  reputation: v.object({
+    score: v.number(),
+    excluded: v.boolean(),
+    evidence: v.array(v.object({ kind: v.string(), count: v.number(), at: v.number() })),
+  }),
+})
 
-/** Response of `/inxt/holders/<cid>`: the edges that serve and store all of the content. */
-export interface HoldersResponse {
-  readonly holders: readonly { readonly peer: string; readonly address: string }[]
-}
+/** The signed form is in base/publication-receipt.ts. */
+const receipt = v.object({
+  chainId: wholeNumber,
+  host: about(v.string(), 'The name of the site with its suffix.'),
+  root: about(v.string(), 'The CID of the version.'),
+  sequence: about(wholeNumber, 'The number of the last change of the name.'),
+  block: about(
+    v.object({ number: wholeNumber, hash: v.string() }),
+    'The newest block that the edge had read.',
+  ),
+  storesAll: about(v.boolean(), 'If this is false, the edge fetches files from other edges.'),
+  signedAt: wholeNumber,
+  peerKey: about(v.string(), 'The Ed25519 key under which the edge is registered.'),
+  signature: v.string(),
+})
 
-/** Response of `/inxt/records?key=`: all valid records under the key. */
-export interface RecordsResponse {
-  readonly records: readonly {
-    readonly publisher: string
-    readonly sequence: number
-    readonly expiresAt: number
-    /** base64url */
-    readonly value: string
-  }[]
-}
+const portList = v.optional(
+  v.pipe(
+    v.string(),
+    v.transform(text => text.split(',').filter(Boolean)),
+    v.array(v.pipe(numberParameter(1, 65_535), v.integer())),
+    v.maxLength(4),
+  ),
+  '',
+)
 
-/** Response of `/inxt/ports`: whether ports of the requesting machine can be reached, by number. */
-export interface PortsResponse {
-  /** The address that sent the request. */
-  readonly address: string
-  readonly tcp: Readonly<Record<string, boolean>>
-  readonly dns: Readonly<Record<string, boolean>>
-}
+export const edgeApi = defineRoutes({
+  status: {
+    method: 'GET',
+    path: '/inxt/status',
+    summary: 'Returns the state of the edge and its view of the network. It contains nothing about clients.',
+    caller: 'page',
+    response: edgeStatus,
+  },
+  edges: {
+    method: 'GET',
+    path: '/inxt/edges',
+    summary: 'Lists up to 1,000 registered edges.',
+    caller: 'page',
+    response: v.object({ edges: v.array(registeredEdge) }),
+  },
+  why: {
+    method: 'GET',
+    path: '/inxt/why',
+    summary: 'Explains which edges this edge names in DNS for a site and a client.',
+    caller: 'page',
+    // An explanation costs about as much as twenty DNS answers.
+    rate: { perS: 10, burst: 50 },
+    query: v.object({
+      name: v.pipe(v.string(), v.minLength(1), v.maxLength(255)),
+      client: about(v.optional(v.string()), 'An IP address. The default is the address of the caller.'),
+    }),
+    response: v.object({
+      name: v.string(),
+      client: about(v.string(), 'The network that decides, such as 198.51.100.0/24.'),
+      source: about(
+        v.string(),
+        'What locates the client: `map`, `measurements` or `distance from this edge`.',
+      ),
+      addresses: about(texts, 'The addresses in the DNS answer.'),
+      candidates: about(
+        v.array(candidate),
+        'The nearest edge is first, and edges that were left out are last.',
+      ),
+    }),
+  },
+  holders: {
+    method: 'GET',
+    path: '/inxt/holders/<cid>',
+    summary: 'Lists the serving edges that store all of the content with this root.',
+    caller: 'page',
+    response: v.object({ holders: v.array(v.object({ peer: v.string(), address: v.string() })) }),
+  },
+  records: {
+    method: 'GET',
+    path: '/inxt/records',
+    summary: 'Returns the valid records under a key of the P-Grid.',
+    caller: 'anybody',
+    query: v.object({ key: v.optional(v.string(), '') }),
+    response: v.object({
+      records: v.array(
+        v.object({
+          publisher: v.string(),
+          sequence: nonNegative,
+          expiresAt: nonNegative,
+          value: about(v.string(), 'The bytes in base64url.'),
+        }),
+      ),
+    }),
+  },
+  receipt: {
+    method: 'GET',
+    path: '/inxt/receipts/<name>',
+    summary: 'Returns a signed statement of which version of a site the edge serves now.',
+    caller: 'anybody',
+    response: receipt,
+  },
+  domainClaims: {
+    method: 'GET',
+    path: '/inxt/domains/<domain>',
+    summary: 'Lists up to 100 claims to a domain, each with its owner and site.',
+    caller: 'anybody',
+    response: v.object({ claims: v.array(v.object({ owner: hex(20), label: v.string() })) }),
+  },
+  nameChanges: {
+    method: 'GET',
+    path: '/inxt/names/<label>/changes',
+    summary: 'Lists up to 50 blocks of the chain in which a name changed, newest first.',
+    caller: 'anybody',
+    response: v.object({ blocks: v.array(wholeNumber) }),
+  },
+  registry: {
+    method: 'GET',
+    path: '/inxt/registry',
+    summary: 'Returns the registry as a file. A new edge starts from it, and checks it against the chain.',
+    caller: 'anybody',
+    response: 'application/octet-stream',
+  },
+  ports: {
+    method: 'GET',
+    path: '/inxt/ports',
+    summary: 'Tests whether the edge can reach ports of the caller. It contacts no other address.',
+    caller: 'anybody',
+    query: v.object({
+      tcp: about(portList, 'TCP ports, separated by commas.'),
+      dns: about(portList, 'UDP ports of a name server, separated by commas.'),
+    }),
+    response: v.object({
+      address: about(v.string(), 'The address that sent the request.'),
+      tcp: v.record(v.string(), v.boolean()),
+      dns: v.record(v.string(), v.boolean()),
+    }),
+  },
+})
 
-/** Response of `/inxt/usage-reports?from=&until=`: what sites used of the edges, signed by them. */
-export interface UsageReportsResponse {
-  /** As registry-contract/payments/usage-report.ts describes them. */
-  readonly reports: readonly unknown[]
-  /** `from` of the next request; null after the last report. */
-  readonly next: number | null
-}
-
-/** Response of `/inxt/vouchers`: the signature of an approver. */
-export interface VoucherResponse {
-  /** 65 bytes as 0x and hexadecimal digits. */
-  readonly signature: string
-}
-
-export interface RegisteredEdge {
-  /** 0x and hexadecimal digits. */
-  readonly peerKey: string
-  readonly owner: string
-  /** The account on its server; undefined from an edge of an earlier version. */
-  readonly operatorKey?: string
-  /** IPv4 and IPv6, as far as it has them. */
-  readonly addresses: readonly string[]
-  readonly dnsPort: number
-  readonly httpPort: number
-  readonly httpsPort: number
-  readonly overlayPort: number
-}
-
-/** Response of `/inxt/edges`. */
-export interface EdgesResponse {
-  readonly edges: readonly RegisteredEdge[]
-}
-
-/** Response of `/inxt/domains/<domain>`: who claims it, and for which site. */
-export interface DomainClaimsResponse {
-  readonly claims: readonly { readonly owner: string; readonly label: string }[]
-}
-
-/** Response of `/inxt/names/<label>/changes`: the newest blocks with events of the name, in falling order. */
-export interface NameChangesResponse {
-  readonly blocks: readonly number[]
-}
-
-/**
- * Response of `/inxt/load`, which edges ask each other. Traffic is how many times per second DNS
- * answers name the edge.
- */
-export interface LoadResponse {
-  /** 1 if the edge cannot do more. */
-  readonly load: number
-  readonly traffic: number
-  /** Null without a limit at present. */
-  readonly trafficMax: number | null
-  readonly priceMs: number
-  readonly penaltyMs: number
-}
-
-/** Why an edge was chosen or left out. */
-export type SelectionReason =
-  | 'nearest'
-  | 'fallback'
-  | 'shares load'
-  /** As near as the named ones; other answers name it. */
-  | 'takes turns'
-  | 'farther'
-  | 'overloaded'
-  | 'operator map'
-  | 'not signed by the owner'
-  | 'not admitted by the owner'
-  | 'excluded for its reputation'
-  | 'ports closed'
-  | 'not alive'
-
-/** Response of `/inxt/why?name=&client=`: how the edge answers a DNS query for the addresses of a site. */
-export interface WhyResponse {
-  readonly name: string
-  /** The network that decides, such as 198.51.100.0/24. */
-  readonly client: string
-  /** What is known of the client: a line of the operator's map, measurements, or only the place of the asked edge. */
-  readonly source: 'map' | 'measurements' | 'distance from this edge'
-  /** Addresses of the answer. */
-  readonly addresses: readonly string[]
-  /** Nearest first, then those that were left out before the choice. */
-  readonly candidates: readonly {
-    readonly address: string
-    readonly peer: string
-    readonly isChosen: boolean
-    readonly reason: SelectionReason
-    /** Between client and edge; null if unknown. */
-    readonly rttMs: number | null
-    readonly isMeasured: boolean
-    /** 1 if the edge cannot do more; null if unknown. */
-    readonly load: number | null
-    readonly reputation: {
-      readonly score: number
-      readonly excluded: boolean
-      readonly evidence: readonly { readonly kind: string; readonly count: number; readonly at: number }[]
-    }
-  }[]
-}
+export type OverlayStatus = Infer<typeof overlayStatus>
+export type EdgeStatus = Infer<typeof edgeStatus>
+export type RegisteredEdge = Infer<typeof registeredEdge>
+export type Receipt = Infer<typeof receipt>
+export type WhyResponse = ResponseOf<typeof edgeApi.why>
+export type PortsResponse = ResponseOf<typeof edgeApi.ports>
+export type HoldersResponse = ResponseOf<typeof edgeApi.holders>
+export type RecordsResponse = ResponseOf<typeof edgeApi.records>

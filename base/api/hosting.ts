@@ -1,114 +1,160 @@
-// The JSON that an edge serves about applications in containers: paths, and types of the responses. daemon/hosting/
-// serves it.
+// The routes for applications in containers, and for the machines that run them.
 
-/**
- * The machines that run applications for others. A query names what they need: `cpu`, `memory` (bytes), `bandwidth`
- * (bytes per second), `price` (INXT for a month), `country` (repeated), `near` (a site), and `limit`, the number of
- * machines.
- */
-export const machinesPath = '/v1/machines'
-/** `/v1/apps/<name>`: an application and its machines. */
-export const applicationsPath = '/v1/apps'
-/** `/inxt/apps/<name>`: whether this machine runs an application. */
-export const appsPath = '/inxt/apps'
+import * as v from 'valibot'
+import { about, type Infer, knownWord, nonNegative, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
-export interface MachinesResponse {
-  /** As seen from the edge that answers. */
-  readonly machines: readonly {
-    readonly peer: string
-    /** IP address. */
-    readonly edge: string
-    /** Free processors and memory. */
-    readonly cpu: number
-    readonly memoryBytes: number
-    /** INXT for a processor and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
-    readonly cpuHourInxt: number
-    readonly gbMonthInxt: number
-    /** As the operator says, if measured distances agree: two capital letters. Null if unknown. */
-    readonly country: string | null
-    /** Measured, or predicted from measurements; null if unknown. */
-    readonly rttMs: number | null
-    /**
-     * Of an application, for its volumes. This and what follows is absent for machines and edges of earlier versions.
-     */
-    readonly diskBytes?: number
-    /** What an application may send, as the machine declares. */
-    readonly bytesPerS?: number
-    /** As container images name it, such as `amd64`. */
-    readonly architecture?: string
-    /** 0 to 1 (docs/internals/reputation.md). */
-    readonly reputation?: number
-    /** What other edges measured; absent if nobody has yet. */
-    readonly measured?: MeasuredMachine
-  }[]
-}
+const measuredMachine = v.object({
+  bytesPerS: nonNegative,
+  error: about(nonNegative, 'The relative error of `bytesPerS`. It is 1 if only one edge measured.'),
+  uptime: about(nonNegative, 'The share of the time in which the machine was alive.'),
+  ageMs: about(v.number(), 'The time since the newest measurement.'),
+  peers: about(wholeNumber, 'The number of edges that measured.'),
+})
 
-export interface MeasuredMachine {
-  readonly bytesPerS: number
-  /** The error of `bytesPerS`, as a share of it; 1 if only one edge measured. */
-  readonly error: number
-  /** Share of the time in which the machine was alive. */
-  readonly uptime: number
-  /** Since the newest measurement. */
-  readonly ageMs: number
-  /** Edges that measured. */
-  readonly peers: number
-}
+const roundTrip = about(
+  v.nullable(v.number()),
+  'The round trip is measured or predicted. It is null if unknown.',
+)
 
-export interface AppResponse {
-  /** `none`: the machine is not to run it. `refused`: it has no room, or runs no applications. */
-  readonly state: 'starting' | 'running' | 'failing' | 'refused' | 'none'
-  /** CID of the version that runs; empty if none does. */
-  readonly root: string
-  /** Why it is refused or failing; empty otherwise. */
-  readonly why: string
-  /** How busy it is, if its owner lets it grow: 1 if it cannot do more. */
-  readonly load?: number
-  /** Recent requests by the peer ids of the edges that sent them, if its owner lets it grow. */
-  readonly visitors?: Readonly<Record<string, number>>
-  /** The newest copy of its volumes on this machine. */
-  readonly snapshot?: VolumeSnapshot | undefined
-}
+const machine = v.object({
+  peer: v.string(),
+  edge: about(v.string(), 'The IP address.'),
+  cpu: about(v.number(), 'The number of free CPUs.'),
+  memoryBytes: about(v.number(), 'The free memory.'),
+  cpuHourInxt: about(nonNegative, 'The price of one CPU for an hour.'),
+  gbMonthInxt: about(nonNegative, 'The price of 10⁹ bytes of memory for 730 hours.'),
+  country: about(
+    v.nullable(v.string()),
+    'The operator states it. It is null unless measured distances agree.',
+  ),
+  rttMs: roundTrip,
+  diskBytes: about(v.optional(v.number()), 'The space for the volumes of an application.'),
+  bytesPerS: about(v.optional(v.number()), 'The machine declares that an application may send this much.'),
+  architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
+  reputation: about(v.optional(v.number()), 'It is between 0 and 1.'),
+  measured: about(v.optional(measuredMachine), 'It is absent until another edge has measured the machine.'),
+})
 
-export interface VolumeSnapshot {
-  /** Everything that was written before this time is in it, in ms since the epoch. */
-  readonly at: number
-  /** SHA-256 of the encrypted copy of each volume, in hexadecimal digits. */
-  readonly hashes: Readonly<Record<string, string>>
-}
+const volumeSnapshot = v.object({
+  at: about(v.number(), 'The copy contains everything that was written before this time.'),
+  hashes: about(
+    v.record(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
+    'The SHA-256 of the encrypted copy of each volume.',
+  ),
+})
 
-export interface ApplicationResponse {
-  readonly name: string
-  /** CID of the published version. */
-  readonly root: string
-  /** Machines that are to run it at a time. */
-  readonly count: number
-  /** In the order in which they are chosen: the first ones that can do so run it. */
-  readonly machines: readonly ({
-    readonly peer: string
-    readonly edge: string
-    readonly rttMs: number | null
-  } & Omit<AppResponse, 'state'> & {
-      /** `silent`: the machine has left, or does not answer. */
-      readonly state: AppResponse['state'] | 'silent'
-    })[]
-}
+const states = ['starting', 'running', 'failing', 'refused', 'none'] as const
 
-/**
- * `POST /inxt/apps/<name>/commands` runs a command in a container of this machine. The grant is for the SHA-256 of the
- * body, and is accepted once.
- */
-export interface CommandRequest {
-  /** Peer id of the machine. */
-  readonly machine: string
-  /** Empty for the first service. */
-  readonly service: string
-  readonly command: readonly string[]
-}
+const instance = v.object({
+  state: about(
+    knownWord(states, 'failing'),
+    '`none`: the machine is not chosen. `refused`: it has no room, or runs no applications.',
+  ),
+  root: about(v.string(), 'The CID of the version that runs. It is empty if none runs.'),
+  why: about(v.string(), 'The reason for `refused` or `failing`.'),
+  load: about(
+    v.optional(nonNegative),
+    'It is 1 if the instance is fully loaded. Only autoscaling reports it.',
+  ),
+  visitors: about(
+    v.optional(v.record(v.string(), nonNegative)),
+    'Recent requests, by the edge that sent them.',
+  ),
+  snapshot: about(v.optional(volumeSnapshot), 'The newest copy of the volumes on this machine.'),
+})
 
-export interface CommandResponse {
-  /** 124 if the command took too long. */
-  readonly code: number
-  readonly stdout: string
-  readonly stderr: string
-}
+const amount = v.optional(numberParameter(0, 1e15))
+const word = v.pipe(v.string(), v.excludes('\0'))
+
+export const hostingApi = defineRoutes({
+  machines: {
+    method: 'GET',
+    path: '/v1/machines',
+    summary: 'Lists the machines for hire that fit the query, nearest first, and then some that do not fit.',
+    caller: 'anybody',
+    query: v.object({
+      cpu: amount,
+      memory: about(amount, 'Bytes.'),
+      bandwidth: about(amount, 'Bytes per second.'),
+      price: about(amount, 'The highest price for a month, in INXT.'),
+      country: v.array(v.pipe(v.string(), v.regex(/^[A-Z]{2}$/, 'must have two capital letters'))),
+      near: about(v.optional(v.string()), 'Distances are measured from the edges that store this site.'),
+      limit: about(amount, 'The highest number of machines.'),
+    }),
+    response: v.object({ machines: v.array(machine) }),
+  },
+  application: {
+    method: 'GET',
+    path: '/v1/apps/<name>',
+    summary: 'Returns an application and the state of its machines.',
+    caller: 'anybody',
+    response: v.object({
+      name: v.string(),
+      root: about(v.string(), 'The CID of the published version.'),
+      count: about(wholeNumber, 'The number of machines that should run it at a time.'),
+      machines: about(
+        v.array(
+          v.object({
+            peer: v.string(),
+            edge: v.string(),
+            rttMs: roundTrip,
+            ...instance.entries,
+            state: about(
+              knownWord([...states, 'silent'], 'failing'),
+              '`silent`: the machine does not answer.',
+            ),
+          }),
+        ),
+        'The first machines in this order that can run the application do so.',
+      ),
+    }),
+  },
+  instance: {
+    method: 'GET',
+    path: '/inxt/apps/<name>',
+    summary: 'Returns the state of an application on this machine.',
+    caller: 'anybody',
+    response: instance,
+  },
+  volume: {
+    method: 'GET',
+    path: '/inxt/apps/<name>/volumes/<hash>',
+    summary: 'Returns the encrypted copy of a volume.',
+    caller: 'anybody',
+    response: 'application/octet-stream',
+  },
+  connection: {
+    method: 'GET',
+    path: '/inxt/apps/<name>/connection',
+    summary: 'Opens an encrypted connection into the container of an application.',
+    caller: 'edge',
+    upgrade: 'inxt-app',
+  },
+  command: {
+    method: 'POST',
+    path: '/inxt/apps/<name>/commands',
+    summary: 'Runs a command in a container. The grant names the SHA-256 of the body, and is accepted once.',
+    caller: 'publisher',
+    grant: 'command',
+    rate: { perS: 2, burst: 20 },
+    bytesMax: 64 * 1024,
+    body: v.object({
+      machine: about(word, 'The peer id of this machine.'),
+      service: about(word, 'The empty string selects the first service.'),
+      command: v.pipe(v.array(word), v.minLength(1), v.maxLength(200)),
+    }),
+    response: v.object({
+      code: about(v.pipe(v.number(), v.integer()), 'The exit code. It is 124 if the command took too long.'),
+      stdout: v.string(),
+      stderr: v.string(),
+    }),
+  },
+})
+
+export type MeasuredMachine = Infer<typeof measuredMachine>
+export type VolumeSnapshot = Infer<typeof volumeSnapshot>
+export type AppResponse = Infer<typeof instance>
+export type MachinesResponse = ResponseOf<typeof hostingApi.machines>
+export type ApplicationResponse = ResponseOf<typeof hostingApi.application>
+export type CommandResponse = ResponseOf<typeof hostingApi.command>

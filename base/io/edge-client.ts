@@ -1,8 +1,9 @@
-// Client of the edge's HTTP interface (base/api/edge.ts): JSON both ways; errors come back as Faults with the edge's
-// text.
+// The client of the edge's HTTP API: it sends the request of a row (base/api/route.ts), and checks the response.
 
-import { Fault, type FaultCode, faultCodes } from '../fault.ts'
-import { printableText } from '../text/printable-text.ts'
+import { type JsonRoute, readResponse } from '../api/response.ts'
+import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
+import { Fault } from '../fault.ts'
+import type { InferInput, Schema } from '../schema.ts'
 import { createHttpClient } from './http-client.ts'
 
 export interface EdgeEndpoint {
@@ -10,50 +11,68 @@ export interface EdgeEndpoint {
   readonly httpPort: number
 }
 
-const answerBytesMax = 16 * 1024 * 1024
-
-export interface EdgeRequest {
-  readonly body?: string | Uint8Array
+interface CallOptions {
   readonly authorization?: string
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
 }
 
+type Body<R> = R extends { body: infer Type }
+  ? { readonly body: Type extends Schema ? InferInput<Type> : Uint8Array }
+  : { readonly body?: undefined }
+
+export type EdgeCall<R extends JsonRoute> = Target<R> & Body<R> & CallOptions
+
+/** The argument may be left out if the route needs neither parameters nor a body. */
+type CallArgument<R extends JsonRoute> =
+  CallOptions extends EdgeCall<R> ? [call?: EdgeCall<R>] : [call: EdgeCall<R>]
+
+/** Throws the Fault that the edge sent, `net/unreachable`, or `edge/failed` if the response is invalid. */
+export async function callEdge<R extends JsonRoute>(
+  edge: EdgeEndpoint,
+  route: R,
+  ...[call = {} as EdgeCall<R>]: CallArgument<R>
+): Promise<ResponseOf<R>> {
+  const { authorization, timeoutMs = 10_000, signal } = call
+  const isJson = typeof route.body === 'object'
+  const { status, text } = await send(edge, {
+    method: route.method,
+    target: targetOf(route, call),
+    headers: {
+      ...(authorization !== undefined && { authorization }),
+      ...(isJson && { 'content-type': 'application/json' }),
+    },
+    body: isJson ? JSON.stringify(call.body) : ((call.body as Uint8Array | undefined) ?? ''),
+    timeoutMs,
+    signal,
+  })
+  return readResponse(route, edge.address, status, text)
+}
+
+interface EdgeRequest {
+  readonly method: 'GET' | 'POST'
+  readonly target: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: string | Uint8Array
+  readonly timeoutMs: number
+  readonly signal: AbortSignal | undefined
+}
+
+const responseBytesMax = 16 * 1024 * 1024
+
 /** Idle connections close before the edge would close them, and last from one exchange of load to the next. */
 const client = createHttpClient({ connectionsMax: 32, idleConnectionMs: 10_000 })
 
-/** GET without a body, POST with one. Throws Fault: the edge's own, or net/unreachable. */
-export async function requestEdge<T>(
-  edge: EdgeEndpoint,
-  path: string,
-  request: EdgeRequest = {},
-): Promise<T> {
-  const url = `http://${edge.address}:${edge.httpPort}${path}`
-  const { body, authorization, timeoutMs = 10_000, signal } = request
-  let status: number
-  let answer: unknown
-  try {
-    const response = await client.request(url, {
-      ...(body === undefined ? {} : { method: 'POST', body }),
-      headers: {
-        ...(authorization === undefined ? {} : { authorization }),
-        ...(typeof body === 'string' ? { 'content-type': 'application/json' } : {}),
-      },
-      bytesMax: answerBytesMax,
-      totalMs: timeoutMs,
-      signal,
-    })
-    if (response.body === undefined) throw new Error('the response is too large')
-    status = response.status
-    answer = JSON.parse(response.body.toString('utf8'))
-  } catch (cause) {
-    throw new Fault('net/unreachable', `${url}: ${(cause as Error).message}`, { cause })
-  }
-  if (status === 200) return answer as T
-  const { code, what, hint } = (answer ?? {}) as { code?: string; what?: string; hint?: string }
-  const known =
-    code !== undefined && Object.hasOwn(faultCodes, code) ? (code as FaultCode) : 'publish/refused'
-  throw new Fault(known, `${edge.address}: ${printableText(`${what ?? `status ${status}`}`)}`, {
-    ...(hint !== undefined && { hint: printableText(`${hint}`) }),
+/** The transport of all calls. */
+async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status: number; text: string }> {
+  const { method, target, headers, body, timeoutMs, signal } = request
+  const host = edge.address.includes(':') ? `[${edge.address}]` : edge.address
+  const url = `http://${host}:${edge.httpPort}${target}`
+  const options = { method, headers, body, bytesMax: responseBytesMax, totalMs: timeoutMs, signal }
+  const response = await client.request(url, options).catch((cause: Error) => {
+    throw new Fault('net/unreachable', `${url}: ${cause.message}`, { cause })
   })
+  if (response.body === undefined)
+    throw new Fault('edge/failed', `${url}: the response has more than ${responseBytesMax} bytes`)
+  return { status: response.status, text: response.body.toString('utf8') }
 }

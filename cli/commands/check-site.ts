@@ -1,8 +1,8 @@
 // `inxt doctor NAME`: checks a name and its site as readers meet them: on chain, in the DNS of each edge, and by HTTP.
 
-import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
@@ -73,7 +73,7 @@ async function storageResult(
   root: string,
   site: string,
 ): Promise<CheckResult> {
-  const { holders } = await requestEdge<HoldersResponse>(edge!, `${holdersPath}/${root}`).catch(error => {
+  const { holders } = await callEdge(edge!, edgeApi.holders, { params: { cid: root } }).catch(error => {
     if (isFault(error)) return { holders: [] }
     throw error
   })

@@ -7,12 +7,12 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
-import { registryPath, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { changeBlocksOf, listClaims } from '../../client/registry-from-edges.ts'
 import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
@@ -74,20 +74,17 @@ describe('an endpoint with narrow ranges', () => {
       file: registryFile,
     })
     const server = createServer(async ({ url = '' }, response) => {
-      if (url.endsWith(statusPath))
+      if (url.endsWith(edgeApi.status.path))
         return response.end(JSON.stringify({ names: follower.registry.nameCount() }))
-      if (url.endsWith(registryPath)) {
-        const answer = await routes[`GET ${registryPath}`]!.answer({ client: '127.0.0.1' } as RouteRequest)
-        assert('stream' in answer)
-        const bytes = await buffer(answer.stream)
+      if (url.endsWith(edgeApi.registry.path)) {
+        const bytes = await buffer((await callRoute(routes, edgeApi.registry)) as AsyncIterable<Uint8Array>)
         return void response.end(url.startsWith('/false/') ? withOtherOwner(bytes) : bytes)
       }
       const [, , what, name] = url.split('/')
-      const [pattern, params] =
-        what === 'names' ? ['names/<label>/changes', { label: name }] : ['domains/<domain>', { domain: name }]
-      const request = { params, client: '127.0.0.1' } as unknown as RouteRequest
-      const answer = await routes[`GET /inxt/${pattern}`]!.answer(request)
-      return void response.end(JSON.stringify('json' in answer && answer.json))
+      const route = what === 'names' ? edgeApi.nameChanges : edgeApi.domainClaims
+      return void response.end(
+        JSON.stringify(await callRoute(routes, route, { params: { label: name!, domain: name! } })),
+      )
     })
     await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
     stack.defer(() => void server.close())

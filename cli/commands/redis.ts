@@ -1,8 +1,8 @@
 // `inxt redis`: the addresses under which programs use the values of a site by the Redis protocol.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { encodePassword, passwordText } from '../../services/cache/redis-password.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
@@ -20,7 +20,7 @@ export async function redis(
   const name = await siteLabel(typed)
   const { edges, suffix } = await findEdges(options)
   const reports = await Promise.all(
-    edges.map(edge => requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: 3000 }).catch(() => undefined)),
+    edges.map(edge => callEdge(edge, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)),
   )
   const ports = reports.flatMap(status => (status?.redisPort ? [{ ...status, port: status.redisPort }] : []))
   if (ports.length === 0) {

@@ -2,10 +2,11 @@
 
 import { text } from 'node:stream/consumers'
 import { parseEnv } from 'node:util'
-import { type SecretListResponse, secretsPath } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
@@ -97,7 +98,7 @@ export async function secretList(typed: string | undefined, options: SecretOptio
     signature: await (await chain.openWallet()).sign(grantText(terms)),
   })
   const { secrets } = await firstAnswer(edges, edge =>
-    requestEdge<SecretListResponse>(edge, `${secretsPath}/${name}`, { authorization, timeoutMs }),
+    callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
   )
   if (options.json) return printJson({ name, secrets })
   const terminal = createTerminal()
@@ -137,7 +138,11 @@ async function change(
     const message = utf8(JSON.stringify({ ...secret, signature }))
     await firstAnswer(admitted.edges, ({ peerKey, addresses, httpPort }) => {
       const body = sealBox(message, fromHex(peerKey)!, secretsPurpose)
-      return requestEdge({ address: addresses[0]!, httpPort }, `${secretsPath}/${name}`, { body, timeoutMs })
+      return callEdge({ address: addresses[0]!, httpPort }, publisherApi.setSecret, {
+        params: { name },
+        body,
+        timeoutMs,
+      })
     })
   }
   return admitted
@@ -153,7 +158,7 @@ async function firstAnswer<Edge, Answer>(
     try {
       return await ask(edge)
     } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
+      if (!isEdgeFailure(error)) throw error
       last = error
     }
   }

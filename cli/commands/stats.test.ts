@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers'
-import type { UsageResponse } from '../../base/api/edge.ts'
+import * as v from 'valibot'
+import type { UsageResponse } from '../../base/api/publisher.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -12,6 +14,7 @@ import { createUsageRoute } from '../../daemon/http/usage-route.ts'
 import type { Content, Routes } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
+import { serve } from '../../edge/serve-route.ts'
 
 const now = Date.UTC(2026, 11, 23, 12)
 const owner = Wallet.createRandom()
@@ -48,7 +51,7 @@ const honest: Routes = createUsageRoute(
 )
 
 function lying(answer: unknown): Routes {
-  return { 'GET /inxt/usage/<name>': { bytesMax: 0, answer: async () => ({ status: 200, json: answer }) } }
+  return serve({ ...publisherApi.usage, caller: 'anybody', response: v.unknown() }, () => answer)
 }
 
 const lie = (unit: string, amount: unknown, day = '2026-12-23'): UsageResponse =>
@@ -96,7 +99,7 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   )
   assert.deepEqual(services, [{ service: 'functions', unit: 'cpu-ms', amount: 6 }])
   assert.equal(missingEdges.length, liars.length + 1)
-  for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible/)
+  for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })
   await assert.rejects(refused, error => isFault(error, 'publish/refused'))
 })

@@ -1,8 +1,9 @@
 // `inxt why`: which edges DNS names for a client, and why not others.
 
-import { type WhyResponse, whyPath } from '../../base/api/edge.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { edgeByOption } from '../edge-option.ts'
@@ -39,12 +40,12 @@ async function ask(
   name: string,
   client: string | undefined,
 ): Promise<{ edge: NetworkEdge; answer: WhyResponse }> {
-  const query = new URLSearchParams({ name, ...(client !== undefined && { client }) })
+  const query = { name, client }
   for (const edge of edges) {
     try {
-      return { edge, answer: await requestEdge<WhyResponse>(edge, `${whyPath}?${query}`, { timeoutMs }) }
+      return { edge, answer: await callEdge(edge, edgeApi.why, { query, timeoutMs }) }
     } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
+      if (!isEdgeFailure(error)) throw error
     }
   }
   throw new Fault('net/unreachable', `none of the ${edges.length} edges answers`, {
@@ -52,7 +53,7 @@ async function ask(
   })
 }
 
-const sources = {
+const sources: Readonly<Record<string, string>> = {
   map: 'The operator of the edge assigned this network to certain edges.',
   measurements: 'Edges measured the round trip to this network.',
   'distance from this edge':
@@ -65,7 +66,7 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
     `\n  Edge ${edge.number} (${edge.address}) answers clients in ${client} that ask for ${name}:`,
   )
   terminal.line(`  ${addresses.length === 0 ? terminal.paint('yellow', 'no address') : addresses.join(', ')}`)
-  terminal.line(`\n  ${sources[source]}\n`)
+  terminal.line(`\n  ${sources[source] ?? source}\n`)
   const hasEvidence = candidates.some(({ reputation }) => reputation.evidence.length > 0)
   const distance = source === 'distance from this edge' ? 'from this edge' : 'from the client'
   terminal.table(

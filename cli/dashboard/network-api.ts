@@ -1,7 +1,7 @@
 // Answers of the dashboard about edges, sites and domains, which need no sign-in.
 
-import { type HoldersResponse, holdersPath, type WhyResponse, whyPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkOverview } from '../../client/dashboard/edge-summaries.ts'
 import {
   type DomainOverview,
@@ -43,7 +43,7 @@ export class NetworkAnswers {
 
   async why(parameters: URLSearchParams): Promise<WhyResponse> {
     const [edge] = await liveEdges(await this.#findNetwork())
-    return requestEdge<WhyResponse>(edge!, `${whyPath}?${parameters}`)
+    return callEdge(edge!, edgeApi.why, { query: Object.fromEntries(parameters) })
   }
 
   async site(typed: string): Promise<SiteOverview> {
@@ -58,7 +58,7 @@ export class NetworkAnswers {
     const live = versions[0]?.cid
     if (!live) return { name, versions, previews, holders: [] }
     const [edge] = await liveEdges(network)
-    const { holders } = await requestEdge<HoldersResponse>(edge!, `${holdersPath}/${live}`)
+    const { holders } = await callEdge(edge!, edgeApi.holders, { params: { cid: live } })
     return { name, versions, previews, holders: holders.map(({ address }) => address) }
   }
 

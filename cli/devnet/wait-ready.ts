@@ -1,9 +1,9 @@
 // A devnet is ready when every edge knows every other edge, because DNS answers then name all of them.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 
 const deadlineMs = 20_000
@@ -15,7 +15,7 @@ export async function awaitMembership(edges: readonly NetworkEdge[]): Promise<vo
   let incomplete: NetworkEdge[] = []
   do {
     const statuses = await Promise.all(
-      edges.map(edge => requestEdge<EdgeStatus>(edge, statusPath).catch(() => undefined)),
+      edges.map(edge => callEdge(edge, edgeApi.status).catch(() => undefined)),
     )
     incomplete = edges.filter((_, i) => (statuses[i]?.serving.length ?? 0) < edges.length)
     if (incomplete.length === 0) return

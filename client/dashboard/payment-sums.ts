@@ -3,7 +3,7 @@
 //
 // Amounts are INXT wei as decimal text, days are in UTC.
 
-import { usageReportsPath } from '../../base/api/edge.ts'
+import { paymentApi } from '../../base/api/payments.ts'
 import { Fault } from '../../base/fault.ts'
 import { availabilityPeriods, availableEdges } from '../../registry-contract/payments/bonus.ts'
 import { type Earning, votingNetwork } from '../../registry-contract/payments/calculate-earnings.ts'
@@ -161,7 +161,7 @@ export function receiptsOf(
       amount: group.reduce((all, part) => all + part.use.amount, 0),
       wei: `${sum(group.map(part => part.use.cost))}`,
       isConfirmed: group.every(({ isConfirmed }) => isConfirmed),
-      url: edge === undefined ? '' : `http://${host}:${edge.httpPort}${usageReportsPath}?${span}`,
+      url: edge === undefined ? '' : `http://${host}:${edge.httpPort}${paymentApi.reports.path}?${span}`,
     }
   })
 }

@@ -3,29 +3,31 @@
 // Every page may request public data from edges. The rest comes from an endpoint of the chain. Signatures of reports
 // are not checked here: `inxt earnings verify` does that.
 
-import {
-  type EdgeStatus,
-  type EdgesResponse,
-  edgesPath,
-  type RegisteredEdge,
-  statusPath,
-  type UsageReportsResponse,
-  usageReportsPath,
-  type WhyResponse,
-  whyPath,
-} from '../../base/api/edge.ts'
+import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
+import type { UsageReportsResponse } from '../../base/api/payments.ts'
+import { paymentApi } from '../../base/api/payments.ts'
+import type { JsonRoute } from '../../base/api/response.ts'
+import { readResponse } from '../../base/api/response.ts'
+import type { ResponseOf, Target } from '../../base/api/route.ts'
+import { targetOf } from '../../base/api/route.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readPaymentsTo } from '../../registry-contract/payments/io/read-payments.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import { PaymentOverviews, type PaymentSources } from './payment-overviews.ts'
 
+export interface PageResponse {
+  readonly status: number
+  readonly text: string
+}
+
 export interface PublicSources {
   readonly suffix: string
   readonly addresses: Addresses
-  /** GET from an edge: any one that answers, or a certain one if this page can reach it. */
-  readonly askAny: <Answer>(path: string) => Promise<Answer>
-  readonly askEdge?: (<Answer>(edge: RegisteredEdge, path: string) => Promise<Answer>) | undefined
+  /** Sends a GET request to any edge that answers. */
+  readonly askAny: (target: string) => Promise<PageResponse>
+  /** It is undefined if this page cannot reach other edges. */
+  readonly askEdge?: ((edge: RegisteredEdge, target: string) => Promise<PageResponse>) | undefined
   readonly rpc: PaymentSources['rpc']
 }
 
@@ -47,13 +49,17 @@ export class PublicNetwork {
   }
 
   async edges(): Promise<NetworkOverview> {
-    const { suffix, askAny, askEdge } = this.#sources
-    const [status, registered] = await Promise.all([askAny<EdgeStatus>(statusPath), this.#registered()])
+    const { suffix, askEdge } = this.#sources
+    const [status, registered] = await Promise.all([this.#ask(edgeApi.status, {}), this.#registered()])
     const reports = await Promise.all(
       registered.map(async (edge, i) => {
         const { httpPort, httpsPort } = edge
         const own = edge.addresses[0] === status.address ? status : undefined
-        const answer = own ?? (await askEdge?.<EdgeStatus>(edge, statusPath).catch(() => undefined))
+        const answer =
+          own ??
+          (await askEdge?.(edge, edgeApi.status.path)
+            .then(({ status, text }) => readResponse(edgeApi.status, 'the edge', status, text))
+            .catch(() => undefined))
         return { edge: { number: i + 1, address: edge.addresses[0]!, httpPort, httpsPort }, status: answer }
       }),
     )
@@ -62,12 +68,17 @@ export class PublicNetwork {
     return { suffix, edges: overview.edges.map(edge => ({ ...edge, isUnread: edge.report === undefined })) }
   }
 
-  why(query: string): Promise<WhyResponse> {
-    return this.#sources.askAny<WhyResponse>(`${whyPath}?${query}`)
+  why(query: URLSearchParams): Promise<WhyResponse> {
+    return this.#ask(edgeApi.why, { query: Object.fromEntries(query) })
+  }
+
+  async #ask<R extends JsonRoute>(route: R, target: Target<R>): Promise<ResponseOf<R>> {
+    const { status, text } = await this.#sources.askAny(targetOf(route, target))
+    return readResponse(route, 'the edge', status, text)
   }
 
   async #registered(): Promise<readonly RegisteredEdge[]> {
-    const { edges } = await this.#sources.askAny<EdgesResponse>(edgesPath)
+    const { edges } = await this.#ask(edgeApi.edges, {})
     return edges
       .filter(({ addresses }) => addresses.length > 0)
       .sort((a, b) => a.addresses[0]!.localeCompare(b.addresses[0]!, 'en', { numeric: true }))
@@ -76,8 +87,9 @@ export class PublicNetwork {
   async #reports(from: number, until: number): Promise<Map<number, UsageReport[]>> {
     const all: UsageReport[] = []
     for (let next: number | null = from; next !== null; ) {
-      const path: string = `${usageReportsPath}?from=${next}&until=${until}`
-      const answer: UsageReportsResponse = await this.#sources.askAny(path)
+      const answer: UsageReportsResponse = await this.#ask(paymentApi.reports, {
+        query: { from: next, until },
+      })
       all.push(...(answer.reports as UsageReport[]))
       next = answer.next !== null && answer.next > next ? answer.next : null
     }

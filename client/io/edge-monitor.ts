@@ -3,9 +3,9 @@
 // An edge counts as failed when its port refuses connections twice in a row, or when it has not answered for ten
 // seconds. A failed edge stays out until the publication ends.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface EdgeMonitor extends Disposable {
@@ -52,7 +52,7 @@ async function untilFailure(
     await delay(intervalMs, ended)
     try {
       const request = { timeoutMs: silenceMaxMs / 2, signal: ended }
-      const { content } = await requestEdge<EdgeStatus>(edge, statusPath, request)
+      const { content } = await callEdge(edge, edgeApi.status, request)
       onStored(content.bytes)
       answeredAt = performance.now()
       refusals = 0

@@ -1,9 +1,9 @@
 // What an edge earned and was not paid yet: one voucher for each group of accounts that have the same approvers.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { type VoucherResponse, vouchersPath } from '../../base/api/edge.ts'
+import { paymentApi } from '../../base/api/payments.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import {
   type Earning,
@@ -157,7 +157,7 @@ export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Cla
   const from = historyStart(voucher.start, unpaid.periodS)
   const reports = [...unpaid.reports.values()].flat().filter(({ start }) => start >= from)
   const bills = voucher.bills.map(({ payer, amount }) => ({ payer, amount: `${amount}` }))
-  const body = JSON.stringify({ peerKey: unpaid.peerKey, voucher: { ...voucher, bills } })
+  const body = { peerKey: unpaid.peerKey, voucher: { ...voucher, bills } }
   let refusal: unknown
   const ask = async (key: string): Promise<string | undefined> => {
     const edge = edges.find(({ operatorKey }) => operatorKey === key)
@@ -165,7 +165,7 @@ export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Cla
     if (edge === undefined || address === undefined || edge.peerKey === unpaid.peerKey) return undefined
     const endpoint = { address, httpPort: edge.httpPort }
     const approve = async (): Promise<string | undefined> => {
-      const { signature } = await requestEdge<VoucherResponse>(endpoint, vouchersPath, { body })
+      const { signature } = await callEdge(endpoint, paymentApi.voucher, { body })
       return signerOf(digest, signature) === key ? signature : undefined
     }
     try {

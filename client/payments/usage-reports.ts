@@ -1,8 +1,10 @@
 // The usage reports of a network, from its edges. Each edge stores those of all others.
 
-import { type UsageReportsResponse, usageReportsPath } from '../../base/api/edge.ts'
+import * as v from 'valibot'
+import type { UsageReportsResponse } from '../../base/api/payments.ts'
+import { paymentApi, reportKey } from '../../base/api/payments.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import {
   createEarnings,
   type Earning,
@@ -56,8 +58,7 @@ export async function fetchReports(
   }
   const reports = new Map<string, UsageReport>()
   for (const value of received.flat()) {
-    const { start, peerKey } = (value ?? {}) as Partial<UsageReport>
-    if (reports.has(`${start} ${peerKey}`)) continue
+    if (v.is(reportKey, value) && reports.has(`${value.start} ${value.peerKey}`)) continue
     const report = validReport(value)
     if (report !== undefined) reports.set(`${report.start} ${report.peerKey}`, report)
   }
@@ -67,8 +68,9 @@ export async function fetchReports(
 async function reportsOf(edge: EdgeEndpoint, from: number, until: number): Promise<unknown[]> {
   const all: unknown[] = []
   for (let next: number | null = from; next !== null; ) {
-    const path = `${usageReportsPath}?from=${next}&until=${until}`
-    const answer: UsageReportsResponse = await requestEdge(edge, path)
+    const answer: UsageReportsResponse = await callEdge(edge, paymentApi.reports, {
+      query: { from: next, until },
+    })
     all.push(...answer.reports)
     next = answer.next !== null && answer.next > next ? answer.next : null
   }
@@ -87,7 +89,7 @@ function validReport(value: unknown): UsageReport | undefined {
 /** Gives an edge the reports that it may lack. */
 export async function sendReports(edge: EdgeEndpoint, reports: readonly UsageReport[]): Promise<void> {
   for (let i = 0; i < reports.length; i += sentMax) {
-    const body = JSON.stringify({ reports: reports.slice(i, i + sentMax) })
-    await requestEdge(edge, usageReportsPath, { body })
+    const body = { reports: reports.slice(i, i + sentMax) }
+    await callEdge(edge, paymentApi.sendReports, { body })
   }
 }

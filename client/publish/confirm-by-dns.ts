@@ -1,10 +1,10 @@
 // Confirms a publication: queries each live edge over DNS until its answer contains the new root.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import type { EdgeMonitor } from '../io/edge-monitor.ts'
@@ -92,7 +92,7 @@ export function awaitBlock(
 ): Promise<Resolution[]> {
   const hasSeen = async (edge: NetworkEdge): Promise<boolean> => {
     try {
-      const { chain } = await requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: 1000 })
+      const { chain } = await callEdge(edge, edgeApi.status, { timeoutMs: 1000 })
       return chain.height >= blockNumber
     } catch (error) {
       if (isFault(error)) return false

@@ -1,8 +1,8 @@
 // Publishes a folder under an address of its own, `<cid>.ipfs.<suffix>`. The site of the name stays as it is.
 
-import { type PreviewResponse, previewPath } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { type FolderRequest, type FolderSummary, withStoredFolder } from './hash-and-upload.ts'
 import { type Session, siteUrls } from './publication-session.ts'
@@ -40,8 +40,8 @@ function announce(
     const expiries = new Map<NetworkEdge, number>()
     const announceTo = async (edge: NetworkEdge): Promise<void> => {
       try {
-        const request = { body: '{}', authorization, signal: monitor.signalOf(edge) }
-        const ask = () => requestEdge<PreviewResponse>(edge, previewPath, request)
+        const request = { authorization, signal: monitor.signalOf(edge) }
+        const ask = () => callEdge(edge, publisherApi.preview, request)
         expiries.set(edge, (await whenRegistered(ask)).expiresAt)
       } catch (error) {
         if (!isFault(error)) throw error

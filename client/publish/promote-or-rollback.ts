@@ -4,9 +4,9 @@
 // it is uploaded again from the folder that the caller names.
 
 import type { CID } from 'multiformats/cid'
-import { completePath } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
@@ -66,8 +66,7 @@ async function ensureStored(session: Session, request: SwitchRequest, cid: CID):
   for (const edge of monitor.live().slice(0, edgesAsked)) {
     try {
       await steps.step(`${edge.address} stores all of ${root}`, () =>
-        requestEdge(edge, completePath, {
-          body: '{}',
+        callEdge(edge, publisherApi.complete, {
           authorization: grant,
           timeoutMs: fetchTimeoutMs,
           signal: monitor.signalOf(edge),

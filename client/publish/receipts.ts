@@ -2,11 +2,13 @@
 // later.
 
 import { createPublicKey, verify } from 'node:crypto'
-import { receiptsPath } from '../../base/api/edge.ts'
+import * as v from 'valibot'
+import type { Receipt } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
-import { type Receipt, receiptText } from '../../base/publication-receipt.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { receiptText } from '../../base/publication-receipt.ts'
 import { blockHash } from '../../registry-contract/io/name-history.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { listEdges } from '../registry-from-edges.ts'
@@ -29,7 +31,7 @@ export async function collectReceipts(
 ): Promise<Receipts> {
   const asked = edges.map(async edge => {
     try {
-      const receipt = await requestEdge<Receipt>(edge, `${receiptsPath}/${name}`, { timeoutMs })
+      const receipt = await callEdge(edge, edgeApi.receipt, { params: { name }, timeoutMs })
       return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
     } catch (error) {
       if (!isFault(error)) throw error
@@ -85,24 +87,15 @@ export async function checkReceipts(
   return Promise.all(receipts.map(async receipt => ({ receipt, problem: await problemOf(receipt) })))
 }
 
+const receiptFile = v.object({
+  version: v.literal(1),
+  receipts: v.pipe(v.array(edgeApi.receipt.response), v.minLength(1)),
+})
+
 /** The receipts of a file that `inxt publish` wrote. Fault state/broken. */
 export function parseReceipts(json: unknown, file: string): readonly Receipt[] {
-  const { version, receipts } = (json ?? {}) as { version?: unknown; receipts?: unknown }
-  if (version === 1 && Array.isArray(receipts) && receipts.length > 0 && receipts.every(isReceipt))
-    return receipts
+  if (v.is(receiptFile, json)) return json.receipts
   throw new Fault('state/broken', `${file} contains no receipts`, {
     hint: 'Name a file that `inxt publish` wrote.',
   })
-}
-
-function isReceipt(value: unknown): value is Receipt {
-  const { chainId, host, root, sequence, block, storesAll, signedAt, peerKey, signature } = (value ??
-    {}) as Partial<Receipt>
-  const texts = [host, root, block?.hash, peerKey, signature]
-  const numbers = [chainId, sequence, block?.number, signedAt]
-  return (
-    texts.every(text => typeof text === 'string') &&
-    numbers.every(number => Number.isSafeInteger(number)) &&
-    typeof storesAll === 'boolean'
-  )
 }

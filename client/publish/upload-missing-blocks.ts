@@ -3,18 +3,12 @@
 // Blocks that the edge has (from another version, another site or an interrupted upload) are not sent. If the edge
 // fails before others store the site, the next edge gets the blocks that it lacks.
 
-import {
-  blocksPath,
-  completePath,
-  type EdgeStatus,
-  type HoldersResponse,
-  holdersPath,
-  missingPath,
-  statusPath,
-} from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, type FaultCode, isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -46,8 +40,6 @@ export const tryNextCodes: ReadonlySet<FaultCode> = new Set([
   'store/full',
   'content/missing',
 ])
-/** CIDs per request: 60 bytes each, 300 kB together. */
-const cidsMax = 5000
 /** Bytes per CAR stream: large compared with a round trip, and small enough to be sent again. */
 const streamBytes = 4 * 1024 * 1024
 /** Edges that must store a complete site before its name points to it. */
@@ -118,13 +110,13 @@ async function uploadMissing(
       : `uploaded ${missing.size} block${missing.size === 1 ? '' : 's'}`
   await steps.bar(title, bytes, async advance => {
     await sendBlocks(edge, request, missing, { signal, advance })
-    await requestEdge(edge, completePath, { body: '{}', authorization, timeoutMs: uploadTimeoutMs, signal })
+    await callEdge(edge, publisherApi.complete, { authorization, timeoutMs: uploadTimeoutMs, signal })
   })
   return missing.size
 }
 
 async function stores(edge: NetworkEdge, root: string, signal: AbortSignal): Promise<boolean> {
-  const { content } = await requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: 10_000, signal })
+  const { content } = await callEdge(edge, edgeApi.status, { timeoutMs: 10_000, signal })
   return content.holds.includes(root)
 }
 
@@ -135,10 +127,10 @@ async function missingAt(
   signal: AbortSignal,
 ): Promise<Set<string>> {
   const missing = new Set<string>()
-  for (let i = 0; i < cids.length; i += cidsMax) {
-    const body = JSON.stringify({ cids: cids.slice(i, i + cidsMax) })
+  for (let i = 0; i < cids.length; i += askedCidsMax) {
+    const body = { cids: cids.slice(i, i + askedCidsMax) }
     const request = { body, authorization, signal, timeoutMs: 60_000 }
-    const answer = await whenRegistered(() => requestEdge<{ missing: string[] }>(edge, missingPath, request))
+    const answer = await whenRegistered(() => callEdge(edge, publisherApi.missing, request))
     for (const cid of answer.missing) if (blocks.has(cid)) missing.add(cid)
   }
   return missing
@@ -171,7 +163,7 @@ async function sendBlocks(
     const parts: Uint8Array[] = []
     for await (const part of writeCar([imported.root], blocks)) parts.push(part)
     const body = Buffer.concat(parts)
-    await requestEdge(edge, blocksPath, { body, authorization, timeoutMs: uploadTimeoutMs, signal })
+    await callEdge(edge, publisherApi.blocks, { body, authorization, timeoutMs: uploadTimeoutMs, signal })
     advance(bytes)
   }
   const flush = async (): Promise<void> => {
@@ -229,11 +221,11 @@ async function liveHolders(source: NetworkEdge, root: string, monitor: EdgeMonit
   const live = monitor.live()
   for (const edge of [source, ...live.filter(edge => edge !== source)]) {
     try {
-      const request = { timeoutMs: 3000, signal: monitor.signalOf(edge) }
-      const { holders } = await requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`, request)
+      const request = { params: { cid: root }, timeoutMs: 3000, signal: monitor.signalOf(edge) }
+      const { holders } = await callEdge(edge, edgeApi.holders, request)
       return holders.map(({ address }) => address).filter(address => !monitor.hasFailed(address))
     } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
+      if (!isEdgeFailure(error)) throw error
     }
   }
   return []

@@ -3,8 +3,8 @@
 // The list comes from the chain alone, because a single edge could invent addresses. Proximity is only a preference,
 // so it comes from the edges, which know their round trips.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { createMeter } from '../../base/meter.ts'
 import { followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -29,7 +29,7 @@ export async function registeredEdges(
 ): Promise<ListedAddress[]> {
   const listed = await readRegistry(endpoints, addresses)
   const statuses = await Promise.allSettled(
-    live.map(edge => requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: 3000 })),
+    live.map(edge => callEdge(edge, edgeApi.status, { timeoutMs: 3000 })),
   )
   const places = new Map(listed.map(({ ipv4 }, place) => [ipv4, place]))
   const near = new Map<number, number[]>()

@@ -8,8 +8,6 @@ import type { Block } from './block.ts'
 import { writeCar } from './car.ts'
 import { joinSmall } from './export-car.ts'
 
-/** Blocks in one list: 16 kB of CIDs. */
-export const listedMax = 256
 /** The last block may exceed it. */
 export const listBytesMax = 4 * 1024 * 1024
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
-import { listedBlocksPath } from '../../base/api/edge.ts'
+import { listedMax, peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
-import { exportBlocks, listedMax } from '../dag/block-batch-car.ts'
+import { exportBlocks } from '../dag/block-batch-car.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import { buildFixture, collect, type Fixture, noise } from '../dag/testing-dags.ts'
 import { blocksFrom, closeProviders, listenAsProvider } from '../io/testing-providers.ts'
@@ -25,7 +25,7 @@ async function startProvider(
   const find = async (cid: string): Promise<Uint8Array | undefined> =>
     lacks.has(cid) ? undefined : site.blocks.get(cid)?.bytes
   const provider = await listenAsProvider(async (request, response) => {
-    if (request.url === listedBlocksPath) {
+    if (request.url === peerApi.blocks.path) {
       const { cids } = JSON.parse(`${Buffer.from(await collect(request))}`) as { cids: string[] }
       requests.batches.push(cids)
       const [first, ...others] = cids.map(parseCid)

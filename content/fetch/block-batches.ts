@@ -6,8 +6,8 @@
 // arrive fetches it alone, with all providers and retries.
 
 import type { CID } from 'multiformats/cid'
+import { listedMax } from '../../base/api/peers.ts'
 import type { Block } from '../dag/block.ts'
-import { listedMax } from '../dag/block-batch-car.ts'
 import { formatCid } from '../dag/cid.ts'
 
 export interface BlockBatches<Delivered extends Block> {

@@ -3,7 +3,7 @@
 // A stream is an optimisation: it ends early if the provider fails, and every block can also be requested alone.
 
 import type { CID } from 'multiformats/cid'
-import { listedBlocksPath } from '../../base/api/edge.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax } from '../dag/block.ts'
@@ -123,7 +123,7 @@ export function createCarStreams(options: CarStreamsOptions): CarStreams {
     const late = new AbortController()
     const cancel = clock.after(batchMsMax, () => late.abort(new Error('the batch takes too long')))
     const request = {
-      target: listedBlocksPath,
+      target: peerApi.blocks.path,
       accept: 'application/vnd.ipld.car',
       body: JSON.stringify({ cids: cids.map(formatCid) }),
       bytesMax: batchBytesMax,

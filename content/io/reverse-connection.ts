@@ -1,6 +1,7 @@
 // Supplies blocks to another edge over a connection that this edge opens (fetch/reverse-connections.ts).
 
 import type { Duplex } from 'node:stream'
+import { peerApi } from '../../base/api/peers.ts'
 import { http } from '../../base/io/node-http.ts'
 import { decodeFrames, encodeFrame, frameKinds } from '../fetch/reverse-connection-frames.ts'
 
@@ -14,7 +15,6 @@ export interface ReverseConnectionOptions {
   readonly read: (cid: string) => Promise<Uint8Array | undefined>
 }
 
-export const supplyProtocol = 'inxt-supply'
 const connectMs = 5_000
 /** The list is sent again, which also keeps the entry of the connection in the router's table. */
 const listedEveryMs = 30_000
@@ -50,7 +50,7 @@ export async function serveOverOwnConnection(
 }
 
 function connect({ host, port, path }: ReverseConnectionOptions, signal: AbortSignal): Promise<Duplex> {
-  const headers = { connection: 'upgrade', upgrade: supplyProtocol }
+  const headers = { connection: 'upgrade', upgrade: peerApi.supply.upgrade }
   const request = http.request({ host, port, path, headers, signal, timeout: connectMs, agent: false })
   return new Promise((resolve, reject) => {
     request.once('upgrade', (_, socket, head) => {

@@ -7,10 +7,10 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { certificatesPath } from '../../base/api/edge.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { createSession, type Session } from '../../edge/acme/acme-session.ts'
@@ -26,7 +26,7 @@ import type { EncryptedFiles } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
-import type { CertificateSharing, SealedCertificate } from './certificate-sharing.ts'
+import type { CertificateSharing } from './certificate-sharing.ts'
 
 /** Number of edges that are tried. The first one that is reachable orders. */
 const orderersMax = 3
@@ -233,9 +233,8 @@ export class CertificateIssuer {
   async #fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
     const { sharing } = this.#options
     const request = sharing.createRequest(host, edge.peer)
-    const path = `${certificatesPath}/${host}?for=${request}`
-    const options = { timeoutMs: shareTimeoutMs }
-    const response = await requestEdge<Partial<SealedCertificate> | null>(edge, path, options)
+    const call = { params: { host }, query: { for: request }, timeoutMs: shareTimeoutMs }
+    const response = await callEdge(edge, peerApi.certificate, call)
     const text = fromUtf8(sharing.openResponse(host, edge.peer, request, response))
     try {
       return requireCurrent(this.#parse(host, JSON.parse(text ?? '')))

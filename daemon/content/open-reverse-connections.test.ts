@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { supplyPath } from '../../base/api/edge.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { blockOf } from '../../content/dag/block.ts'
@@ -22,7 +22,7 @@ test('blocks arrive over a connection that the supplier opened', async () => {
   const suppliers = createReverseConnections()
   const { port } = await start(ingressOf({ ownHosts: [address], routes: reverseConnectionRoute(suppliers) }))
   const home = new AbortController()
-  const place = { host: address, port, path: supplyPath, roots: () => [root] }
+  const place = { host: address, port, path: peerApi.supply.path, roots: () => [root] }
   const read = async (cid: string) => blocks.find(block => formatCid(block.cid) === cid)?.bytes
   const supplying = serveOverOwnConnection({ ...place, read }, home.signal)
   const providers = suppliers.withSuppliers({ find: async () => [], responsible: () => [] })
@@ -44,7 +44,7 @@ test('blocks arrive over a connection that the supplier opened', async () => {
   await eventually('the supplier is forgotten', async () => (await providers.find(root)).length === 0)
   await assert.rejects(get(blocks[0]!.cid), error => isFault(error, 'net/unreachable'))
   assert.match(
-    await raw(port, `GET ${supplyPath} HTTP/1.1\r\nHost: ${address}\r\nConnection: close\r\n\r\n`),
+    await raw(port, `GET ${peerApi.supply.path} HTTP/1.1\r\nHost: ${address}\r\nConnection: close\r\n\r\n`),
     /^HTTP\/1.1 426/,
   )
 })

@@ -1,29 +1,21 @@
 // An edge that others cannot reach, such as one behind a home router that forwards no ports, supplies the blocks of its
 // sites over connections that it opens to the nearest edges.
 
-import { supplyPath } from '../../base/api/edge.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { ReverseConnections } from '../../content/fetch/reverse-connections.ts'
-import { serveOverOwnConnection, supplyProtocol } from '../../content/io/reverse-connection.ts'
+import { serveOverOwnConnection } from '../../content/io/reverse-connection.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { ContentPart } from './content.ts'
 
 /** For edges that supply blocks to this one. */
 export function reverseConnectionRoute(suppliers: Pick<ReverseConnections, 'connect'>): Routes {
-  return {
-    [`GET ${supplyPath}`]: {
-      bytesMax: 0,
-      answer: async ({ client }) => ({
-        status: 101,
-        protocol: supplyProtocol,
-        tunnel: suppliers.connect(client),
-      }),
-    },
-  }
+  return serve(peerApi.supply, ({ client }) => suppliers.connect(client))
 }
 
 const checkMs = 10_000
@@ -48,7 +40,7 @@ export function openReverseConnections(
       {
         host,
         port,
-        path: supplyPath,
+        path: peerApi.supply.path,
         roots: () => pinnedSites.roots().complete.map(formatCid),
         read: async cid => {
           const block = await blocks.local(parseCid(cid))

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { utf8 } from '../../base/bytes.ts'
+import { listedMax, peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Block, blockOf } from '../../content/dag/block.ts'
-import { listBytesMax, listedMax } from '../../content/dag/block-batch-car.ts'
+import { listBytesMax } from '../../content/dag/block-batch-car.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, rawCodec } from '../../content/dag/cid.ts'
-import { noise, once } from '../../content/dag/testing-dags.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { noise } from '../../content/dag/testing-dags.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 
 const bounds = { blocksMax: 1000, bytesMax: 100_000_000 }
@@ -15,10 +15,9 @@ const bounds = { blocksMax: 1000, bytesMax: 100_000_000 }
 /** Returns the CIDs of the answer. */
 async function request(stored: readonly Block[], body: string): Promise<string[]> {
   const bytesOf = new Map(stored.map(({ cid, bytes }) => [formatCid(cid), bytes]))
-  const { answer } = listedBlocksRoute({ local: async cid => bytesOf.get(formatCid(cid)) })
-  const result = await answer({ body: once(utf8(body)) } as unknown as RouteRequest)
-  assert.ok('stream' in result)
-  const { blocks } = await readCar(result.stream, bounds)
+  const routes = listedBlocksRoute({ local: async cid => bytesOf.get(formatCid(cid)) })
+  const stream = (await callRoute(routes, peerApi.blocks, { body })) as AsyncIterable<Uint8Array>
+  const { blocks } = await readCar(stream, bounds)
   const cids: string[] = []
   for await (const { cid } of blocks) cids.push(formatCid(cid))
   return cids

@@ -1,11 +1,21 @@
 // Checks the grant of a request (registry-contract/signed/upload-grant.ts): its signer must own the name on chain, or
 // be its delegate for the content.
 
+import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { Fault } from '../../base/fault.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { assert, Fault } from '../../base/fault.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
-import { decodeGrant, type Grant, signerOf } from '../../registry-contract/signed/upload-grant.ts'
+import type { CallerCheck, UncheckedRequest } from '../../edge/serve-route.ts'
+import {
+  commandRoot,
+  decodeGrant,
+  type Grant,
+  logsRoot,
+  secretsRoot,
+  signerOf,
+  statisticsRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
 
 export interface GrantCheckOptions {
@@ -15,8 +25,13 @@ export interface GrantCheckOptions {
   readonly now: () => number
 }
 
+export interface Granted {
+  readonly grant: Grant
+  readonly authorization: string
+}
+
 /** Faults: publish/refused, name/invalid for an unregistered name, net/limited. */
-export type GrantCheck = (request: RouteRequest) => { grant: Grant; authorization: string }
+export type GrantCheck = CallerCheck<'publisher', Granted>
 
 /** Signatures that were checked; a publisher sends the same grant with each request. */
 const checkedMax = 1000
@@ -26,7 +41,8 @@ export function createGrantCheck(
   { countSignature }: Pick<ClientLimits, 'countSignature'>,
 ): GrantCheck {
   const signers = new LRUCache<string, string>({ max: checkedMax })
-  return ({ fields, client }) => {
+  async function check(request: UncheckedRequest): Promise<Granted> {
+    const { fields, client, params } = request
     const authorization = fieldValue(fields, 'authorization')
     const grant = decodeGrant(authorization, now())
     const publishers = publishersOf(grant.name)
@@ -45,6 +61,29 @@ export function createGrantCheck(
         'publish/refused',
         `${grant.name} belongs to ${publishers[0]}, the grant is signed by ${signer}`,
       )
-    return { grant, authorization: authorization! }
+    const root = await requiredRoot(request, grant)
+    if (grant.name !== (params['name'] ?? grant.name) || root === undefined)
+      throw new Fault('publish/refused', 'the grant is for another name or purpose')
+    return { grant: { ...grant, root }, authorization: authorization! }
   }
+  return { caller: 'publisher', check }
+}
+
+const fixedRoots = { statistics: statisticsRoot, logs: logsRoot, secrets: secretsRoot }
+
+/** Returns the root of the grant if it fits the purpose of the route. Quotas count by the canonical form of a CID. */
+async function requiredRoot(
+  { route, bytes }: UncheckedRequest,
+  { root }: Grant,
+): Promise<string | undefined> {
+  assert(route.caller === 'publisher', 'only routes for publishers take a grant')
+  if (route.grant === 'upload') return formatCid(parseCid(root))
+  const required =
+    route.grant === 'command'
+      ? commandRoot +
+        createHash('sha256')
+          .update(await bytes())
+          .digest('hex')
+      : fixedRoots[route.grant]
+  return root === required ? root : undefined
 }

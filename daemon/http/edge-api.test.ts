@@ -2,29 +2,22 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { Wallet } from 'ethers'
 import type { CID } from 'multiformats/cid'
-import {
-  blocksPath,
-  completePath,
-  type EdgeStatus,
-  holdersPath,
-  holdPath,
-  missingPath,
-  previewPath,
-  recordsPath,
-  statusPath,
-} from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
+import type { RouteDefinition } from '../../base/api/route.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { type Block, blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
 import { formatCid, rawCodec } from '../../content/dag/cid.ts'
-import { buildFixture, collect, type Fixture, noise, once } from '../../content/dag/testing-dags.ts'
+import { buildFixture, collect, type Fixture, noise } from '../../content/dag/testing-dags.ts'
 import { createPinnedSites } from '../../content/replication/pinned-sites.ts'
 import { createReplicationController } from '../../content/replication/replication-controller.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import { createMemoryStore } from '../../content/store/memory-store.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import type { TestRequest } from '../../edge/testing-routes.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { createRoutes } from './edge-api.ts'
 
@@ -113,7 +106,7 @@ function openEdge() {
     steadyNow: () => edge.at,
   })
   async function post(
-    path: string,
+    route: RouteDefinition,
     name: string,
     root: CID,
     body: Uint8Array,
@@ -121,17 +114,13 @@ function openEdge() {
   ): Promise<unknown> {
     const terms = { name, root: formatCid(root), untilAt: now + 60_000 }
     const signature = await signer.signMessage(grantText(terms))
-    return send(path, encodeGrant({ ...terms, signature }), body, '192.0.2.1')
+    return send(route, encodeGrant({ ...terms, signature }), body, '192.0.2.1')
   }
-  async function send(path: string, grant: string, body: Uint8Array, client: string): Promise<unknown> {
-    const fields = [['authorization', grant]] as const
-    const request = { fields, body: once(body), client } as unknown as RouteRequest
-    const answer = (await routes[`POST ${path}`]!.answer(request)) as { json: unknown }
-    return answer.json
+  function send(route: RouteDefinition, authorization: string, body: Uint8Array, client: string) {
+    return callRoute(routes, route, { authorization, body, client })
   }
-  /** `route` as in `createRoutes`. */
-  async function read(route: string, request: Partial<RouteRequest>): Promise<unknown> {
-    return routes[`GET ${route}`]!.answer({ fields: [], client: '192.0.2.1', ...request } as RouteRequest)
+  function read(route: RouteDefinition, request: TestRequest) {
+    return callRoute(routes, route, request)
   }
   return edge
 }
@@ -140,12 +129,13 @@ type Edge = ReturnType<typeof openEdge>
 
 async function publish(edge: Edge, name: string, { root, blocks }: Fixture): Promise<void> {
   const cids = [...blocks.keys()]
-  const { missing } = (await edge.post(missingPath, name, root, utf8(JSON.stringify({ cids })))) as {
+  const { missing } = (await edge.post(publisherApi.missing, name, root, utf8(JSON.stringify({ cids })))) as {
     missing: string[]
   }
   const lacking = missing.map(cid => blocks.get(cid)!)
-  if (lacking.length > 0) await edge.post(blocksPath, name, root, await collect(writeCar([root], lacking)))
-  await edge.post(completePath, name, root, utf8('{}'))
+  if (lacking.length > 0)
+    await edge.post(publisherApi.blocks, name, root, await collect(writeCar([root], lacking)))
+  await edge.post(publisherApi.complete, name, root, utf8('{}'))
 }
 
 /** A site of `count` files of 1000 octets, those before `common` as in all others. */
@@ -177,7 +167,7 @@ describe('what one name may bring to an edge', () => {
     const { root, blocks } = await site(1, 12)
     await assert.rejects(async () => {
       for (const block of blocks.values())
-        await edge.post(blocksPath, 'one', root, await collect(writeCar([root], [block])))
+        await edge.post(publisherApi.blocks, 'one', root, await collect(writeCar([root], [block])))
     }, tooLarge)
     assert.ok(edge.pinned() <= siteBytesMax)
   })
@@ -206,10 +196,11 @@ describe('what one name may bring to an edge', () => {
     const edge = openEdge()
     const sites = await Promise.all([1, 2, 3, 4].map(number => site(number, 9)))
     for (const { blocks } of sites) for (const [key, block] of blocks) edge.elsewhere.set(key, block)
-    const hold = (number: number) => edge.post(holdPath, 'one', sites[number]!.root, utf8('{}'))
+    const hold = (number: number) => edge.post(publisherApi.hold, 'one', sites[number]!.root, utf8('{}'))
     const asked = await Promise.allSettled([hold(0), hold(1), hold(2)])
     assert.equal(asked.filter(({ status }) => status === 'fulfilled').length, 2)
-    const complete = (number: number) => edge.post(completePath, 'one', sites[number]!.root, utf8('{}'))
+    const complete = (number: number) =>
+      edge.post(publisherApi.complete, 'one', sites[number]!.root, utf8('{}'))
     await Promise.all([complete(0), complete(1)])
     for (const number of [2, 3]) await assert.rejects(complete(number), refused)
     assert.ok(edge.pinned() <= 2 * siteBytesMax, `${edge.pinned()}`)
@@ -220,7 +211,7 @@ describe('what one name may bring to an edge', () => {
     const edge = openEdge()
     const { root, blocks } = await site(1, 200)
     for (const [key, block] of blocks) edge.elsewhere.set(key, block)
-    await assert.rejects(edge.post(completePath, 'one', root, utf8('{}')), tooLarge)
+    await assert.rejects(edge.post(publisherApi.complete, 'one', root, utf8('{}')), tooLarge)
     assert.ok(edge.fetchedBytes() < siteBytesMax + windowBytes, `${edge.fetchedBytes()}`)
     assert.equal(edge.pinned(), 0)
   })
@@ -231,7 +222,7 @@ describe('what one name may bring to an edge', () => {
     const all = [...blocks]
     for (const [key, block] of all.slice(0, 6)) edge.elsewhere.set(key, block)
     edge.elsewhere.set(formatCid(root), blocks.get(formatCid(root))!)
-    const complete = () => edge.post(completePath, 'one', root, utf8('{}'))
+    const complete = () => edge.post(publisherApi.complete, 'one', root, utf8('{}'))
     for (let attempt = 0; attempt < 5; attempt++)
       await assert.rejects(complete(), error => isFault(error, 'content/missing'))
     for (const [key, block] of all) edge.elsewhere.set(key, block)
@@ -249,7 +240,7 @@ describe('what one name may bring to an edge', () => {
     for (let number = 0; number < 5; number++) {
       const { root } = await site(number, 1)
       const question = utf8(JSON.stringify({ cids: cids.slice(20 * number, 20 * number + 20) }))
-      assert.deepEqual(await edge.post(missingPath, 'one', root, question), { missing: [] })
+      assert.deepEqual(await edge.post(publisherApi.missing, 'one', root, question), { missing: [] })
     }
     assert.equal(edge.pinned(), 2 * siteBytesMax)
   })
@@ -261,7 +252,12 @@ test('made-up grants of one client use up its own signature checks only', async 
   const terms = { name: 'one', root: formatCid(root), untilAt: now + 60_000 }
   const signature = await owner.signMessage(grantText(terms))
   const ask = (untilAt: number, client: string): Promise<unknown> =>
-    edge.send(missingPath, encodeGrant({ ...terms, untilAt, signature }), utf8('{"cids":[]}'), client)
+    edge.send(
+      publisherApi.missing,
+      encodeGrant({ ...terms, untilAt, signature }),
+      utf8('{"cids":[]}'),
+      client,
+    )
   await ask(terms.untilAt, '192.0.2.1')
   const codes = new Set<string>()
   for (let i = 1; i <= 60; i++)
@@ -279,9 +275,9 @@ test('one client cannot cause any number of look-ups, nor the status to be colle
       const request = {
         client,
         params: { cid: formatCid(root) },
-        query: new URLSearchParams({ key: `${i}` }),
+        query: `key=${i}`,
       }
-      await Promise.allSettled([edge.read(`${holdersPath}/<cid>`, request), edge.read(recordsPath, request)])
+      await Promise.allSettled([edge.read(edgeApi.holders, request), edge.read(edgeApi.records, request)])
     }
   }
   await ask(300, '192.0.2.1')
@@ -289,7 +285,7 @@ test('one client cannot cause any number of look-ups, nor the status to be colle
   edge.at += 100
   await ask(1, '198.51.100.1')
   assert.equal(edge.lookups, 252)
-  for (let i = 0; i < 100; i++) await edge.read(statusPath, {})
+  for (let i = 0; i < 100; i++) await edge.read(edgeApi.status, {})
   assert.equal(edge.statusReads, 1)
 })
 
@@ -297,9 +293,9 @@ test('the owner of a name and its delegate may publish, and nobody else', async 
   const edge = openEdge()
   const { root } = await site(1, 1)
   for (const signer of [owner, delegate]) {
-    const answer = await edge.post(previewPath, 'one', root, utf8('{}'), signer)
+    const answer = await edge.post(publisherApi.preview, 'one', root, utf8('{}'), signer)
     assert.deepEqual(answer, { expiresAt: now + 1000 })
   }
-  const other = edge.post(previewPath, 'one', root, utf8('{}'), Wallet.createRandom())
+  const other = edge.post(publisherApi.preview, 'one', root, utf8('{}'), Wallet.createRandom())
   await assert.rejects(other, { code: 'publish/refused' })
 })

@@ -1,10 +1,11 @@
 // The HTTP side of an edge: sites for browsers, blocks for other edges, uploads for publishers.
 
 import { join } from 'node:path'
-import { type EdgeStatus, type HoldersResponse, holdPath, type RecordsResponse } from '../../base/api/edge.ts'
+import type { EdgeStatus, HoldersResponse, RecordsResponse } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
@@ -250,7 +251,7 @@ function inviterOf({ settings, log }: EdgeContext, network: Network): UploadsOpt
       return name && network.rootOf(name)
     },
     async ask(edge: LiveEdge, authorization: string) {
-      await requestEdge(edge, holdPath, { body: '', authorization, timeoutMs: invitationTimeoutMs })
+      await callEdge(edge, publisherApi.hold, { authorization, timeoutMs: invitationTimeoutMs })
     },
     pause: (ms: number) => new Promise<void>(resolve => realClock.after(ms, resolve)),
     onRefused: ({ address }: LiveEdge, error: unknown) =>

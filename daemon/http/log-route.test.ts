@@ -1,24 +1,38 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { logsPath } from '../../base/api/edge.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
-import { logsRoot, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { Wallet } from 'ethers/wallet'
+import type { FunctionLogResponse } from '../../base/api/publisher.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
+import {
+  encodeGrant,
+  grantText,
+  logsRoot,
+  statisticsRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import { SiteLogs } from '../../services/site-logs.ts'
+import { createGrantCheck } from './check-grant.ts'
 import { createLogRoute } from './log-route.ts'
 
 test('only a grant for the logs of a site shows them, and only lines that are new', async () => {
   const logs = new SiteLogs()
   for (const text of ['one', 'two']) logs.add('mine', { at: 1, level: 'log', text })
   logs.add('other', { at: 1, level: 'log', text: 'secret' })
+  const owner = Wallet.createRandom()
+  const granted = createGrantCheck(
+    { publishersOf: () => [owner.address.toLowerCase()], now: () => 0 },
+    { countSignature() {} },
+  )
+  const routes = createLogRoute({ functionLog: (site, after) => logs.read(site, after) }, granted)
   const ask = async (name: string, grant: { name: string; root: string }, after = '0'): Promise<unknown> => {
-    const routes = createLogRoute({ functionLog: (site, after) => logs.read(site, after) }, () => ({
-      grant: { ...grant, untilAt: 0, signature: '' },
-      authorization: '',
-    }))
-    const request = { params: { name }, query: new URLSearchParams({ after }) }
-    const answer = await routes[`GET ${logsPath}/<name>`]!.answer(request as unknown as RouteRequest)
-    assert('json' in answer)
-    return (answer.json as { lines: { text: string }[] }).lines.map(({ text }) => text)
+    const terms = { ...grant, untilAt: 1000 }
+    const authorization = encodeGrant({ ...terms, signature: await owner.signMessage(grantText(terms)) })
+    const answer = await callRoute(routes, publisherApi.logs, {
+      params: { name },
+      query: `after=${after}`,
+      authorization,
+    })
+    return (answer as FunctionLogResponse).lines.map(({ text }) => text)
   }
   const grant = { name: 'mine', root: logsRoot }
   assert.deepEqual(await ask('mine', grant), ['one', 'two'])

@@ -1,12 +1,14 @@
 // GET /inxt/receipts/<name>: signs which version of a site this edge serves now (base/publication-receipt.ts).
 
-import { receiptsPath } from '../../base/api/edge.ts'
+import type { Receipt } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
-import { type Receipt, receiptText } from '../../base/publication-receipt.ts'
+import { receiptText } from '../../base/publication-receipt.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
@@ -45,12 +47,7 @@ function createReceiptRoute(options: ReceiptOptions): Routes {
     }
     return { ...facts, signature: `0x${toHex(sign(utf8(receiptText(facts))))}` }
   }
-  return {
-    [`GET ${receiptsPath}/<name>`]: {
-      bytesMax: 0,
-      answer: async ({ params }) => ({ status: 200, json: receiptFor(params['name']!) }),
-    },
-  }
+  return serve(edgeApi.receipt, ({ params }) => receiptFor(params.name))
 }
 
 export function receiptRoute(

@@ -3,8 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { domainsPath, edgesPath, registryPath } from '../../base/api/edge.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import type { RouteDefinition } from '../../base/api/route.ts'
+import type { TestRequest } from '../../edge/testing-routes.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
 
 /** `read` counts how often an entry is looked at. */
@@ -29,18 +31,17 @@ function routesOf(file = '', read = (): void => {}) {
   const registry = { edges: () => list, claims: () => list, labelOf: (site: string) => `label ${site}` }
   const options = { registry, changeBlocks: {}, file, now: () => 0 }
   const routes = createRegistryRoutes(options as unknown as Parameters<typeof createRegistryRoutes>[0])
-  return (path: string, request: Partial<RouteRequest>) =>
-    routes[`GET ${path}`]!.answer({ client: '192.0.2.1', ...request } as RouteRequest)
+  return (route: RouteDefinition, request: TestRequest) => callRoute(routes, route, request)
 }
 
 test('requests for edges and claims do not look at all of them again', async () => {
   let reads = 0
   const get = routesOf('', () => reads++)
   for (let i = 0; i < 100; i++) {
-    const claims = await get(`${domainsPath}/<domain>`, { params: { domain: 'shop7.example' } })
-    assert.deepEqual('json' in claims && claims.json, { claims: [{ owner: '0x1', label: 'label 0x7' }] })
-    const edges = await get(edgesPath, {})
-    assert.equal('encoded' in edges && JSON.parse(Buffer.from(edges.encoded).toString()).edges.length, 100)
+    const claims = await get(edgeApi.domainClaims, { params: { domain: 'shop7.example' } })
+    assert.deepEqual(claims, { claims: [{ owner: '0x1', label: 'label 0x7' }] })
+    const edges = await get(edgeApi.edges, {})
+    assert.equal((edges as { edges: [] }).edges.length, 100)
   }
   assert.ok(reads <= 300, `${reads}`)
 })
@@ -52,9 +53,8 @@ test('one client cannot take all copies of the registry', async () => {
     writeFileSync(file, 'names')
     const get = routesOf(file)
     const begin = async (client: string) => {
-      const answer = await get(registryPath, { client })
-      assert('stream' in answer)
-      const bytes = answer.stream[Symbol.asyncIterator]()
+      const stream = (await get(edgeApi.registry, { client })) as AsyncIterable<Uint8Array>
+      const bytes = stream[Symbol.asyncIterator]()
       await bytes.next()
       return bytes
     }

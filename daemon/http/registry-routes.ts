@@ -3,20 +3,14 @@
 // Some Ethereum endpoints list the events of so few blocks at a time that a command could not read the history itself.
 // Commands check on the chain what they get here.
 
-import {
-  type DomainClaimsResponse,
-  domainsPath,
-  type EdgesResponse,
-  edgesPath,
-  type NameChangesResponse,
-  namesPath,
-  registryPath,
-} from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { encodeJson } from '../../edge/json-response.ts'
+import { serve } from '../../edge/serve-route.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readCheckpoint } from '../../registry-contract/io/checkpoint-file.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -31,7 +25,7 @@ const blocksMax = 50
 /** At the same time. Each takes a second of the disk for a million names. */
 const copiesMax = { all: 8, client: 2 }
 
-function edgesResponse(edges: readonly EdgeEntry[]): EdgesResponse {
+function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.edges> {
   return {
     edges: edges
       .slice(0, edgesMax)
@@ -73,41 +67,22 @@ export function createRegistryRoutes({ registry, changeBlocks, file, now }: Regi
   const edgeList = memoize(registry.edges, edges => encodeJson(edgesResponse(edges)))
   const claimsOf = memoize(registry.claims, claims => Map.groupBy(claims, ({ name }) => name))
   return {
-    [`GET ${registryPath}`]: {
-      bytesMax: 0,
-      async answer({ client: address }) {
-        const client = networkOf(address, 32)
-        const own = copies.filter(one => one === client)
-        if (copies.length >= copiesMax.all || own.length >= copiesMax.client)
-          throw new Fault('net/limited', 'other edges read the registry now')
-        return { status: 200, type: 'application/octet-stream', stream: copy(readCheckpoint(file), client) }
-      },
-    },
-    [`GET ${edgesPath}`]: {
-      bytesMax: 0,
-      answer: async () => ({ status: 200, encoded: edgeList() }),
-    },
-    [`GET ${domainsPath}/<domain>`]: {
-      bytesMax: 0,
-      async answer({ params }) {
-        const claims = claimsOf().get(params['domain']!) ?? []
-        const response: DomainClaimsResponse = {
-          claims: claims.slice(0, claimsMax).flatMap(({ owner, site }) => {
-            const label = registry.labelOf(site)
-            return label === undefined ? [] : [{ owner, label }]
-          }),
-        }
-        return { status: 200, json: response }
-      },
-    },
-    [`GET ${namesPath}/<label>/changes`]: {
-      bytesMax: 0,
-      async answer({ params, client }) {
-        const label = params['label']!
-        const blocks = await limits.lookUp(client, label, () => changeBlocks.find(label, blocksMax))
-        const response: NameChangesResponse = { blocks }
-        return { status: 200, json: response }
-      },
-    },
+    ...serve(edgeApi.registry, ({ client: address }) => {
+      const client = networkOf(address, 32)
+      const own = copies.filter(one => one === client)
+      if (copies.length >= copiesMax.all || own.length >= copiesMax.client)
+        throw new Fault('net/limited', 'other edges read the registry now')
+      return copy(readCheckpoint(file), client)
+    }),
+    ...serve(edgeApi.edges, () => edgeList()),
+    ...serve(edgeApi.domainClaims, ({ params }) => ({
+      claims: (claimsOf().get(params.domain) ?? []).slice(0, claimsMax).flatMap(({ owner, site }) => {
+        const label = registry.labelOf(site)
+        return label === undefined ? [] : [{ owner, label }]
+      }),
+    })),
+    ...serve(edgeApi.nameChanges, async ({ params: { label }, client }) => ({
+      blocks: await limits.lookUp(client, label, () => changeBlocks.find(label, blocksMax)),
+    })),
   }
 }

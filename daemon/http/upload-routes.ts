@@ -4,17 +4,17 @@
 // name fills the store, and expire unless the chain refers to them. When an upload is complete, other edges are asked
 // to store it too, before any name refers to it.
 
-import { blocksPath, completePath, holdPath, missingPath, previewPath } from '../../base/api/edge.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { type Block, blockBytesMax } from '../../content/dag/block.ts'
+import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { Block } from '../../content/dag/block.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Upload } from '../../content/replication/replicate-upload.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
-import type { RouteRequest, Routes } from '../../edge/dependencies.ts'
-import { collectJson } from '../../edge/semantics/body.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
 import type { Grant } from '../../registry-contract/signed/upload-grant.ts'
 import type { GrantCheck, GrantCheckOptions } from './check-grant.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
@@ -33,36 +33,19 @@ export interface UploadsOptions extends GrantCheckOptions {
   readonly steadyNow: () => number
 }
 
-/** 5,000 CIDs of 60 bytes with their quotes, and room. */
-const questionBytesMax = 512 * 1024
-const cidsMax = 5000
-/** Twice what `inxt publish` sends at once: it stops at the first block past 4 MiB. */
-const streamBytesMax = 8 * 1024 * 1024
 /** Roots of one name that are fetched at once: a site and its zone. */
 const fetchesMax = 2
 
 /** Blocks of an upload that are written at a time: each pause for the disk costs a change of threads. */
 const writtenBytesMax = 4 * 1024 * 1024
 
-const json = (value: unknown): { status: number; json: unknown } => ({ status: 200, json: value })
-
-export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): Routes {
+export function createUploadRoutes(options: UploadsOptions, granted: GrantCheck): Routes {
   const { store, replication, steadyNow } = options
   const quota = createUploadQuota(options)
   const fetch = createFetch(options, quota)
-  const granted = (request: RouteRequest): ReturnType<GrantCheck> => {
-    const { grant, authorization } = check(request)
-    // Quotas count by the canonical form of the root.
-    return { grant: { ...grant, root: formatCid(parseCid(grant.root)) }, authorization }
-  }
 
-  const missing = async (request: RouteRequest) => {
-    const { grant } = granted(request)
-    const question = (await collectJson(request.body, questionBytesMax)) as { cids?: unknown } | null
-    const cids = question?.cids
-    if (!Array.isArray(cids) || cids.length > cidsMax)
-      throw new Fault('bytes/malformed', '"cids" must be a list')
-    const asked = cids.map(cid => parseCid(String(cid)))
+  const missing = serve(publisherApi.missing, granted, async ({ caller: { grant }, body }) => {
+    const asked = body.cids.map(cid => parseCid(cid))
     const sizes = await Promise.all(asked.map(cid => store.sizeBytes(cid)))
     const root = parseCid(grant.root)
     for (const [i, cid] of asked.entries()) {
@@ -72,13 +55,12 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
       replication.blockUploaded(root, cid, steadyNow())
       quota.count(grant.name, grant.root, store.usage().pinnedBytes - pinnedBytes, steadyNow())
     }
-    return json({ missing: asked.filter((_, i) => sizes[i] === undefined).map(formatCid) })
-  }
+    return { missing: asked.filter((_, i) => sizes[i] === undefined).map(formatCid) }
+  })
 
-  const take = async (request: RouteRequest) => {
-    const { grant } = granted(request)
+  const take = serve(publisherApi.blocks, granted, async ({ caller: { grant }, body }) => {
     const root = parseCid(grant.root)
-    const { blocks } = await readCar(request.body, { blocksMax: 100_000, bytesMax: streamBytesMax })
+    const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<void> => {
       await options.blocks.put({ cid, bytes })
       if (!replication.blockUploaded(root, cid, steadyNow()))
@@ -100,41 +82,28 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
       ;[writes, bytes] = [[], 0]
     }
     await Promise.all(writes)
-    return json({ stored })
-  }
+    return { stored }
+  })
 
-  const complete = async (request: RouteRequest) => {
-    const { grant, authorization } = granted(request)
+  const complete = serve(publisherApi.complete, granted, async ({ caller: { grant, authorization } }) => {
     await fetch(grant)
     options.invite(grant, authorization)
-    return json({ complete: true })
-  }
+    return { complete: true as const }
+  })
 
-  /** Sent by the edge that received the upload. Does not wait for the fetch: publishers count provider records. */
-  const hold = async (request: RouteRequest) => {
-    const { grant } = granted(request)
-    fetch(grant).catch(error => {
-      if (!isFault(error)) throw error
-    })
-    return json({ taken: true })
-  }
+  // It does not wait for the fetch, because publishers count provider records.
+  const hold = serve(publisherApi.hold, granted, ({ caller: { grant } }) => {
+    fetch(grant).catch(withoutFault)
+    return { taken: true as const }
+  })
 
-  return {
-    [`POST ${missingPath}`]: { bytesMax: questionBytesMax, answer: missing },
-    [`POST ${blocksPath}`]: { bytesMax: streamBytesMax + blockBytesMax, answer: take },
-    [`POST ${completePath}`]: { bytesMax: 1024, answer: complete },
-    [`POST ${holdPath}`]: { bytesMax: 1024, answer: hold },
-    [`POST ${previewPath}`]: { bytesMax: 1024, answer: previewAnswer(options, granted) },
-  }
-}
-
-function previewAnswer({ preview }: UploadsOptions, granted: GrantCheck) {
-  return async (request: RouteRequest) => {
-    const { name, root } = granted(request).grant
-    if (preview === undefined)
+  const preview = serve(publisherApi.preview, granted, ({ caller: { grant } }) => {
+    if (options.preview === undefined)
       throw new Fault('publish/refused', 'this edge serves sites under their names only')
-    return json({ expiresAt: preview(name, root).expiresAt })
-  }
+    return { expiresAt: options.preview(grant.name, grant.root).expiresAt }
+  })
+
+  return { ...missing, ...take, ...complete, ...hold, ...preview }
 }
 
 /**

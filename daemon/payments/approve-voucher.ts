@@ -5,7 +5,7 @@ import { Fault } from '../../base/fault.ts'
 import { createEarnings } from '../../registry-contract/payments/calculate-earnings.ts'
 import type { EntryOnChain, PaymentTerms } from '../../registry-contract/payments/io/read-payments.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
-import type { Bill, Voucher } from '../../registry-contract/payments/voucher.ts'
+import type { Voucher } from '../../registry-contract/payments/voucher.ts'
 
 export interface VoucherRequest {
   readonly peerKey: string
@@ -14,30 +14,6 @@ export interface VoucherRequest {
 
 /** Longest span of a voucher: about how long accounts keep an allowance. */
 const spanDaysMax = 45
-const billsMax = 500
-
-const isText = (value: unknown, pattern: RegExp): value is string =>
-  typeof value === 'string' && pattern.test(value)
-const isSecond = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0
-
-/** Amounts are decimal text in JSON. Fault `bytes/malformed`. */
-export function parseVoucherRequest(value: unknown): VoucherRequest {
-  const { peerKey, voucher } = (value ?? {}) as { peerKey?: unknown; voucher?: Record<string, unknown> }
-  const { entry, payee, start, end, bills } = voucher ?? {}
-  const isBill = (bill: { payer?: unknown; amount?: unknown } | null): boolean =>
-    isText(bill?.payer, /^0x[0-9a-f]{40}$/) && isText(bill?.amount, /^\d{1,28}$/)
-  const isValid =
-    isText(peerKey, /^0x[0-9a-f]{64}$/) &&
-    isText(payee, /^0x[0-9a-f]{40}$/) &&
-    [entry, start, end].every(isSecond) &&
-    Array.isArray(bills) &&
-    bills.length > 0 &&
-    bills.length <= billsMax &&
-    bills.every(isBill)
-  if (!isValid) throw new Fault('bytes/malformed', 'this is no request for a voucher')
-  const parsed = bills.map(({ payer, amount }): Bill => ({ payer, amount: BigInt(amount) }))
-  return { peerKey, voucher: { entry, payee, start, end, bills: parsed } as Voucher }
-}
 
 /** What each account owes an edge for a span. `reportsOf` returns the reports of one period. */
 export function owedTo(

@@ -3,21 +3,17 @@
 // Every edge reports, also one that is free, because the reports of neighbours decide what an edge earned
 // (registry-contract/payments/calculate-earnings.ts). Networks without the contracts have none of this.
 
-import {
-  type UsageReportsResponse,
-  usageReportsPath,
-  type VoucherResponse,
-  vouchersPath,
-} from '../../base/api/edge.ts'
+import * as v from 'valibot'
+import { paymentApi, reportKey } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { integerBelow } from '../../base/random.ts'
-import type { Route, Routes } from '../../edge/dependencies.ts'
-import { collectJson } from '../../edge/semantics/body.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
 import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { checkReport } from '../../registry-contract/payments/check-usage-report.ts'
@@ -43,7 +39,7 @@ import { createClientLimits } from '../http/api-rate-limits.ts'
 import type { Network } from '../live-network.ts'
 import type { EdgeReputation, Reputation } from '../reputation/reputation.ts'
 import type { EdgePrices } from '../selection/admitted-edges.ts'
-import { parseVoucherRequest, requireEarned } from './approve-voucher.ts'
+import { requireEarned } from './approve-voucher.ts'
 import { createCreditCheck } from './credit-check.ts'
 import { Presence } from './edge-presence.ts'
 import { ReportedPrices } from './edge-prices.ts'
@@ -57,8 +53,6 @@ const samplesPerPeriod = 12
 const marginMs = 20
 const retryMs = 2000
 const creditMs = 60_000
-const reportsBytesMax = 8 * 1024 * 1024
-const voucherBytesMax = 64 * 1024
 
 interface Payments {
   readonly context: ServiceContext
@@ -143,8 +137,8 @@ function startReports(
     const report = createReport(payments, start, presence.take())
     if (report === undefined) return
     const others = network.members().filter(({ peer }) => peer !== network.overlay.peer)
-    const body = JSON.stringify({ reports: [report] })
-    await Promise.allSettled(others.map(edge => requestEdge(edge, usageReportsPath, { body })))
+    const body = { reports: [report] }
+    await Promise.allSettled(others.map(edge => callEdge(edge, paymentApi.sendReports, { body })))
     // Reports that did not arrive in the period before.
     const asked = others[integerBelow(realRandom, Math.max(1, others.length))]
     if (asked !== undefined) await fetchReports(payments, asked, start - periodS, periodS)
@@ -239,10 +233,9 @@ async function fetchReports(
   start: number,
   periodS: number,
 ): Promise<void> {
-  const { reports } = await requestEdge<UsageReportsResponse>(
-    edge,
-    `${usageReportsPath}?from=${start}&until=${start + periodS}`,
-  )
+  const { reports } = await callEdge(edge, paymentApi.reports, {
+    query: { from: start, until: start + periodS },
+  })
   acceptAll(payments, reports, periodS)
 }
 
@@ -257,11 +250,14 @@ function acceptAll(payments: Payments, reports: readonly unknown[], periodS: num
     }
 }
 
+function isStored(store: ReportStore, report: unknown): boolean {
+  return v.is(reportKey, report) && store.has(report.start, report.peerKey)
+}
+
 /** Fault `publish/refused` for a report that does not fit the registry; one that is known already is ignored. */
 function accept(payments: Payments, value: unknown, periodS: number): void {
   const { store, chain, network } = payments
-  const { start, peerKey } = (value ?? {}) as Partial<UsageReport>
-  if (Number.isSafeInteger(start) && typeof peerKey === 'string' && store.has(start!, peerKey)) return
+  if (isStored(store, value)) return
   const report = checkReport(value)
   const refuse = (what: string): never => {
     throw new Fault('publish/refused', `the usage report of ${report.peerKey} ${what}`)
@@ -280,12 +276,6 @@ function accept(payments: Payments, value: unknown, periodS: number): void {
 function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): Routes {
   const { context, chain, store, peerKey, contract } = payments
   const limits = createClientLimits(realClock.now)
-  const post = (bytesMax: number, answer: (value: unknown, client: string) => Promise<unknown>): Route => ({
-    bytesMax,
-    async answer({ body, client }) {
-      return { status: 200, json: await answer(await collectJson(body, bytesMax), client) }
-    },
-  })
   let key: Promise<Uint8Array> | undefined
   const signingKey = async (): Promise<Uint8Array> => {
     const found = await operatorKey(context, chain.addresses)
@@ -293,25 +283,14 @@ function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): R
     throw new Fault('publish/refused', 'this edge has no wallet, so it approves no vouchers')
   }
   return {
-    [`GET ${usageReportsPath}`]: {
-      bytesMax: 0,
-      async answer({ query }) {
-        const [from, until] = ['from', 'until'].map(name => Number(query.get(name)) || 0)
-        return { status: 200, json: store.between(from!, until!) }
-      },
-    },
-    [`POST ${usageReportsPath}`]: post(reportsBytesMax, async (value, client) => {
-      const { reports } = (value ?? {}) as { reports?: unknown }
-      if (!Array.isArray(reports)) throw new Fault('bytes/malformed', 'there is no list of reports')
+    ...serve(paymentApi.reports, ({ query }) => store.between(query.from, query.until)),
+    ...serve(paymentApi.sendReports, async ({ body: { reports }, client }) => {
       const { periodS } = await terms()
-      for (const report of reports)
-        if (!store.has(Number(report?.start) || 0, `${report?.peerKey}`)) limits.countSignature(client)
+      for (const report of reports) if (!isStored(store, report)) limits.countSignature(client)
       acceptAll(payments, reports, periodS)
       return {}
     }),
-    [`POST ${vouchersPath}`]: post(voucherBytesMax, async (value, client) => {
-      const request = parseVoucherRequest(value)
-      limits.countSignature(client)
+    ...serve(paymentApi.voucher, async ({ body: request }) => {
       await requireEarned(request, {
         terms: await terms(),
         now: nowS(),
@@ -327,8 +306,7 @@ function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): R
       key ??= signingKey()
       key.catch(() => (key = undefined))
       const digest = voucherDigest({ chainId: chain.addresses.chainId, contract }, request.voucher)
-      const response: VoucherResponse = { signature: signDigest(digest, await key) }
-      return response
+      return { signature: signDigest(digest, await key) }
     }),
   }
 }

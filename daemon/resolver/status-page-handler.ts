@@ -1,10 +1,4 @@
-// The HTTP interface of the local resolver, on loopback:
-//
-//   GET /                      the page
-//   GET /status                the state as JSON
-//   GET /why?name=&type=       how a name is answered now, and why
-//   POST /flush?name=          removes a name and those below from the cache; without a name, everything
-//   POST /login?minutes=       queries the servers of the network for so long, for its log-in page; 0 ends that
+// The HTTP interface of the local resolver, on loopback: its page at `/`, and the routes of page-api.ts.
 //
 // It has no authentication, so requests from web pages are rejected, except those of its own page.
 
@@ -13,72 +7,13 @@ import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
 import { errorJson, faultJson, json } from '../../edge/json-response.ts'
 import { bytesResponse, type Handler, type IngressResponse } from '../../edge/semantics/message.ts'
 import type { Resolution } from '../../resolver/recursive/recursor.ts'
-import { type StatisticsReport, verdictOf } from '../../resolver/recursive/statistics.ts'
+import { verdictOf } from '../../resolver/recursive/statistics.ts'
 import { parseType, rcodeText, typeText } from '../../resolver/wire/codes.ts'
 import { foldCase, type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
-import type { CaptivePortal, CaptivePortalState } from './captive-portal.ts'
+import type { CaptivePortal } from './captive-portal.ts'
+import type { Explanation, ResolverStatus } from './page-api.ts'
 import { pageFields, pageText } from './status-page.ts'
-
-export interface ResolverStatus {
-  readonly addresses: readonly string[]
-  /** Ms since the epoch. */
-  readonly startedAt: number
-  readonly statistics: StatisticsReport
-  readonly cache: { readonly entries: number; readonly bytes: number }
-  /** The servers and forwarders that were queried last. */
-  readonly upstreams: readonly {
-    readonly server: string
-    /** Null if it has never answered. */
-    readonly ms: number | null
-    readonly failures: number
-  }[]
-  /** The files of the user, with the number of names and of lines that are no rules. */
-  readonly lists: readonly {
-    readonly file: string
-    readonly kind: string
-    readonly names: number
-    readonly ignored: number
-    readonly firstIgnored?: { readonly line: number; readonly text: string } | undefined
-  }[]
-  /** While the servers of the network are asked for its log-in page. */
-  readonly logIn: CaptivePortalState | null
-  /** Why other names cannot be looked up at the moment, and what helps. */
-  readonly problem: string | null
-  /** Null without a network. */
-  readonly network: {
-    readonly suffix: string
-    readonly names: readonly {
-      readonly name: string
-      readonly isRegistered: boolean
-      /** The block whose state proves it. */
-      readonly block: number
-      readonly source: string
-      readonly provedAt: number
-      readonly edge: { readonly address: string; readonly rttMs: number } | null
-    }[]
-    readonly edges: readonly {
-      readonly address: string
-      readonly rttMs: number | null
-      readonly isLiar: boolean
-    }[]
-  } | null
-}
-
-export interface Explanation {
-  readonly name: string
-  readonly type: string
-  readonly rcode: string
-  /** `secure`, `insecure` or `bogus` by DNSSEC; `proved` by the chain; `blocked`; `indeterminate` without an answer. */
-  readonly security: string
-  readonly answers: readonly string[]
-  readonly source: string
-  readonly isCached: boolean
-  readonly isStale: boolean
-  readonly ttlS: number
-  /** Why it failed, was blocked or is insecure; empty if there is nothing to say. */
-  readonly reason: string
-}
 
 /** How many names a file gives, and what was ignored. */
 export function listText({

@@ -4,7 +4,7 @@
 // that other edges do not know already: their networks and round trips are public records
 // (docs/internals/clients.md).
 
-import type { SelectionReason, WhyResponse } from '../../base/api/edge.ts'
+import type { WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -19,6 +19,22 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { EdgeReputation } from '../reputation/reputation.ts'
 import type { AdmittedTo } from './admitted-edges.ts'
 import type { ClientDescription, EdgeSelector } from './select-edges.ts'
+
+/** Why an edge was chosen or left out. */
+type SelectionReason =
+  | 'nearest'
+  | 'fallback'
+  | 'shares load'
+  /** The edge is as near as the named ones, and other answers name it. */
+  | 'takes turns'
+  | 'farther'
+  | 'overloaded'
+  | 'operator map'
+  | 'not signed by the owner'
+  | 'not admitted by the owner'
+  | 'excluded for its reputation'
+  | 'ports closed'
+  | 'not alive'
 
 type Candidate = WhyResponse['candidates'][number]
 

@@ -4,10 +4,11 @@
 // round this edge sends one small request to each of at most 32 edges. An edge that does not respond has no known
 // load and gets no planned traffic; membership decides whether it is alive.
 
-import { type LoadResponse, loadPath } from '../../base/api/edge.ts'
+import type { LoadResponse } from '../../base/api/peers.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Clock, dateOf, realClock } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { createVerify, type Sign } from '../../overlay/signature.ts'
@@ -17,8 +18,8 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { readReport, writeReport } from './load-report.ts'
 
-/** Faults of `requestEdge`. */
-export type RequestLoad = (edge: LiveEdge, path: string) => Promise<LoadResponse>
+/** Faults of `callEdge`. `report` is a query (load-report.ts). */
+export type RequestLoad = (edge: LiveEdge, report: string) => Promise<LoadResponse>
 
 export interface LoadExchange {
   /** What this edge tells others. `query` may have a report (load-report.ts). */
@@ -81,8 +82,7 @@ export function startLoadExchange<Client>(
     }
     const report = writeReport(peer, { from: self, traffic, penaltyMs, at: dateOf(clock.now()) }, sign)
     try {
-      const load = readLoad(await requestLoad(edge, `${loadPath}?${report}`))
-      return load && [peer, load]
+      return [peer, readLoad(await requestLoad(edge, report))]
     } catch (error) {
       if (isFault(error)) return undefined
       throw error
@@ -120,19 +120,15 @@ export function startLoadExchange<Client>(
 }
 
 /** Asks over HTTP. */
-export const requestLoadOf: RequestLoad = (edge, path) =>
-  requestEdge<LoadResponse>(edge, path, { timeoutMs: 1000 })
+export const requestLoadOf: RequestLoad = (edge, report) =>
+  callEdge(edge, peerApi.load, { query: Object.fromEntries(new URLSearchParams(report)), timeoutMs: 1000 })
 
 function writeLoad({ load, traffic, price }: EdgeLoad): LoadResponse {
   const { max = null, multiplierMs = 0, penaltyMs = 0 } = price ?? {}
   return { load, traffic, trafficMax: max, priceMs: multiplierMs, penaltyMs }
 }
 
-/** Undefined for an answer that makes no sense. */
-function readLoad(response: Partial<LoadResponse> | null): EdgeLoad | undefined {
-  const { load = -1, traffic = -1, trafficMax = null, priceMs = 0, penaltyMs = 0 } = response ?? {}
-  const numbers = [load, traffic, trafficMax ?? 0, priceMs, penaltyMs]
-  if (numbers.some(number => !Number.isFinite(number) || number < 0)) return undefined
+function readLoad({ load, traffic, trafficMax, priceMs, penaltyMs }: LoadResponse): EdgeLoad {
   const isLimited = trafficMax !== null && trafficMax > 0 && penaltyMs > 0
   const price = isLimited ? { min: 0, max: trafficMax, multiplierMs: priceMs, penaltyMs } : undefined
   return { load, traffic, price }

@@ -27,7 +27,7 @@ import { createAdmittedBands } from './rank-admitted-edges.ts'
 import { type ClientKey, createEdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
 
 export interface EdgeSelectorOptions extends ClientSources {
-  /** Requests the load of an edge. Faults of `requestEdge`. */
+  /** Requests the load of an edge. Faults of `callEdge`. */
   readonly requestLoad: RequestLoad
   /** Filled with the load of edges. */
   readonly loads: Map<PeerId, EdgeLoad>

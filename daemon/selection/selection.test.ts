@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
-import type { LoadResponse } from '../../base/api/edge.ts'
+import type { LoadResponse } from '../../base/api/peers.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -200,8 +200,7 @@ test('two name servers bring an overloaded edge to the right load and keep it th
       self: id,
       serving: () => all,
       ownLoad: () => (i === 1 ? requests / 30 : 0.1),
-      requestLoad: async (edge, path) =>
-        servers.get(edge.peer)!.loads.answer(new URLSearchParams(path.split('?')[1])),
+      requestLoad: async (edge, report) => servers.get(edge.peer)!.loads.answer(new URLSearchParams(report)),
     })
     servers.set(id, server)
   }

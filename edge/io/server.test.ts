@@ -2,11 +2,14 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { afterEach, describe, test } from 'node:test'
+import * as v from 'valibot'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Handler } from '../semantics/message.ts'
+import { serve } from '../serve-route.ts'
 import { createTestIngress } from '../transcripts/testing-sites.ts'
 import { serveHttp } from './server.ts'
 import {
@@ -121,19 +124,23 @@ describe('uploads', () => {
 
   test('a body arrives complete; one that is too long is rejected with a reason', async () => {
     const bytesMax = 1024 * 1024
-    const route = {
+    const row = {
+      ...publisherApi.blocks,
+      path: '/inxt/uploads',
+      caller: 'anybody',
       bytesMax,
-      answer: async ({ body }: { body: AsyncIterable<Uint8Array> }) => {
-        const hash = createHash('sha256')
-        for await (const chunk of body) hash.update(chunk)
-        return { status: 201, json: { hash: hash.digest('hex') } }
-      },
-    }
-    const { port } = await start(ingressOf({ routes: { 'POST /inxt/uploads': route } }))
+      response: v.unknown(),
+    } as const
+    const routes = serve(row, async ({ body }) => {
+      const hash = createHash('sha256')
+      for await (const chunk of body) hash.update(chunk)
+      return { hash: hash.digest('hex') }
+    })
+    const { port } = await start(ingressOf({ routes }))
     const url = `${own}:${port}/inxt/uploads`
     const body = pattern(0, bytesMax)
     const good = await fetch(url, { method: 'POST', body })
-    assert.equal(good.status, 201)
+    assert.equal(good.status, 200)
     assert.deepEqual(await good.json(), { hash: createHash('sha256').update(body).digest('hex') })
     const declared = await fetch(url, { method: 'POST', body: new Uint8Array(4 * bytesMax) })
     assert.equal(declared.status, 413)

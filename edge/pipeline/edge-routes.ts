@@ -4,7 +4,7 @@
 // simple cross-origin POSTs without preflight, so any web page could upload to an edge on the reader's machine:
 // requests with a foreign Origin are refused.
 
-import { assert, isFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import type { Route, Routes } from '../dependencies.ts'
 import { errorJson, faultJson, json, jsonBytes } from '../json-response.ts'
 import { type IngressStep, required } from '../request-context.ts'
@@ -18,9 +18,8 @@ import {
   type IngressResponse,
   type Tunnel,
 } from '../semantics/message.ts'
-import { formatPath, type Target } from '../semantics/request-target.ts'
+import type { Target } from '../semantics/request-target.ts'
 import type { Hosts } from './edge-host.ts'
-import { isPublicRoute } from './public-routes.ts'
 
 interface Compiled {
   readonly method: string
@@ -33,7 +32,7 @@ const everyOrigin: Field = ['Access-Control-Allow-Origin', '*']
 
 /** Paths that are not in the table go to the next step. */
 export function edgeRoutes(table: Routes, ownHosts: Hosts): IngressStep {
-  const compiled = Object.entries(table).map(([key, route]) => compile(key, route))
+  const compiled = Object.values(table).map(compile)
   return async (context, next) => {
     const target = required(context, 'target')
     const matching = compiled.filter(({ pattern }) => paramsOf(pattern, target) !== undefined)
@@ -55,16 +54,17 @@ async function run(
   request: IngressRequest,
   target: Target,
 ): Promise<IngressResponse> {
-  const { fields, client, signal } = request
+  const { fields, client, receivedAt, signal } = request
+  const { bytesMax = 0 } = route.definition
   try {
-    if (Number(fieldValue(fields, 'content-length') ?? 0) > route.bytesMax) throw tooLarge(route.bytesMax)
+    if (Number(fieldValue(fields, 'content-length') ?? 0) > bytesMax) throw tooLarge(bytesMax)
     const answer = await route.answer({
-      path: formatPath(target.segments, target.directory),
       params: paramsOf(pattern, target)!,
       query: new URLSearchParams(target.query),
       fields,
-      body: atMost(request.body, route.bytesMax),
+      body: atMost(request.body, bytesMax),
       client,
+      receivedAt,
       signal,
     })
     const { status } = answer
@@ -98,11 +98,9 @@ function streamed(status: number, type: string, body: AsyncIterable<Uint8Array>)
   return { status, fields, body, sizeBytes: undefined }
 }
 
-function compile(key: string, route: Route): Compiled {
-  const match = /^([A-Z]+) \/(\S+)$/.exec(key)
-  assert(match, `a route is 'METHOD /path', not '${key}'`)
-  const [, method, path] = match as unknown as [string, string, string]
-  return { method, pattern: path.split('/'), route, isPublic: isPublicRoute(key) }
+function compile(route: Route): Compiled {
+  const { method, path, caller } = route.definition
+  return { method, pattern: path.split('/').slice(1), route, isPublic: caller === 'page' }
 }
 
 function paramsOf(

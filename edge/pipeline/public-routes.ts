@@ -3,25 +3,9 @@
 // A page reaches the edge that sent it under `/.well-known/inxt/` of its own host (RFC 8615), also over HTTPS. Pages
 // that were loaded over HTTP can query other edges by their addresses, too, because these answers allow every origin.
 
-import {
-  edgesPath,
-  holdersPath,
-  publicPath,
-  statusPath,
-  usageReportsPath,
-  whyPath,
-} from '../../base/api/edge.ts'
+import { publicPath } from '../../base/api/edge.ts'
 import type { Routes } from '../dependencies.ts'
 import { type IngressStep, required } from '../request-context.ts'
-
-const publicRoutes = new Set(
-  [statusPath, edgesPath, whyPath, usageReportsPath, `${holdersPath}/<cid>`].map(path => `GET ${path}`),
-)
-
-/** `key` as in a table of routes. */
-export function isPublicRoute(key: string): boolean {
-  return publicRoutes.has(key)
-}
 
 const [, folder, name] = publicPath.split('/')
 
@@ -35,6 +19,11 @@ export function belowSites(answer: IngressStep): IngressStep {
 
 /** The public routes of the edge, with their paths below every site. */
 export function routesForSites(table: Routes): Routes {
-  const found = Object.entries(table).filter(([key]) => isPublicRoute(key))
-  return Object.fromEntries(found.map(([key, route]) => [key.replace(' /inxt', ` ${publicPath}`), route]))
+  const found = Object.values(table).filter(({ definition }) => definition.caller === 'page')
+  return Object.fromEntries(
+    found.map(({ definition, answer }) => {
+      const path = `${publicPath}${definition.path.replace(/^\/inxt/, '')}` as const
+      return [`${definition.method} ${path}`, { definition: { ...definition, path }, answer }]
+    }),
+  )
 }

@@ -3,13 +3,14 @@
 // Content identifiers are words such as "cid-index", because only the gateway parses them. Files under `/broken` fail
 // in the ways that a network can fail.
 
+import * as v from 'valibot'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { createMeter, type Meter } from '../../base/meter.ts'
 import type { Content, Resolved, Routes, Sites } from '../dependencies.ts'
 import { createIngress } from '../ingress.ts'
-import { collectJson } from '../semantics/body.ts'
 import type { Field, Handler, IngressRequest } from '../semantics/message.ts'
+import { serve } from '../serve-route.ts'
 import { longText, ruledFiles, variantsOf } from './testing-rules.ts'
 
 export const blockCid = 'bafkreifzjut3te7nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e'
@@ -86,22 +87,27 @@ export const content: Content = {
 const challenges = async (host: string, token: string): Promise<string | undefined> =>
   host === 'www.example.org' && token === 'tok-1' ? 'tok-1.thumb' : undefined
 
+const row = { summary: '', caller: 'anybody', response: v.unknown() } as const
+
 export const routes: Routes = {
-  'GET /inxt/status': { bytesMax: 0, answer: async () => ({ status: 200, json: { alive: true } }) },
-  'GET /inxt/holders/<cid>': {
-    bytesMax: 0,
-    answer: async ({ params, query }) => ({ status: 200, json: { ...params, limit: query.get('limit') } }),
-  },
-  'POST /inxt/uploads/missing': {
-    bytesMax: 64,
-    answer: async ({ body }) => ({ status: 200, json: { got: await collectJson(body, 64) } }),
-  },
-  'POST /inxt/uploads': {
-    bytesMax: 1024,
-    answer: async () => {
-      throw new Fault('store/full', 'The store of this edge is full.')
-    },
-  },
+  ...serve({ ...row, method: 'GET', path: '/inxt/status', caller: 'page' }, () => ({ alive: true })),
+  ...serve(
+    {
+      ...row,
+      method: 'GET',
+      path: '/inxt/holders/<cid>',
+      caller: 'page',
+      query: v.object({ limit: v.optional(v.string()) }),
+    } as const,
+    ({ params, query }) => ({ ...params, limit: query.limit ?? null }),
+  ),
+  ...serve(
+    { ...row, method: 'POST', path: '/inxt/uploads/missing', bytesMax: 64, body: v.unknown() },
+    ({ body }) => ({ got: body }),
+  ),
+  ...serve({ ...row, method: 'POST', path: '/inxt/uploads', bytesMax: 1024 }, () => {
+    throw new Fault('store/full', 'The store of this edge is full.')
+  }),
 }
 
 export function createTestIngress(meter: Meter = createMeter()): Handler {

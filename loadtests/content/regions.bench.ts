@@ -11,8 +11,8 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
@@ -137,7 +137,7 @@ startedAt = Date.now()
 const others = edges.filter(edge => edge !== dying && edge !== lying)
 const isHolderAt = async (edge: NetworkEdge): Promise<boolean> => {
   const responses = sites.map(({ root }) =>
-    requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`, { timeoutMs: 10_000 }),
+    callEdge(edge, edgeApi.holders, { params: { cid: root }, timeoutMs: 10_000 }),
   )
   return (await Promise.all(responses)).some(({ holders }) =>
     holders.some(({ address }) => address === lying.address),

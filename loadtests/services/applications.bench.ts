@@ -14,14 +14,9 @@ import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import {
-  type ApplicationResponse,
-  applicationsPath,
-  type MachinesResponse,
-  machinesPath,
-} from '../../base/api/hosting.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
@@ -88,10 +83,10 @@ const { edges } = network
 // The owner is near this edge.
 await writeNetwork(folder, { ...network, edges: [edges[1]!] })
 
-const ask = <T>(path: string, of: readonly NetworkEdge[] = edges): Promise<T> =>
-  Promise.any(of.map(edge => requestEdge<T>(edge, path, { timeoutMs: 10_000 })))
+const ask = <T>(call: (edge: NetworkEdge) => Promise<T>, of: readonly NetworkEdge[] = edges): Promise<T> =>
+  Promise.any(of.map(call))
 await until('every machine is offered', deadlineMs, async () => {
-  const { machines } = await ask<MachinesResponse>(machinesPath, [edges[1]!])
+  const { machines } = await ask(edge => callEdge(edge, hostingApi.machines), [edges[1]!])
   return machines.filter(({ rttMs }) => rttMs !== null).length === size || undefined
 })
 
@@ -177,7 +172,7 @@ const loaded = (count: number): Promise<true> => {
 const lostOf = (name: Name): Visit[] => visits.filter(one => one.name === name && one.body === undefined)
 
 await until('another machine has the data', deadlineMs, async () => {
-  const { machines } = await ask<ApplicationResponse>(`${applicationsPath}/web`)
+  const { machines } = await ask(edge => callEdge(edge, hostingApi.application, { params: { name: 'web' } }))
   return machines.some(({ state, snapshot }) => state !== 'running' && snapshot !== undefined) || undefined
 })
 await loaded(visitsEach)
@@ -191,7 +186,7 @@ log(`killed edge ${host.number}, ${host.address}`)
 const movedAfterS = async (name: Name): Promise<number> => {
   const others = hosts[name].filter(address => address !== host.address)
   await until(`the third machine runs ${name}`, deadlineMs, async () => {
-    const { machines } = await ask<ApplicationResponse>(`${applicationsPath}/${name}`, left)
+    const { machines } = await ask(edge => callEdge(edge, hostingApi.application, { params: { name } }), left)
     const running = machines.filter(one => one.state === 'running' && one.edge !== host.address)
     return running.length === hosts[name].length || undefined
   })

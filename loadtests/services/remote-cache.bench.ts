@@ -6,7 +6,9 @@
 // what the cache adds to a round trip.
 
 import { generateKeyPairSync, sign, verify } from 'node:crypto'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import * as v from 'valibot'
+import { peerApi } from '../../base/api/peers.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { serveHttp } from '../../edge/io/server.ts'
@@ -76,7 +78,7 @@ const values = new ReplicatedValues({
   self: 'near',
   ask: (_, question) =>
     near.ask('far', question, async sealed => {
-      const { answer } = await requestEdge<{ answer: string }>(edge, '/values', sealed)
+      const { answer } = await callEdge(edge, { ...peerApi.values, path: '/values' }, sealed)
       return { answer: Buffer.from(answer, 'base64'), isKeyKept: true }
     }),
 })
@@ -95,7 +97,9 @@ async function medianMs(work: (i: number) => Promise<unknown>): Promise<number> 
 
 const body = new Uint8Array(150)
 for (let run = 0; run < 3; run++) {
-  const bare = await medianMs(() => requestEdge(edge, '/bare', { body }))
+  const bare = await medianMs(() =>
+    callEdge(edge, { ...peerApi.values, path: '/bare', response: v.unknown() }, { body }),
+  )
   const remote = await medianMs(i => values.get('site', `${i}`))
   const figures = `remote hit ${remote.toFixed(2)} ms, bare request ${bare.toFixed(2)} ms`
   console.log(`${figures}, difference ${(remote - bare).toFixed(2)} ms`)

@@ -6,9 +6,11 @@
 // of the edges report that were queried. A registry that fails is dropped, then the next edge is queried, and in the
 // end the history is read.
 
-import { registryPath, statusPath } from '../../base/api/edge.ts'
+import * as v from 'valibot'
+import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { parseJson } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { claimCalls, edgeCalls } from '../deployment/contract-functions.ts'
 import { hashFlaw } from '../names/contenthash.ts'
@@ -48,12 +50,18 @@ export function createSnapshots(options: SnapshotOptions): Snapshots {
   let namesMin: number | undefined
   let checkedNames = 0
   const nameCountAt = async (url: string): Promise<number> => {
-    const { body } = await client.request(url + statusPath, { bytesMax: 16 * 1024 * 1024, totalMs: statusMs })
-    const { names } = JSON.parse(`${body}`) as { names?: unknown }
-    return Number.isSafeInteger(names) ? (names as number) : 0
+    const { body } = await client.request(url + edgeApi.status.path, {
+      bytesMax: 16 * 1024 * 1024,
+      totalMs: statusMs,
+    })
+    return parseJson(v.pick(edgeApi.status.response, ['names']), `${body}`, 'edge/failed', 'the status').names
   }
   const take = async (url: string, draft: Draft): Promise<void> => {
-    const { status, body } = await client.request(url + registryPath, { bytesMax, connectMs, idleMs })
+    const { status, body } = await client.request(url + edgeApi.registry.path, {
+      bytesMax,
+      connectMs,
+      idleMs,
+    })
     if (status !== 200 || body === undefined)
       throw new Fault('state/broken', `It answered with status ${status}.`)
     draft.restore(new Uint8Array(body.buffer, body.byteOffset, body.length))

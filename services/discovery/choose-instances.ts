@@ -1,10 +1,11 @@
 // Which services an edge answers, and in which order: healthy ones, the nearest to the client first.
 
-import { carriedPath, type ServiceEntry, type ServiceState } from '../../base/api/services.ts'
+import { targetOf } from '../../base/api/route.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { type ClientPrefix, networkOf } from '../../resolver/selection/client-subnet.ts'
 import { bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
+import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
 import { createObservers, type FailureReports, withoutFailing } from './health-reports.ts'
 import type { ServiceTable } from './instance-table.ts'
 import type { RegisteredInstance } from './read-registration.ts'
@@ -61,7 +62,8 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     observersOf,
     carried: host =>
       registered(host.slice(host.lastIndexOf('.') + 1)).filter(
-        ({ check, state }) => check === `http:${carriedPath}/${host}` && state === 'passing',
+        ({ check, state }) =>
+          check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}` && state === 'passing',
       ),
     bands: instances => bandsOf(instances, distance(undefined)),
     nearest: (instances, client) =>

@@ -2,13 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ServicesResponse } from '../../base/api/services.ts'
 import { utf8 } from '../../base/bytes.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { encodeRecord, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
 import { createAcceptance } from './accept-registrations.ts'
+import type { ServicesResponse } from './api.ts'
+import { discoveryApi } from './api.ts'
 import { createCatalogue } from './choose-instances.ts'
 import { discoveryRoutes } from './discovery-api.ts'
 import { FailureReports } from './health-reports.ts'
@@ -59,29 +60,17 @@ function setUp() {
       return () => {}
     },
   })
-  const request = (path: string, body = '', client = '198.51.100.9'): RouteRequest => {
-    const { pathname, searchParams: query } = new URL(path, 'http://edge')
-    const [, , , domain = '', type] = pathname.split('/')
-    const params = { domain, ...(type !== undefined && { type }) }
-    const bytes = (async function* () {
-      yield utf8(body)
-    })()
-    return { path, params, query, fields: [], body: bytes, client, signal: new AbortController().signal }
+  const get = async (path: string, client = '198.51.100.9'): Promise<ServicesResponse> => {
+    const { pathname, search: query } = new URL(path, 'http://edge')
+    const [, , , domain = '', type = ''] = pathname.split('/')
+    const route = type === '' ? discoveryApi.services : discoveryApi.servicesOfType
+    return (await callRoute(routes, route, { params: { domain, type }, query, client })) as ServicesResponse
   }
-  const get = async (path: string, client?: string): Promise<ServicesResponse> => {
-    const isTyped = new URL(path, 'http://edge').pathname.split('/').length > 4
-    const route = routes[isTyped ? 'GET /v1/services/<domain>/<type>' : 'GET /v1/services/<domain>']!
-    const answer = await route.answer(request(path, '', client))
-    return ('json' in answer && answer.json) as ServicesResponse
-  }
-  const post = async (records: readonly SignedRecord[], isForwarded = false): Promise<unknown> => {
+  const post = (records: readonly SignedRecord[], isForwarded = false): Promise<unknown> => {
     const texts = records.map(record => Buffer.from(encodeRecord(record)).toString('base64url'))
-    const answer = await routes['POST /inxt/services']!.answer(
-      request('/inxt/services', JSON.stringify({ records: texts, isForwarded })),
-    )
-    return 'json' in answer && answer.json
+    return callRoute(routes, discoveryApi.register, { body: JSON.stringify({ records: texts, isForwarded }) })
   }
-  return { get, post, stored, timers, changes, routes, request }
+  return { get, post, stored, timers, changes, routes }
 }
 
 const names = ({ services }: ServicesResponse): string[] => services.map(({ name }) => name)
@@ -152,7 +141,7 @@ test('one invalid record of another edge does not concern the others; a machine 
 })
 
 test('refuses requests of other shapes', async () => {
-  const { routes, request } = setUp()
+  const { routes } = setUp()
   for (const body of [
     'null',
     '{}',
@@ -161,7 +150,7 @@ test('refuses requests of other shapes', async () => {
     '{"records":["AA"]}',
   ])
     await assert.rejects(
-      routes['POST /inxt/services']!.answer(request('/', body)),
+      callRoute(routes, discoveryApi.register, { body }),
       { code: 'bytes/malformed' },
       body,
     )

@@ -59,7 +59,7 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
       sentBy: label => sent.get(label) ?? 0,
       onWrong: ({ peer }) => peers.reportWrongData(peer),
     }),
-    routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.callers),
+    routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
   }
 }
 

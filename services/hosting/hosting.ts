@@ -4,10 +4,8 @@
 //                                              └─► another edge ─► its container
 
 import { join } from 'node:path'
-import { machinesPath } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
-import type { Route } from '../../edge/dependencies.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { createGuard, lookupBy } from '../../edge/io/origin/public-address.ts'
 import type { Host, Service } from '../host.ts'
@@ -22,12 +20,13 @@ import { exportFolder } from './io/export-folder.ts'
 import type { Internet } from './io/internet-proxy.ts'
 import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
+import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 
 const imageFilesMax = 2000
 
 export async function openHosting(host: Host): Promise<Service> {
-  const { settings, log, usage, sites, peers, clock, date } = host
+  const { settings, log, usage, sites, peers, date } = host
   const folder = join(host.folder, 'hosting')
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
@@ -47,17 +46,12 @@ export async function openHosting(host: Host): Promise<Service> {
   }
   return {
     routes: {
-      [`GET ${machinesPath}`]: lazily(async () => {
-        const { createMachinesRoute } = await import('./machines-route.ts')
-        return createMachinesRoute(host, measured)
-      }),
+      ...machinesRoute(host, measured),
       ...appRoutes(() => runner, keys),
       ...applicationRoute(peers, find, states),
       ...commandRoute({
         self: peers.self,
-        date,
-        now: clock.now,
-        publishersOf: sites.publishersOf,
+        publishers: host.publishers,
         async execute(name, service, command) {
           if (runner !== undefined) return runner.execute(name, service, command)
           throw new Fault('app/failed', notHere.why)
@@ -78,12 +72,6 @@ export async function openHosting(host: Host): Promise<Service> {
         },
       }),
   }
-}
-
-/** A route whose code is loaded with the first request. */
-function lazily(load: () => Promise<Route>): Route {
-  let route: Promise<Route> | undefined
-  return { bytesMax: 0, answer: async request => (await (route ??= load())).answer(request) }
 }
 
 /** Returns undefined if this machine cannot run applications. */

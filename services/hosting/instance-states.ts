@@ -4,9 +4,9 @@
 // needs a running one. Both ask only while they need to know.
 
 import { LRUCache } from 'lru-cache'
-import { type AppResponse, appsPath } from '../../base/api/hosting.ts'
+import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
 import type { InstanceState } from './placement.ts'
 
@@ -39,7 +39,7 @@ export function createInstanceStates(
   const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
   const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
     try {
-      const answer = await requestEdge<AppResponse>(edge, `${appsPath}/${name}`, { timeoutMs })
+      const answer = await callEdge(edge, hostingApi.instance, { params: { name }, timeoutMs })
       answers.set(edge.peer, { answer, at: clock.now() })
     } catch (error) {
       if (!isFault(error)) throw error

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MachinesResponse } from '../../base/api/hosting.ts'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import {
   earlierKey,
   encodeEarlierOffer,
@@ -11,7 +12,7 @@ import {
 } from '../../overlay/offers/offer.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Host } from '../host.ts'
-import { createMachinesRoute, nearestCountries } from './machines-route.ts'
+import { machinesRoute, nearestCountries } from './machines-route.ts'
 
 const offer: Offer = {
   processors: 2,
@@ -52,12 +53,9 @@ function setUp() {
   }
   const host = { peers, clock: { now: () => 0 } } as unknown as Host
   const measured = { bytesPerS: 1_250_000, error: 0.1, uptime: 1, ageMs: 0, peers: 8 }
-  const route = createMachinesRoute(host, async peer => (peer === 'near' ? measured : undefined))
-  const ask = async (query: string): Promise<MachinesResponse['machines']> => {
-    const request = { query: new URLSearchParams(query), client: '192.0.2.1' } as RouteRequest
-    const answer = await route.answer(request)
-    return ('json' in answer && (answer.json as MachinesResponse).machines) || []
-  }
+  const routes = machinesRoute(host, async peer => (peer === 'near' ? measured : undefined))
+  const ask = async (query: string) =>
+    ((await callRoute(routes, hostingApi.machines, { query })) as MachinesResponse).machines
   return { ask, asked }
 }
 

@@ -1,11 +1,14 @@
 // GET /v1/machines: the machines for hire that fit, and some others, as this edge finds them in the P-Grid.
 
 import { LRUCache } from 'lru-cache'
-import type { MachinesResponse, MeasuredMachine } from '../../base/api/hosting.ts'
+import type { MeasuredMachine } from '../../base/api/hosting.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
+import type { QueryOf } from '../../base/api/route.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
-import type { Route } from '../../edge/dependencies.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
 import { type FoundOffer, searchOffers } from '../../overlay/offers/find-machines.ts'
 import { decodeEarlierOffer, earlierPrefix, type MachineOffer } from '../../overlay/offers/offer.ts'
 import type { Host, Peer, Peers } from '../host.ts'
@@ -25,28 +28,24 @@ const measuredMax = 24
 /** Edges that store a site, for the distance to it. */
 const nearMax = 3
 
-export function createMachinesRoute(host: MachineHost, measured: Measured): Route {
+export function machinesRoute(host: MachineHost, measured: Measured): Routes {
   const limiter = new RateLimiter(requests)
   const answers = new LRUCache<string, { readonly at: number; readonly machines: Promise<Machine[]> }>({
     max: answersMax,
   })
   const readEarlier = createEarlierOffers(host.peers, host.clock.now)
-  return {
-    bytesMax: 0,
-    async answer({ query, client }) {
-      const now = host.clock.now()
-      const key = query.toString()
-      let answer = answers.get(key)
-      if (answer === undefined || now > answer.at + answerMs) {
-        if (!limiter.take(networkOf(client, 32), now))
-          throw new Fault('net/limited', 'this client asked for machines too often')
-        answer = { at: now, machines: findMachines(host, measured, readEarlier, questionOf(query)) }
-        answers.set(key, answer)
-      }
-      const json: MachinesResponse = { machines: await answer.machines }
-      return { status: 200, json }
-    },
-  }
+  return serve(hostingApi.machines, async ({ query, client }) => {
+    const now = host.clock.now()
+    const key = JSON.stringify(query)
+    let answer = answers.get(key)
+    if (answer === undefined || now > answer.at + answerMs) {
+      if (!limiter.take(networkOf(client, 32), now))
+        throw new Fault('net/limited', 'this client asked for machines too often')
+      answer = { at: now, machines: findMachines(host, measured, readEarlier, questionOf(query)) }
+      answers.set(key, answer)
+    }
+    return { machines: await answer.machines }
+  })
 }
 
 interface Question {
@@ -55,25 +54,16 @@ interface Question {
   readonly limit: number
 }
 
-/** Fault input/invalid. */
-export function questionOf(query: URLSearchParams): Question {
-  const amount = (name: string): number | undefined => {
-    const text = query.get(name)
-    if (text === null) return undefined
-    if (/^\d{1,15}(\.\d{1,9})?$/.test(text)) return Number(text)
-    throw new Fault('input/invalid', `${name} must be a number`)
-  }
-  const countries = query.getAll('country')
-  if (!countries.every(country => /^[A-Z]{2}$/.test(country)))
-    throw new Fault('input/invalid', 'country must have two capital letters')
+function questionOf(query: QueryOf<typeof hostingApi.machines>): Question {
+  const { cpu = 0, memory = 0, country, bandwidth, price, near = null, limit = machinesMax } = query
   const needs = {
-    processors: amount('cpu') ?? 0,
-    memoryBytes: amount('memory') ?? 0,
-    countries,
-    bytesPerS: amount('bandwidth'),
-    priceMaxInxt: amount('price'),
+    processors: cpu,
+    memoryBytes: memory,
+    countries: country,
+    bytesPerS: bandwidth,
+    priceMaxInxt: price,
   }
-  return { needs, near: query.get('near'), limit: Math.min(machinesMax, amount('limit') ?? machinesMax) }
+  return { needs, near, limit: Math.min(machinesMax, limit) }
 }
 
 async function findMachines(

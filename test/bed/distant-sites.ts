@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { until } from '../e2e/devnet.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -48,8 +48,10 @@ export async function publishSites(
 
 function holdersOf(network: TestbedNetwork, root: string): Promise<string[]> {
   return until(`${root} is held by its assigned edges`, 120_000, async () => {
-    const path = `${holdersPath}/${root}`
-    const { holders } = await requestEdge<HoldersResponse>(network.edges[0]!, path, { timeoutMs: 5000 })
+    const { holders } = await callEdge(network.edges[0]!, edgeApi.holders, {
+      params: { cid: root },
+      timeoutMs: 5000,
+    })
     return holders.length >= homes ? holders.map(({ address }) => address) : undefined
   })
 }

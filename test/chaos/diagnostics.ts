@@ -2,8 +2,8 @@
 // failed edge knows, and its counters and last log lines. This state is gone soon afterwards.
 
 import { readFile } from 'node:fs/promises'
-import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { type Published, type TestedEdge, viewOf } from './network.ts'
 
 const lineLengthMax = 600
@@ -36,7 +36,7 @@ export async function describeFailure(
 
 async function holdersKnownTo(edge: TestedEdge, root: string, edges: readonly TestedEdge[]): Promise<string> {
   try {
-    const { holders } = await requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`)
+    const { holders } = await callEdge(edge, edgeApi.holders, { params: { cid: root } })
     return numbers(edges.filter(({ address }) => holders.some(holder => holder.address === address)))
   } catch (error) {
     return (error as Error).message

@@ -4,8 +4,8 @@
 // must notice), reports that it holds the site, and every block of the site that was damaged on its disk is intact
 // again.
 
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Disks } from './disks.ts'
 import type { Published, Replica, TestedEdge } from './network.ts'
 
@@ -77,5 +77,5 @@ export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOp
 
 /** Returns undefined if the edge does not answer. */
 function statusOf(edge: TestedEdge): Promise<EdgeStatus | undefined> {
-  return requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: answerMs }).catch(() => undefined)
+  return callEdge(edge, edgeApi.status, { timeoutMs: answerMs }).catch(() => undefined)
 }

@@ -9,11 +9,12 @@ import { mkdirSync } from 'node:fs'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type EdgeStatus, holdPath, statusPath } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { deployRegistry } from '../../cli/devnet/contracts.ts'
 import { type RunningEdge, type StartOptions, startEdge } from '../../cli/devnet/edges.ts'
 import { type DevnetPlan, type EdgePlan, planDevnet, publisherAccount } from '../../cli/devnet/plan.ts'
@@ -178,7 +179,7 @@ export async function openNetwork(
 }
 
 export function viewOf(edge: Pick<TestedEdge, 'address' | 'httpPort'>): Promise<EdgeStatus> {
-  return requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs: 2000 })
+  return callEdge(edge, edgeApi.status, { timeoutMs: 2000 })
 }
 
 /**
@@ -278,7 +279,7 @@ async function storeOnReference(
 ): Promise<void> {
   await using stack = new AsyncDisposableStack()
   const wallet = await openWallet(plan.rpc, publisherAccount, stack)
-  await requestEdge(edge, holdPath, { body: '', authorization: await signGrant(wallet, name, root) })
+  await callEdge(edge, publisherApi.hold, { authorization: await signGrant(wallet, name, root) })
   // The response only says that the fetch has started.
   const holds = async (): Promise<true | undefined> =>
     (await viewOf(edge)).content.holds.includes(root) ? true : undefined

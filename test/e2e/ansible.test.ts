@@ -8,9 +8,9 @@ import { chmod, mkdir, mkdtemp, readlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { openTestbedChain, prepare, type TestbedChain, walletOf } from '../bed/network.ts'
@@ -132,7 +132,7 @@ describe('edges installed by Ansible', { skip: missing }, () => {
 
   const allServe = (): Promise<true> =>
     until('all edges name each other', 120_000, async () => {
-      const seen = await Promise.all(edges.map(edge => requestEdge<EdgeStatus>(edge, statusPath)))
+      const seen = await Promise.all(edges.map(edge => callEdge(edge, edgeApi.status)))
       return seen.every(({ serving }) => serving.length === size) || undefined
     })
 

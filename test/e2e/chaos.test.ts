@@ -6,8 +6,8 @@ import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
-import { type HoldersResponse, holdersPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { type Published, type Replica, suffix, type TestedEdge, viewOf } from '../chaos/network.ts'
 import { planFaults } from '../chaos/plan.ts'
 import { openRun, type RunSetup, runFaults } from '../chaos/run.ts'
@@ -109,7 +109,7 @@ describe('chaos', () => {
     const liar = edges.find(({ number }) => number === planFaults({ ...plan, edges: edges.length }).liars[0])!
     const honest = edges.filter(edge => edge !== liar)
     const holdersAt = async (edge: TestedEdge): Promise<string[]> => {
-      const response = await requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`, { timeoutMs: 5000 })
+      const response = await callEdge(edge, edgeApi.holders, { params: { cid: root }, timeoutMs: 5000 })
       return response.holders.map(({ address }) => address)
     }
     // Its readers make an edge a provider.

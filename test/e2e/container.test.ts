@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { parseAllDocuments, stringify } from 'yaml'
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -147,7 +147,7 @@ describe('a container', { skip }, () => {
     const edge = { ...first!, address }
     const logs = () => podman('logs', 'edge-edge')
     const serving = until('the edge in the container serves', 180_000, async () => {
-      const status = await requestEdge<EdgeStatus>(edge, statusPath)
+      const status = await callEdge(edge, edgeApi.status)
       return status.serving.includes(address) ? status : undefined
     })
     const status = await serving.catch(async cause => {

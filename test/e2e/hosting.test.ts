@@ -7,13 +7,9 @@ import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import {
-  type ApplicationResponse,
-  applicationsPath,
-  type MachinesResponse,
-  machinesPath,
-} from '../../base/api/hosting.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { type ApplicationResponse, hostingApi } from '../../base/api/hosting.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
 import { openPaymentOverviews } from '../../client/dashboard/open-payment-overviews.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
@@ -60,13 +56,13 @@ describe('applications', { skip, concurrency: true }, () => {
     return JSON.parse(stdout)
   }
   /** Asks any edge directly, because a command for each check would keep a core busy. */
-  const ask = async <T>(path: string): Promise<T> => {
+  const ask = async <T>(call: (edge: EdgeEndpoint) => Promise<T>): Promise<T> => {
     const { edges } = await devnet.network()
-    const asked = edges.map(edge => requestEdge<T>(edge, path, { timeoutMs: 10_000 }))
+    const asked = edges.map(call)
     return Promise.any(asked)
   }
   const runningOf = async (name: string): Promise<string[]> => {
-    const { machines } = await ask<ApplicationResponse>(`${applicationsPath}/${name}`)
+    const { machines } = await ask(edge => callEdge(edge, hostingApi.application, { params: { name } }))
     return machines.flatMap(({ edge, state }) => (state === 'running' ? [edge] : []))
   }
 
@@ -102,7 +98,7 @@ describe('applications', { skip, concurrency: true }, () => {
     const untilRunning = (what: string, isEnough: (count: number) => boolean): Promise<true> =>
       until(what, 120_000, async () => isEnough((await runningOf('api')).length) || undefined)
     await until('every machine is offered', 120_000, async () => {
-      const { machines } = await ask<MachinesResponse>(machinesPath)
+      const { machines } = await ask(edge => callEdge(edge, hostingApi.machines))
       return machines.length === edges.length || undefined
     })
     await until('every machine fits', 60_000, async () => {
@@ -169,7 +165,9 @@ describe('applications', { skip, concurrency: true }, () => {
     const visitedAt = Date.now()
     await until('another machine has the data', 120_000, async () => {
       await visit(edges[0]!) // without changes there would be no later copy
-      const { machines: now } = await ask<ApplicationResponse>(`${applicationsPath}/web`)
+      const { machines: now } = await ask(edge =>
+        callEdge(edge, hostingApi.application, { params: { name: 'web' } }),
+      )
       return now.some(one => one.state !== 'running' && (one.snapshot?.at ?? 0) > visitedAt) || undefined
     })
     const host = edges.find(({ address }) => address === running[0])!
@@ -191,7 +189,9 @@ describe('applications', { skip, concurrency: true }, () => {
 
   test('are paid for, and their machines measured', async () => {
     await until('machines with measurements', 120_000, async () => {
-      const { machines } = await ask<MachinesResponse>(`${machinesPath}?bandwidth=1000`)
+      const { machines } = await ask(edge =>
+        callEdge(edge, hostingApi.machines, { query: { bandwidth: 1000 } }),
+      )
       return machines.some(({ measured }) => measured !== undefined && measured.bytesPerS > 0) || undefined
     })
     await using chain = await openChainFor({ data } as AccountOptions)

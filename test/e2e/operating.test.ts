@@ -14,8 +14,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { HDNodeWallet } from 'ethers/wallet'
-import { type EdgeStatus, statusPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
@@ -224,7 +224,7 @@ describe('from the documentation alone', { skip: missing }, () => {
   }
 
   const statusOf = (host: number): Promise<EdgeStatus> =>
-    requestEdge<EdgeStatus>({ address: machines.address(host), httpPort: 80 }, statusPath)
+    callEdge({ address: machines.address(host), httpPort: 80 }, edgeApi.status)
 
   test('three operators bring up edges', async t => {
     const page = 'operating.md'

@@ -9,8 +9,8 @@ import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { type EdgeStatus, type HoldersResponse, holdersPath, statusPath } from '../../base/api/edge.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { type DistantSite, publishSites } from '../bed/distant-sites.ts'
@@ -41,11 +41,12 @@ interface Foreseen {
 }
 
 const statusOf = (edge: NetworkEdge): Promise<EdgeStatus> =>
-  requestEdge(edge, statusPath, { timeoutMs: 5000 })
+  callEdge(edge, edgeApi.status, { timeoutMs: 5000 })
 
 /** Addresses of the providers of `root` that `edge` finds. */
 async function providersAt(edge: NetworkEdge, root: string): Promise<ReadonlySet<string>> {
-  const { holders: providersOf } = await requestEdge<HoldersResponse>(edge, `${holdersPath}/${root}`, {
+  const { holders: providersOf } = await callEdge(edge, edgeApi.holders, {
+    params: { cid: root },
     timeoutMs: 5000,
   })
   return new Set(providersOf.map(({ address }) => address))

@@ -7,10 +7,10 @@ import { randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ApplicationResponse, applicationsPath } from '../../../base/api/hosting.ts'
+import { type ApplicationResponse, hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../../client/network-profile.ts'
@@ -183,7 +183,7 @@ function urlOf({ suffix, edges }: Network, name: string): string {
 /** As the first edge that answers sees it. Faults: name/invalid, net/unreachable. */
 export async function readApplication({ edges }: Network, name: string): Promise<ApplicationResponse> {
   const asked = edges.map(edge =>
-    requestEdge<ApplicationResponse>(edge, `${applicationsPath}/${name}`, { timeoutMs: askMs }),
+    callEdge(edge, hostingApi.application, { params: { name }, timeoutMs: askMs }),
   )
   return Promise.any(asked).catch(({ errors }: AggregateError) => {
     throw errors.find(error => isFault(error, 'name/invalid')) ?? errors[0]

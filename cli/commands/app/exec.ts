@@ -1,9 +1,9 @@
 // `inxt app exec`: runs a command in a container of an application, on a machine that runs it.
 
 import { createHash } from 'node:crypto'
-import { appsPath, type CommandRequest, type CommandResponse } from '../../../base/api/hosting.ts'
+import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { commandRoot, encodeGrant, grantText } from '../../../registry-contract/signed/upload-grant.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
 import { printJson } from '../../terminal.ts'
@@ -31,15 +31,18 @@ export async function appExec(name: string, command: readonly string[], options:
     throw new Fault('app/failed', `${options.machine ?? 'no machine'} runs ${name} at the moment`, {
       hint: `See its machines: inxt app status ${name}`,
     })
-  const request: CommandRequest = { machine: machine.peer, service: options.service, command }
-  const body = JSON.stringify(request)
+  const body = { machine: machine.peer, service: options.service, command }
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
-  const root = commandRoot + createHash('sha256').update(body).digest('hex')
+  const root = commandRoot + createHash('sha256').update(JSON.stringify(body)).digest('hex')
   const terms = { name, root, untilAt: Date.now() + grantMs }
   const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
-  const path = `${appsPath}/${name}/commands`
-  const answer = await requestEdge<CommandResponse>(edge, path, { body, authorization, timeoutMs })
+  const answer = await callEdge(edge, hostingApi.command, {
+    params: { name },
+    body,
+    authorization,
+    timeoutMs,
+  })
   if (options.json) printJson({ edge: machine.edge, ...answer })
   else {
     process.stdout.write(answer.stdout)

@@ -7,9 +7,12 @@
 import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { type EdgeStatus, type PortsResponse, portsPath, statusPath } from '../../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, type PortsResponse } from '../../../base/api/edge.ts'
+import { readResponse } from '../../../base/api/response.ts'
+import type { QueryOf } from '../../../base/api/route.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { isFault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
@@ -100,9 +103,9 @@ async function checkClock({ chain, others }: CheckContext): Promise<CheckResult>
       `the clock is ${Math.round(aheadOfUs / 1000)} s behind the chain`,
       'Start a time service.',
     )
-  const started = await Promise.any(
-    others.slice(0, 3).map(edge => requestEdge<EdgeStatus>(edge, statusPath)),
-  ).catch(() => undefined)
+  const started = await Promise.any(others.slice(0, 3).map(edge => callEdge(edge, edgeApi.status))).catch(
+    () => undefined,
+  )
   const isBehind = started !== undefined && started.startedAt > Date.now() + clockMsMax
   if (isBehind) return failed(name, 'the clock is behind that of other edges', 'Start a time service.')
   return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))
@@ -205,15 +208,14 @@ const answerMs = 10_000
 async function askForPorts(
   settings: Settings,
   others: CheckContext['others'],
-  path: string,
+  query: QueryOf<typeof edgeApi.ports>,
 ): Promise<PortsResponse | undefined> {
   const localAddress = listenAddresses(settings).find(address => isIPv4(address) && address !== '0.0.0.0')
   const client = createHttpClient({ connectionsMax: 1, localAddress })
   const ask = async ({ address, httpPort }: CheckContext['others'][number]): Promise<PortsResponse> => {
-    const url = `http://${address}:${httpPort}${path}`
+    const url = `http://${address}:${httpPort}${targetOf(edgeApi.ports, { query })}`
     const { status, body } = await client.request(url, { bytesMax: 10_000, totalMs: answerMs })
-    if (status !== 200) throw new Error(`status ${status}`)
-    return JSON.parse(String(body)) as PortsResponse
+    return readResponse(edgeApi.ports, address, status, `${body}`)
   }
   try {
     return await Promise.any(others.slice(0, askedMax).map(ask))
@@ -240,7 +242,7 @@ async function checkPorts({ settings, others }: CheckContext): Promise<CheckResu
       local,
       warning('reachability', 'not checked: there is no other edge yet', 'Run `inxt doctor` later.'),
     ]
-  const answer = await askForPorts(settings, others, `${portsPath}?tcp=${tcp.join()}&dns=${dns}`)
+  const answer = await askForPorts(settings, others, { tcp, dns: [dns] })
   if (answer === undefined) {
     const hint = 'Check that this machine can open connections to other edges.'
     return [local, failed('reachability', 'no other edge answers', hint)]
@@ -308,7 +310,7 @@ async function checkHosting({ settings }: CheckContext): Promise<CheckResult> {
 export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
   const { settings } = context
   const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
-  const status = await requestEdge<EdgeStatus>(own, statusPath, { timeoutMs: 2000 }).catch(() => undefined)
+  const status = await callEdge(own, edgeApi.status, { timeoutMs: 2000 }).catch(() => undefined)
   const attempt = async (name: string, check: () => Promise<CheckResult>): Promise<CheckResult> => {
     try {
       return await check()

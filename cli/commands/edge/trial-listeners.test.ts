@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
-import type { PortsResponse } from '../../../base/api/edge.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
 import { createPortCheck } from '../../../daemon/reachability/io/port-check-route.ts'
-import type { RouteRequest } from '../../../edge/dependencies.ts'
+import { callRoute } from '../../../edge/testing-routes.ts'
 import { openTrialListeners } from './trial-listeners.ts'
 
 /** A port that was free a moment ago. */
@@ -16,14 +16,8 @@ async function freePort(): Promise<number> {
   return port
 }
 
-const [route] = Object.values(createPortCheck())
-
-async function check(query: string): Promise<PortsResponse> {
-  const request = { client: '127.0.0.1', query: new URLSearchParams(query) } as RouteRequest
-  const answer = await route!.answer(request)
-  assert.ok('json' in answer)
-  return answer.json as PortsResponse
-}
+const routes = createPortCheck()
+const check = (query: string) => callRoute(routes, edgeApi.ports, { client: '127.0.0.1', query })
 
 test('an edge reaches the ports of a machine that prepares to run another one, and no others', async () => {
   const [http, dns, closed] = [await freePort(), await freePort(), await freePort()]
@@ -41,5 +35,5 @@ test('an edge reaches the ports of a machine that prepares to run another one, a
 
 test('ports are checked a few at a time', async () => {
   for (const query of ['tcp=1,2,3,4,5', 'tcp=0', 'tcp=70000', 'dns=x'])
-    await assert.rejects(check(query), error => isFault(error, 'bytes/malformed'))
+    await assert.rejects(check(query), error => isFault(error, 'input/invalid'))
 })

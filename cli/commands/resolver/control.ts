@@ -1,13 +1,12 @@
 // `inxt resolver status`, `flush` and `why`: ask the running resolver through its page's interface.
 
 import { Fault, isFault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../daemon/io/listen-address.ts'
-import {
-  type Explanation,
-  listText,
-  type ResolverStatus,
-} from '../../../daemon/resolver/status-page-handler.ts'
+import type { ResolverStatus } from '../../../daemon/resolver/page-api.ts'
+import { resolverApi } from '../../../daemon/resolver/page-api.ts'
+import { listText } from '../../../daemon/resolver/status-page-handler.ts'
 import { parseType } from '../../../resolver/wire/codes.ts'
 import { createTerminal, durationText, printJson } from '../../terminal.ts'
 
@@ -17,10 +16,10 @@ export interface ControlOptions {
   readonly json: boolean
 }
 
-async function ask<T>({ page }: ControlOptions, path: string, isChange = false): Promise<T> {
+async function ask<T>({ page }: ControlOptions, call: (resolver: EdgeEndpoint) => Promise<T>): Promise<T> {
   const { address, port } = parseListenAddress('--page', page, 5380)
   try {
-    return await requestEdge<T>({ address, httpPort: port }, path, isChange ? { body: '' } : {})
+    return await call({ address, httpPort: port })
   } catch (error) {
     if (!isFault(error, 'net/unreachable')) throw error
     throw new Fault('net/unreachable', `No resolver answers at ${page}.`, {
@@ -31,7 +30,7 @@ async function ask<T>({ page }: ControlOptions, path: string, isChange = false):
 }
 
 export async function resolverStatus(options: ControlOptions): Promise<void> {
-  const status = await ask<ResolverStatus>(options, '/status')
+  const status = await ask(options, resolver => callEdge(resolver, resolverApi.status))
   if (options.json) return printJson(status)
   const { statistics, cache, network, upstreams } = status
   const { queries, cached, blocked, failed, stale } = statistics
@@ -74,18 +73,15 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
 }
 
 export async function resolverFlush(name: string | undefined, options: ControlOptions): Promise<void> {
-  const path = `/flush?name=${encodeURIComponent(name ?? '.')}`
-  const { removed } = await ask<{ removed: number }>(options, path, true)
+  const query = { name: name ?? '.' }
+  const { removed } = await ask(options, resolver => callEdge(resolver, resolverApi.flush, { query }))
   if (options.json) return printJson({ removed })
   createTerminal().line(`  ${removed} cached answers removed`)
 }
 
 export async function resolverLogin(options: ControlOptions & { minutes: number }): Promise<void> {
-  const { logIn } = await ask<Pick<ResolverStatus, 'logIn'>>(
-    options,
-    `/login?minutes=${options.minutes}`,
-    true,
-  )
+  const query = { minutes: options.minutes }
+  const { logIn } = await ask(options, resolver => callEdge(resolver, resolverApi.logIn, { query }))
   if (options.json) return printJson({ logIn })
   const terminal = createTerminal()
   if (logIn === null) return terminal.line('  names are validated again')
@@ -104,8 +100,9 @@ export async function resolverWhy(name: string, type: string, options: ControlOp
       hint: 'For example A, AAAA, CNAME, HTTPS, MX, NS, PTR, SOA, SRV or TXT.',
     })
   }
-  const path = `/why?name=${encodeURIComponent(name)}&type=${encodeURIComponent(type)}`
-  const answer = await ask<Explanation>(options, path)
+  const answer = await ask(options, resolver =>
+    callEdge(resolver, resolverApi.why, { query: { name, type } }),
+  )
   if (options.json) return printJson(answer)
   const terminal = createTerminal()
   const line = (what: string, text: string): void =>

@@ -3,10 +3,10 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { listenAddressText } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../daemon/io/listen-address.ts'
-import type { ResolverStatus } from '../../../daemon/resolver/status-page-handler.ts'
+import { resolverApi } from '../../../daemon/resolver/page-api.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { createTerminal } from '../../terminal.ts'
@@ -44,7 +44,7 @@ export async function resolverInstall({ server, root }: InstallOptions): Promise
 /** The address of the running resolver that most systems can use, as its page says. */
 async function runningServer(): Promise<string> {
   const page = { address: '127.0.0.1', httpPort: 5380 }
-  const { addresses } = await requestEdge<ResolverStatus>(page, '/status').catch(() => ({ addresses: [] }))
+  const { addresses } = await callEdge(page, resolverApi.status).catch(() => ({ addresses: [] }))
   return addresses.find(address => /^[\d.]+:53$/.test(address)) ?? addresses[0] ?? usualServer
 }
 

@@ -1,40 +1,38 @@
 // The requests of the commands for services to edges.
 
-import {
-  type RegistrationsRequest,
-  type RegistrationsResponse,
-  registrationsPath,
-  type ServicesResponse,
-  servicesPath,
-} from '../../../base/api/services.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
-import { type EdgeEndpoint, requestEdge } from '../../../base/io/edge-client.ts'
+import { isEdgeFailure } from '../../../base/api/response.ts'
+import type { QueryOf } from '../../../base/api/route.ts'
+import { Fault } from '../../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { whenRegistered } from '../../../client/publish/upload-missing-blocks.ts'
 import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import { discoveryApi, type ServicesResponse } from '../../../services/discovery/api.ts'
 
 const timeoutMs = 3000
+
+export type ServicesQuery = Partial<QueryOf<typeof discoveryApi.services>>
 
 export interface NearestEdge {
   readonly edge: NetworkEdge
   readonly answer: ServicesResponse
 }
 
-/** `domain` is below the suffix: `lab.mysite`. Faults of `requestEdge`. */
+/** `domain` is below the suffix: `lab.mysite`. Faults of `callEdge`. */
 export function readServices(
   edge: NetworkEdge,
   domain: string,
-  query = '',
+  query: ServicesQuery = {},
   request: { readonly timeoutMs?: number } = { timeoutMs },
 ): Promise<ServicesResponse> {
-  return requestEdge(edge, `${servicesPath}/${encodeURIComponent(domain)}${query}`, request)
+  return callEdge(edge, discoveryApi.services, { ...request, params: { domain }, query })
 }
 
 /** The edge that answers first. Fault net/unreachable. */
 export async function nearestEdge(
   edges: readonly NetworkEdge[],
   domain: string,
-  query = '',
+  query: ServicesQuery = {},
 ): Promise<NearestEdge> {
   const asked = edges.map(async edge => ({ edge, answer: await readServices(edge, domain, query) }))
   return Promise.any(asked).catch(({ errors }: AggregateError) => {
@@ -52,14 +50,14 @@ export async function sendRecord(
   isNewName = false,
 ): Promise<number> {
   const text = Buffer.from(encodeRecord(record)).toString('base64url')
-  const body = JSON.stringify({ records: [text] } satisfies RegistrationsRequest)
+  const body = { records: [text] }
   let failure: unknown = new Fault('net/unreachable', 'the network has no edges')
   for (const edge of edges) {
     try {
-      const send = () => requestEdge<RegistrationsResponse>(edge, registrationsPath, { body })
+      const send = () => callEdge(edge, discoveryApi.register, { body })
       return (await (isNewName ? whenRegistered(send) : send())).storedBy ?? 0
     } catch (error) {
-      if (!isFault(error, 'net/unreachable')) throw error
+      if (!isEdgeFailure(error)) throw error
       failure = error
     }
   }

@@ -3,11 +3,12 @@
 
 import { connect, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { carriedPath } from '../../../base/api/services.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Identity } from '../../../overlay/io/identity.ts'
 import { sealBox } from '../../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../../overlay/peer-id.ts'
+import { discoveryApi } from '../../../services/discovery/api.ts'
 import { requestChannel } from '../../../services/io/secure-channel.ts'
 import { connectChannel } from '../../../services/io/secure-socket.ts'
 
@@ -45,7 +46,11 @@ export async function carryRequests(
   }
   const open = async (): Promise<void> => {
     const { authorization, key } = requestChannel(channelKeys, edge.peer, host)
-    const at = { host: edge.address, port: edge.httpPort, path: `${carriedPath}/${host}` }
+    const at = {
+      host: edge.address,
+      port: edge.httpPort,
+      path: targetOf(discoveryApi.tunnel, { params: { host } }),
+    }
     const socket = await connectChannel({ ...at, authorization, key, timeoutMs: connectMs })
     const timer = setTimeout(() => socket.destroy(), unusedMs)
     all.add(socket)

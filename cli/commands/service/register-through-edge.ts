@@ -1,10 +1,11 @@
 // `inxt service register --through-edge`: a web server behind a router, whose requests an edge carries.
 
-import { carriedPath } from '../../../base/api/services.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { encodeText } from '../../../overlay/records/dns-sd-registration.ts'
 import { hostLabelOf } from '../../../resolver/zone/dns-sd-records.ts'
+import { discoveryApi } from '../../../services/discovery/api.ts'
 import { printJson } from '../../terminal.ts'
 import { type CarriedOptions, carryRequests } from './edge-tunnel.ts'
 import { openMachineKey } from './machine-key.ts'
@@ -90,7 +91,7 @@ async function serve(
     subtypes: options.subtype.map(typeLabel),
     allow: options.allow.map(networkOf),
     text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
-    check: `http:${carriedPath}/${host}`,
+    check: `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
     state: 'passing',
     edge: edge.peer,
     isTied: true,

@@ -2,7 +2,6 @@
 
 import { spawn } from 'node:child_process'
 import { isIP } from 'node:net'
-import type { ServiceEntry } from '../../../base/api/services.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
@@ -15,6 +14,7 @@ import {
   parseRegistrationKey,
 } from '../../../overlay/records/dns-sd-registration.ts'
 import { decodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { probe } from '../../../services/discovery/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
@@ -110,7 +110,7 @@ export async function openFor(
   const network = others.length > 0 ? { ...all, edges: others } : all
   const domain = domainBelow(under, network.suffix)
   const terminal = options.json ? quiet : createTerminal()
-  const nearest = await nearestEdge(network.edges, domain, '?state=any&records=all')
+  const nearest = await nearestEdge(network.edges, domain, { state: 'any', records: 'all' })
   const edges = [nearest.edge, ...network.edges.filter(edge => edge !== nearest.edge)]
   const session = sessionOptions(options, network, terminal)
   return {
@@ -186,7 +186,7 @@ export async function awaitEdges(
   const endsAt = performance.now() + spreadMs
   const ask = async (edge: NetworkEdge): Promise<Seen[]> => {
     while (performance.now() < endsAt) {
-      const answer = await readServices(edge, domain, isAnswered ? '' : '?state=any').catch(withoutFault)
+      const answer = await readServices(edge, domain, isAnswered ? {} : { state: 'any' }).catch(withoutFault)
       if (answer === undefined) return []
       const entry = answer.services.find(
         one => one.type === type && one.name === name && one.domain === domain,
@@ -253,7 +253,7 @@ interface ListOptions extends NetworkOptions {
 export async function serviceList(typed: string, options: ListOptions): Promise<void> {
   const network = await findEdges(options)
   const domain = domainBelow(typed, network.suffix)
-  const { answer } = await nearestEdge(network.edges, domain, '?state=any')
+  const { answer } = await nearestEdge(network.edges, domain, { state: 'any' })
   const type = options.type === undefined ? undefined : typeOf(options.type)
   const services = answer.services.filter(service => type === undefined || service.type === type)
   if (options.json) return printJson(services)
@@ -291,8 +291,7 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
   const domain = domainBelow(typed, network.suffix)
   const ended = untilShutdown()
   let shown: string | undefined
-  let query = '?state=any'
-  let { edge, answer } = await nearestEdge(network.edges, domain, query)
+  let { edge, answer } = await nearestEdge(network.edges, domain, { state: 'any' })
   while (!ended.aborted) {
     const services = answer.services.toSorted((a, b) =>
       a.name < b.name ? -1 : a.name > b.name ? 1 : a.port - b.port,
@@ -305,13 +304,13 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
       if (services.length > 0) printServices(terminal, services, network)
     }
     shown = text
-    query = `?state=any&index=${answer.index}`
+    const query = { state: 'any', index: `${answer.index}` }
     const request = { timeoutMs: 30_000, signal: ended }
     const next = await readServices(edge, domain, query, request).catch(withoutFault)
     if (next !== undefined) answer = next
     else if (!ended.aborted) {
       await delay(500, ended)
-      ;({ edge, answer } = await nearestEdge(network.edges, domain, '?state=any'))
+      ;({ edge, answer } = await nearestEdge(network.edges, domain, { state: 'any' }))
     }
   }
 }

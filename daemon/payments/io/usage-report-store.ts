@@ -3,7 +3,7 @@
 // An own report and the sums that it covers are written in one transaction: after a crash nothing is reported twice.
 
 import { join } from 'node:path'
-import type { UsageReportsResponse } from '../../../base/api/edge.ts'
+import type { UsageReportsResponse } from '../../../base/api/payments.ts'
 import { inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'

@@ -1,11 +1,10 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
 import { isIP } from 'node:net'
-import { type RecordsResponse, recordsPath } from '../../../base/api/edge.ts'
-import { type ServicesResponse, servicesPath } from '../../../base/api/services.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { dateOf, realClock } from '../../../base/io/clock.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Meter } from '../../../base/meter.ts'
@@ -14,10 +13,11 @@ import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource, TrustedHeader } from '../../../registry-contract/sync/header-sources.ts'
+import { discoveryApi } from '../../../services/discovery/api.ts'
+import type { ResolverStatus } from '../page-api.ts'
 import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
 import { createRegistryNames, type RegistryNames } from '../registry-names.ts'
 import type { SiteServices } from '../site-services.ts'
-import type { ResolverStatus } from '../status-page-handler.ts'
 import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
 import type { SiteGateway, SiteGatewayOptions } from './site-gateway.ts'
@@ -68,8 +68,8 @@ async function readRegistrations(
   let failure: unknown = new Fault('net/unreachable', 'no edge answers')
   for (const { edge } of edges.slice(0, edgesAsked)) {
     try {
-      const path = `${servicesPath}/${site}?records=all`
-      const { records = [] } = await requestEdge<ServicesResponse>(edge, path, { timeoutMs: recordsMs })
+      const call = { params: { domain: site }, query: { records: 'all' }, timeoutMs: recordsMs }
+      const { records = [] } = await callEdge(edge, discoveryApi.services, call)
       return records.map(text => Buffer.from(text, 'base64url'))
     } catch (error) {
       if (!isFault(error)) throw error
@@ -113,8 +113,7 @@ export async function openNetworkNames(
       times.near().map(({ edge }) => ({
         label: edge.address,
         async records(key) {
-          const path = `${recordsPath}?key=${encodeURIComponent(key)}`
-          const { records } = await requestEdge<RecordsResponse>(edge, path, { timeoutMs: recordsMs })
+          const { records } = await callEdge(edge, edgeApi.records, { query: { key }, timeoutMs: recordsMs })
           return records.map(({ value }) => Buffer.from(value, 'base64url'))
         },
       })),

@@ -3,8 +3,8 @@
 // The resolvers find each other by multicast DNS. Each serves its blocks to neighbours that know their hashes, and
 // fetches none for others.
 
-import { type HoldersResponse, holdersPath } from '../../../base/api/edge.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Meter } from '../../../base/meter.ts'
@@ -13,6 +13,7 @@ import type { Provider } from '../../../content/fetch/provider-lookup.ts'
 import type { Blocks } from '../../../content/store/get-block.ts'
 import { createIngress } from '../../../edge/ingress.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
+import { serve } from '../../../edge/serve-route.ts'
 import { type Discovery, discoverServices } from '../../../resolver/io/multicast-dns.ts'
 
 export interface NeighboursOptions {
@@ -47,16 +48,10 @@ export async function openNeighbours(
       async *read() {},
       block: cid => blocks.local(parseCid(cid)),
     },
-    routes: {
-      [`GET ${holdersPath}/<cid>`]: {
-        bytesMax: 0,
-        async answer({ params }) {
-          const hasRoot = (await blocks.local(parseCid(params['cid']!))) !== undefined
-          const response: HoldersResponse = { holders: hasRoot ? [{ peer: '', address: share.address }] : [] }
-          return { status: 200, json: response }
-        },
-      },
-    },
+    routes: serve(edgeApi.holders, async ({ params }) => {
+      const hasRoot = (await blocks.local(parseCid(params.cid))) !== undefined
+      return { holders: hasRoot ? [{ peer: '', address: share.address }] : [] }
+    }),
   })
   const server = await serveHttp({ ...share, ingress, meter, log })
   const place = { ...share, port: server.port }
@@ -71,9 +66,9 @@ export async function openNeighbours(
   return {
     async holdersOf(root) {
       const holders = (discovery?.found() ?? []).map(async ({ address, port }): Promise<Provider[]> => {
-        const path = `${holdersPath}/${formatCid(parseCid(root))}`
+        const params = { cid: formatCid(parseCid(root)) }
         const neighbour = { address, httpPort: port }
-        const { holders } = await requestEdge<HoldersResponse>(neighbour, path, { timeoutMs: answerMs })
+        const { holders } = await callEdge(neighbour, edgeApi.holders, { params, timeoutMs: answerMs })
         return holders.length === 0 ? [] : [{ id: `${address}:${port}`, host: address, port, rttMs: 0 }]
       })
       const settled = await Promise.allSettled(holders)

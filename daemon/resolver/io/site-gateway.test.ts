@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { after, test } from 'node:test'
-import { holdersPath } from '../../../base/api/edge.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
 import { toHex } from '../../../base/bytes.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
@@ -19,6 +19,7 @@ import { scanFolder } from '../../../content/io/scan-folder.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import { createIngress } from '../../../edge/ingress.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
+import { serve } from '../../../edge/serve-route.ts'
 import { addressesFileName, zoneFileName } from '../../../resolver/dnssec/validate-publication.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
 import { contentOver } from '../../standalone/site-folder.ts'
@@ -63,15 +64,9 @@ async function startEdge(address: string, isLiar: boolean) {
         return isLiar && bytes ? Uint8Array.from(bytes, octet => octet ^ 1) : bytes
       },
     },
-    routes: {
-      [`GET ${holdersPath}/<cid>`]: {
-        bytesMax: 0,
-        answer: async () => ({
-          status: 200,
-          json: { holders: [{ address: '127.0.0.3' }, { address: '127.0.0.2' }] },
-        }),
-      },
-    },
+    routes: serve(edgeApi.holders, () => ({
+      holders: ['127.0.0.3', '127.0.0.2'].map(address => ({ peer: '', address })),
+    })),
   })
   const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter })
   stack.defer(() => server.close(0))

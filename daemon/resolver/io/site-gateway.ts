@@ -5,10 +5,10 @@
 // that sends wrong bytes is reported. Visited sites stay on disk, up to a limit, and can be read offline.
 
 import { join } from 'node:path'
-import { type HoldersResponse, holdersPath } from '../../../base/api/edge.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Meter } from '../../../base/meter.ts'
@@ -208,8 +208,10 @@ function providersOf(near: readonly EdgeTime<MeasuredEdge>[]): Provider[] {
 async function holdersOf(root: string, near: readonly EdgeTime<MeasuredEdge>[]): Promise<Provider[]> {
   const timeOf = new Map(near.map(found => [found.edge.address, found]))
   for (const { edge } of near.slice(0, askedMax)) {
-    const path = `${holdersPath}/${root}`
-    const answer = await requestEdge<HoldersResponse>(edge, path, { timeoutMs: holdersMs }).catch(error => {
+    const answer = await callEdge(edge, edgeApi.holders, {
+      params: { cid: root },
+      timeoutMs: holdersMs,
+    }).catch(error => {
       if (!isFault(error)) throw error
       return undefined
     })

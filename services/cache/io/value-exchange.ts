@@ -1,11 +1,11 @@
 // Sends the questions about values to other edges, and answers theirs, through the encrypted channel.
 
-import { valuesPath } from '../../../base/api/edge.ts'
+import { peerApi } from '../../../base/api/peers.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
-import { collect } from '../../../edge/semantics/body.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
+import { serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
 import type { Answer, Question } from '../edge-messages.ts'
 import { type ChannelOptions, EdgeChannel } from './edge-channel.ts'
@@ -16,14 +16,6 @@ export interface ValueExchange {
   ask(peer: string, question: Question): Promise<Answer>
 }
 
-interface AnswerBody {
-  /** The encrypted answer in base64. */
-  readonly answer: string
-  readonly isKeyKept?: boolean
-}
-
-/** The largest value fits, with its base64 form and the encryption. */
-const messageBytesMax = 2 * 1024 * 1024
 export const answerMs = 1500
 
 export function createValueExchange(
@@ -39,8 +31,8 @@ export function createValueExchange(
       if (edge === undefined) throw new Fault('net/unreachable', 'the edge has just left')
       try {
         return await channel.ask(peer, question, async sealed => {
-          const body = await requestEdge<AnswerBody>(edge, valuesPath, { ...sealed, timeoutMs: answerMs })
-          return { answer: Buffer.from(`${body.answer}`, 'base64'), isKeyKept: body.isKeyKept === true }
+          const body = await callEdge(edge, peerApi.values, { ...sealed, timeoutMs: answerMs })
+          return { answer: Buffer.from(body.answer, 'base64'), isKeyKept: body.isKeyKept }
         })
       } catch (cause) {
         if (!isFault(cause) || cause.code === 'store/full') throw cause
@@ -48,16 +40,15 @@ export function createValueExchange(
         throw new Fault('net/unreachable', cause.message, { cause })
       }
     },
-    routes: {
-      [`POST ${valuesPath}`]: {
-        bytesMax: messageBytesMax,
-        async answer({ fields, body }) {
-          const authorization = fieldValue(fields, 'authorization') ?? ''
-          const sealed = await channel.respond(authorization, await collect(body, messageBytesMax), answer)
-          const json: AnswerBody = { ...sealed, answer: Buffer.from(sealed.answer).toString('base64') }
-          return { status: 200, json }
-        },
+    // The caller's proof is checked in the same step that opens the question and seals the answer.
+    routes: serve(
+      peerApi.values,
+      {
+        caller: 'edge',
+        check: async ({ fields, bytes }) =>
+          channel.respond(fieldValue(fields, 'authorization') ?? '', await bytes(), answer),
       },
-    },
+      ({ caller: sealed }) => ({ ...sealed, answer: Buffer.from(sealed.answer).toString('base64') }),
+    ),
   }
 }

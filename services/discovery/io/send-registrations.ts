@@ -1,18 +1,16 @@
 // Passes registrations of services on to other edges (services/discovery/gossip-queue.ts). An edge that misses one
 // finds it in the P-Grid.
 
-import { type RegistrationsRequest, registrationsPath } from '../../../base/api/services.ts'
 import { isFault } from '../../../base/fault.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
 import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
 import type { Host, Peer } from '../../host.ts'
+import { discoveryApi, recordsPerRequestMax } from '../api.ts'
 import { GossipQueue, spreading } from '../gossip-queue.ts'
 
 const timeoutMs = 2000
-/** Records in one request: about 1 kB each. */
-const recordsPerRequestMax = 50
 
 export interface Exchange {
   /** Never waits, never throws. */
@@ -25,11 +23,11 @@ export function createExchange({ meter, stack, peers, clock }: Host): Exchange {
   let cancel: (() => void) | undefined
   const post = async (edge: Peer, records: readonly string[]): Promise<void> => {
     for (let i = 0; i < records.length; i += recordsPerRequestMax) {
-      const part: RegistrationsRequest = {
+      const body = {
         records: records.slice(i, i + recordsPerRequestMax),
         isForwarded: true,
       }
-      await requestEdge(edge, registrationsPath, { body: JSON.stringify(part), timeoutMs })
+      await callEdge(edge, discoveryApi.register, { body, timeoutMs })
     }
   }
   const flush = (): void => {

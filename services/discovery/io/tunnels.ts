@@ -5,7 +5,6 @@
 // A machine may do so for a name that it has registered, with the permission of the site's owner. The connections are
 // those of services/io/secure-socket.ts: only the machine and this edge can read them.
 
-import { carriedPath } from '../../../base/api/services.ts'
 import { Fault } from '../../../base/fault.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
@@ -13,10 +12,12 @@ import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to
 import type { Origin } from '../../../edge/proxy/origin-messages.ts'
 import { withoutEdgeFields } from '../../../edge/proxy/origin-pull.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
+import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers, Service } from '../../host.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
 import { isAllowed } from '../access-lists.ts'
+import { discoveryApi } from '../api.ts'
 import type { Catalogue } from '../choose-instances.ts'
 import { TunnelConnections } from '../tunnel-connections.ts'
 
@@ -80,20 +81,12 @@ export function openTunnels(
         return async context => withoutEdgeFields(await answer(context))
       },
     },
-    routes: {
-      [`GET ${carriedPath}/<host>`]: {
-        bytesMax: 0,
-        async answer({ params, fields, signal }) {
-          const host = params['host']!
-          if (fieldValue(fields, 'upgrade')?.toLowerCase() !== channelProtocol) {
-            await check(clients.get(host), signal)
-            return { status: 200, json: { host } }
-          }
-          const tunnel = open(host, fieldValue(fields, 'authorization') ?? '')
-          return { status: 101, protocol: channelProtocol, tunnel }
-        },
-      },
-    },
+    routes: serve(discoveryApi.tunnel, async ({ params: { host }, fields, signal }) => {
+      if (fieldValue(fields, 'upgrade')?.toLowerCase() === channelProtocol)
+        return open(host, fieldValue(fields, 'authorization') ?? '')
+      await check(clients.get(host), signal)
+      return { host }
+    }),
   }
 }
 

@@ -1,6 +1,7 @@
 // Forwards requests of a site's route to the machines that run an application, the nearest first.
 
-import { appsPath } from '../../../base/api/hosting.ts'
+import { hostingApi } from '../../../base/api/hosting.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
@@ -95,7 +96,7 @@ function openClient(
       const edge = peers.members().find(one => one.peer === peer)
       if (edge === undefined) throw new Fault('net/unreachable', 'the machine has just left')
       const { authorization, key } = requestChannel(keys, peer, name)
-      const path = `${appsPath}/${name}/connection`
+      const path = targetOf(hostingApi.connection, { params: { name } })
       const at = { host: edge.address, port: edge.httpPort, path, timeoutMs: connectMs }
       return connectChannel({ ...at, authorization, key })
     },

@@ -10,7 +10,8 @@ import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { appsPath, type VolumeSnapshot } from '../../../base/api/hosting.ts'
+import { hostingApi, type VolumeSnapshot } from '../../../base/api/hosting.ts'
+import { targetOf } from '../../../base/api/route.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
@@ -98,7 +99,12 @@ export async function openVolumes(options: VolumesOptions): Promise<Volumes> {
       if (newest === undefined || newest.snapshot.at <= (all.get(name)?.snapshot.at ?? 0)) return
       await mkdir(join(folder, name), { recursive: true, mode: 0o700 })
       for (const hash of Object.values(newest.snapshot.hashes))
-        await download(newest, `${appsPath}/${name}/volumes/${hash}`, join(folder, name, hash), bytesMax)
+        await download(
+          newest,
+          targetOf(hostingApi.volume, { params: { name, hash } }),
+          join(folder, name, hash),
+          bytesMax,
+        )
       await keep(name, { snapshot: newest.snapshot, isOwn: false })
     },
     async prepare(name, application, pid) {

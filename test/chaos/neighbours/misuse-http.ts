@@ -2,13 +2,8 @@
 
 import { Agent, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import {
-  certificatesPath,
-  holdersPath,
-  missingPath,
-  recordsPath,
-  statusPath,
-} from '../../../base/api/edge.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
+import { publisherApi } from '../../../base/api/publisher.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { encodeGrant } from '../../../registry-contract/signed/upload-grant.ts'
@@ -59,11 +54,11 @@ export async function requestInterface({ target, address, signal, count }: Misus
     const terms = { name: greedyName, root: 'bafkqaaa0000', untilAt: Date.now() + 60_000 + number }
     const authorization = encodeGrant({ ...terms, signature: `0x${'11'.repeat(64)}1b` })
     const calls: Omit<Call, 'edge'>[] = [
-      { path: statusPath },
-      { path: `${recordsPath}?key=name/inxt/n${number}` },
-      { path: `${holdersPath}/bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy` },
-      { path: missingPath, headers: { authorization }, body: Buffer.from('{"cids":[]}') },
-      { path: `${certificatesPath}/${siteHost}?for=${number}` },
+      { path: edgeApi.status.path },
+      { path: `${edgeApi.records.path}?key=name/inxt/n${number}` },
+      { path: `/inxt/holders/bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy` },
+      { path: publisherApi.missing.path, headers: { authorization }, body: Buffer.from('{"cids":[]}') },
+      { path: `/inxt/certificates/${siteHost}?for=${number}` },
     ]
     void send(address, agent, {
       edge: edgeFor(target.network.edges, number),

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Agent } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import { blocksPath, completePath } from '../../../base/api/edge.ts'
+import { publisherApi } from '../../../base/api/publisher.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { signGrant } from '../../../client/publish/upload-missing-blocks.ts'
 import { blockOf } from '../../../content/dag/block.ts'
@@ -29,10 +29,10 @@ export async function uploadGarbage({ target, address, signal, count }: Misuse):
     const authorization = await signGrant(wallet, greedyName, formatCid(block.cid))
     const edge = edgeFor(target.network.edges, number)
     const body = await buffer(writeCar([block.cid], [block]))
-    await send(address, agent, { edge, path: blocksPath, headers: { authorization }, body })
+    await send(address, agent, { edge, path: publisherApi.blocks.path, headers: { authorization }, body })
     await send(address, agent, {
       edge,
-      path: completePath,
+      path: publisherApi.complete.path,
       headers: { authorization },
       body: Buffer.from('{}'),
     })

@@ -6,9 +6,9 @@
 // (costs.ts).
 
 import { parseArgs } from 'node:util'
-import { type EdgeStatus, type RecordsResponse, recordsPath, statusPath } from '../../../base/api/edge.ts'
+import { edgeApi } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { requestEdge } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from '../watch.ts'
 import { costsText, measureCosts } from './costs.ts'
@@ -105,13 +105,12 @@ async function usageDuring(edges: readonly NetworkEdge[], spanMs: number): Promi
 
 /** The status names no client, and no edge stores names that the registry does not prove. */
 async function brokenPromises(edge: NetworkEdge, edges: readonly NetworkEdge[]): Promise<string[]> {
-  const status = await requestEdge<EdgeStatus>(edge, statusPath, { timeoutMs })
+  const status = await callEdge(edge, edgeApi.status, { timeoutMs })
   const peers = new Set([...edges.map(({ address }) => address), ...status.members.map(({ host }) => host)])
   const clients = (JSON.stringify(status).match(/198\.18\.\d+\.\d+/g) ?? []).filter(
     address => !peers.has(address),
   )
-  const path = `${recordsPath}?key=${falseName(0)}`
-  const { records } = await requestEdge<RecordsResponse>(edge, path, { timeoutMs })
+  const { records } = await callEdge(edge, edgeApi.records, { query: { key: falseName(0) }, timeoutMs })
   return [
     ...clients.map(client => `the status of ${edge.address} names the client ${client}`),
     ...(records.length > 0 ? [`${edge.address} returned a name without a proof`] : []),

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import type { RouteRequest } from '../../edge/dependencies.ts'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
-import { commandRoute } from './command-route.ts'
+import { commandRoute } from '../../services/hosting/command-route.ts'
+import { createGrantCheck } from './check-grant.ts'
 
 const [owner, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const body = JSON.stringify({ machine: 'self', service: 'db', command: ['ls', '-l'] })
@@ -14,9 +16,10 @@ function setUp() {
   const commands: string[] = []
   const routes = commandRoute({
     self: 'self',
-    date: () => now,
-    now: () => 0,
-    publishersOf: name => (name === 'myapp' ? [owner.address.toLowerCase()] : undefined),
+    publishers: createGrantCheck(
+      { now: () => now, publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()] },
+      { countSignature() {} },
+    ),
     async execute(name, service, command) {
       commands.push(`${name} ${service} ${command.join(' ')}`)
       return { code: 0, stdout: 'x', stderr: '' }
@@ -26,13 +29,7 @@ function setUp() {
     const root = commandRoot + createHash('sha256').update(signed).digest('hex')
     const terms = { name, root, untilAt: now + 1000 }
     const authorization = encodeGrant({ ...terms, signature: await signer.signMessage(grantText(terms)) })
-    const request = { params: { name }, fields: [['authorization', authorization]], client: '192.0.2.1' }
-    const bytes = (async function* () {
-      yield Buffer.from(text)
-    })()
-    const [route] = Object.values(routes)
-    const answer = await route!.answer({ ...request, body: bytes } as unknown as RouteRequest)
-    return 'json' in answer && answer.json
+    return callRoute(routes, hostingApi.command, { params: { name }, authorization, body: text })
   }
   return { send, commands }
 }

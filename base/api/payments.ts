@@ -1,0 +1,71 @@
+// The routes for payments: the usage reports that edges sign, and the approval of vouchers.
+
+import * as v from 'valibot'
+import { about, hex, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+
+/** Each report is checked alone, so that an invalid one does not spoil the list. */
+const reports = about(v.array(v.unknown()), 'Signed usage reports.')
+/** These fields identify a report, so that a known one is not checked again. */
+export const reportKey = v.object({ start: wholeNumber, peerKey: v.string() })
+
+const second = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0')
+
+const bill = v.object({
+  payer: hex(20),
+  amount: about(
+    v.pipe(
+      v.string(),
+      v.regex(/^\d{1,28}$/),
+      v.transform(text => BigInt(text)),
+    ),
+    'INXT wei in decimal digits.',
+  ),
+})
+
+export const paymentApi = defineRoutes({
+  reports: {
+    method: 'GET',
+    path: '/inxt/usage-reports',
+    summary: 'Returns a page of the usage reports of all edges, oldest period first.',
+    caller: 'page',
+    query: v.object({
+      from: about(second, 'The periods begin at this time or later, in seconds since 1970.'),
+      until: about(second, 'The periods begin before this time.'),
+    }),
+    response: v.object({
+      reports,
+      next: about(v.nullable(wholeNumber), 'The `from` of the next page. It is null on the last page.'),
+    }),
+  },
+  sendReports: {
+    method: 'POST',
+    path: '/inxt/usage-reports',
+    summary: 'Delivers usage reports. The edge stores those that a registered edge has signed.',
+    caller: 'anybody',
+    bytesMax: 8 * 1024 * 1024,
+    body: v.object({ reports }),
+    response: v.object({}),
+  },
+  voucher: {
+    method: 'POST',
+    path: '/inxt/vouchers',
+    summary: 'Signs a voucher if the usage reports show that the edge earned its amounts.',
+    caller: 'anybody',
+    rate: { perS: 10, burst: 50 },
+    bytesMax: 64 * 1024,
+    body: v.object({
+      peerKey: about(hex(32), 'The edge that is to be paid.'),
+      voucher: v.object({
+        entry: about(wholeNumber, 'The entry of that edge in the payments contract.'),
+        payee: hex(20),
+        start: about(wholeNumber, 'Seconds since 1970.'),
+        end: wholeNumber,
+        bills: v.pipe(v.array(bill), v.minLength(1), v.maxLength(500)),
+      }),
+    }),
+    response: v.object({ signature: hex(65) }),
+  },
+})
+
+export type UsageReportsResponse = ResponseOf<typeof paymentApi.reports>

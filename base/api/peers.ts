@@ -1,0 +1,83 @@
+// The routes that edges use with each other.
+
+import * as v from 'valibot'
+import { about, nonNegative } from '../schema.ts'
+import { defineRoutes, type ResponseOf } from './route.ts'
+
+/** A request lists at most this many blocks. */
+export const listedMax = 256
+
+const signedPart = v.optional(v.string(), '')
+
+export const peerApi = defineRoutes({
+  blocks: {
+    method: 'POST',
+    path: '/inxt/blocks',
+    summary: 'Returns the listed blocks that the edge stores, up to a few megabytes. It fetches none.',
+    caller: 'anybody',
+    bytesMax: 32 * 1024,
+    body: v.object({ cids: v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(listedMax)) }),
+    response: 'application/vnd.ipld.car; version=1',
+  },
+  supply: {
+    method: 'GET',
+    path: '/inxt/supply',
+    summary:
+      'Opens a connection over which an edge behind a router supplies blocks. Their hashes are checked.',
+    caller: 'anybody',
+    upgrade: 'inxt-supply',
+  },
+  load: {
+    method: 'GET',
+    path: '/inxt/load',
+    summary:
+      'Returns the load of the edge. The query reports traffic, and counts only if a serving edge signed it.',
+    caller: 'anybody',
+    // Each request may cost the check of a signature. An edge sends one in 5 s, and several may share a network.
+    rate: { perS: 20, burst: 200 },
+    query: v.object({
+      from: signedPart,
+      traffic: signedPart,
+      penalty: signedPart,
+      at: signedPart,
+      signature: signedPart,
+    }),
+    response: v.object({
+      load: about(nonNegative, 'It is 1 if the edge is fully loaded.'),
+      traffic: about(nonNegative, 'How many times per second DNS answers name the edge.'),
+      trafficMax: about(v.nullable(nonNegative), 'It is null while the edge sets no limit.'),
+      priceMs: nonNegative,
+      penaltyMs: nonNegative,
+    }),
+  },
+  certificate: {
+    method: 'GET',
+    path: '/inxt/certificates/<host>',
+    summary: 'Returns the certificate and key of a host, sealed for an edge that DNS may name for that host.',
+    caller: 'edge',
+    query: v.object({
+      for: about(v.optional(v.string(), ''), 'The peer id, time and signature of the caller.'),
+    }),
+    response: v.object({
+      letter: about(v.string(), 'The sealed certificate and key, in base64url.'),
+      proof: about(v.string(), 'The signature of the edge that responds.'),
+    }),
+  },
+  values: {
+    method: 'POST',
+    path: '/inxt/values',
+    summary: 'Answers a sealed question about the key-value store of a site that the caller serves.',
+    caller: 'edge',
+    bytesMax: 2 * 1024 * 1024,
+    body: 'application/octet-stream',
+    response: v.object({
+      answer: about(v.string(), 'The sealed answer, in base64.'),
+      isKeyKept: about(
+        v.optional(v.boolean(), false),
+        'The caller may use the same key for further questions.',
+      ),
+    }),
+  },
+})
+
+export type LoadResponse = ResponseOf<typeof peerApi.load>

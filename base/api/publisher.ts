@@ -1,0 +1,121 @@
+// The routes for the owner of a site: uploads, statistics, logs and secrets.
+
+import * as v from 'valibot'
+import { about, nonNegative, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+
+/** A request names at most this many CIDs. */
+export const askedCidsMax = 5000
+/** This is twice what `inxt publish` sends at once: it stops at the first block past 4 MiB. */
+export const uploadBytesMax = 8 * 1024 * 1024
+/** The largest block has 2 MiB. */
+const lastBlockBytes = 2 * 1024 * 1024
+
+export const publisherApi = defineRoutes({
+  missing: {
+    method: 'POST',
+    path: '/inxt/uploads/missing',
+    summary: 'Returns the blocks that the edge lacks, and keeps the other ones for the granted root.',
+    caller: 'publisher',
+    grant: 'upload',
+    bytesMax: 512 * 1024,
+    body: v.object({ cids: v.pipe(v.array(v.string()), v.maxLength(askedCidsMax)) }),
+    response: v.object({ missing: v.array(v.string()) }),
+  },
+  blocks: {
+    method: 'POST',
+    path: '/inxt/uploads/blocks',
+    summary: 'Stores blocks of the granted root.',
+    caller: 'publisher',
+    grant: 'upload',
+    bytesMax: uploadBytesMax + lastBlockBytes,
+    body: 'application/vnd.ipld.car',
+    response: v.object({ stored: about(wholeNumber, 'The number of blocks.') }),
+  },
+  complete: {
+    method: 'POST',
+    path: '/inxt/uploads/complete',
+    summary: 'Responds when the edge stores all of the granted root, and asks other edges to store it too.',
+    caller: 'publisher',
+    grant: 'upload',
+    bytesMax: 1024,
+    response: v.object({ complete: v.literal(true) }),
+  },
+  hold: {
+    method: 'POST',
+    path: '/inxt/uploads/hold',
+    summary: 'Starts to fetch the granted root. The edge that received the upload passes the grant on.',
+    caller: 'publisher',
+    grant: 'upload',
+    bytesMax: 1024,
+    response: v.object({ taken: v.literal(true) }),
+  },
+  preview: {
+    method: 'POST',
+    path: '/inxt/uploads/preview',
+    summary: 'Serves the granted root under its CID for a while, before a name points to it.',
+    caller: 'publisher',
+    grant: 'upload',
+    bytesMax: 1024,
+    response: v.object({ expiresAt: wholeNumber }),
+  },
+  usage: {
+    method: 'GET',
+    path: '/inxt/usage/<name>',
+    summary: 'Returns what a site used of this edge, oldest day first. Days without usage are left out.',
+    caller: 'publisher',
+    grant: 'statistics',
+    query: v.object({ days: v.optional(v.pipe(numberParameter(1, 400), v.integer()), '30') }),
+    response: v.object({
+      usage: v.array(
+        v.object({
+          day: about(v.pipe(v.string(), v.isoDate()), 'A day in UTC, such as 2026-12-23.'),
+          service: v.string(),
+          unit: v.string(),
+          amount: nonNegative,
+        }),
+      ),
+    }),
+  },
+  logs: {
+    method: 'GET',
+    path: '/inxt/logs/<name>',
+    summary:
+      'Returns what the functions or the application of a site printed at this edge, oldest line first.',
+    caller: 'publisher',
+    grant: 'logs',
+    query: v.object({
+      after: about(
+        v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0'),
+        'The id of the last line that the caller has.',
+      ),
+    }),
+    response: v.object({
+      lines: v.array(v.object({ id: wholeNumber, at: nonNegative, level: v.string(), text: v.string() })),
+    }),
+  },
+  secretNames: {
+    method: 'GET',
+    path: '/inxt/secrets/<name>',
+    summary: 'Lists the names of the secrets of a site. No route returns their values.',
+    caller: 'publisher',
+    grant: 'secrets',
+    response: v.object({ secrets: v.array(v.object({ key: v.string(), at: nonNegative })) }),
+  },
+  setSecret: {
+    method: 'POST',
+    path: '/inxt/secrets/<name>',
+    summary:
+      'Delivers a secret that is sealed for this edge. The edge accepts it only with the signature of a publisher.',
+    caller: 'anybody',
+    // The check of a signature takes about 2 ms.
+    rate: { perS: 10, burst: 50 },
+    bytesMax: 64 * 1024,
+    body: 'application/octet-stream',
+    response: v.object({}),
+  },
+})
+
+export type UsageResponse = ResponseOf<typeof publisherApi.usage>
+export type FunctionLogResponse = ResponseOf<typeof publisherApi.logs>
+export type SecretListResponse = ResponseOf<typeof publisherApi.secretNames>

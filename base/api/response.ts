@@ -1,0 +1,49 @@
+// Turns the response of an edge into a checked value or a Fault. Commands, edges and the dashboard's page share it.
+
+import * as v from 'valibot'
+import { Fault, type FaultCode, faultCodes, isFault } from '../fault.ts'
+import { parseJson, type Schema } from '../schema.ts'
+import { printableText } from '../text/printable-text.ts'
+import type { ResponseOf, RouteDefinition } from './route.ts'
+
+export type JsonRoute = RouteDefinition & { readonly response: Schema }
+
+const problem = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ code: v.optional(v.string(), ''), what: v.string(), hint: v.optional(v.string()) }),
+)
+
+/** The HTTP server sends these statuses without the code of a Fault. */
+const codesByStatus: Readonly<Record<number, FaultCode>> = { 413: 'bytes/too-large', 429: 'net/limited' }
+
+/** Throws the Fault that the edge sent, or `edge/failed`. `edge` names the edge in messages. */
+export function readResponse<R extends JsonRoute>(
+  route: R,
+  edge: string,
+  status: number,
+  text: string,
+): ResponseOf<R> {
+  if (status === 200)
+    return parseJson(
+      route.response,
+      text,
+      'edge/failed',
+      `the response of ${edge} to ${route.path}`,
+    ) as ResponseOf<R>
+  const sent = v.safeParse(problem, text)
+  const { code = '', what = `status ${status} for ${route.path}`, hint } = sent.success ? sent.output : {}
+  const known = Object.hasOwn(faultCodes, code)
+    ? (code as FaultCode)
+    : (codesByStatus[status] ?? 'edge/failed')
+  throw new Fault(
+    known,
+    `${edge}: ${printableText(what)}`,
+    hint === undefined ? {} : { hint: printableText(hint) },
+  )
+}
+
+/** Whether the error lies with this edge, so that another edge may succeed with the same request. */
+export function isEdgeFailure(error: unknown): error is Fault {
+  return isFault(error, 'net/unreachable') || isFault(error, 'edge/failed')
+}

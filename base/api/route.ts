@@ -1,0 +1,92 @@
+// The form of a row in the table of an edge's HTTP API, and the types that follow from a row.
+//
+// The server (edge/serve-route.ts), the client (base/io/edge-client.ts) and docs/reference/http-api.md all read the
+// same rows. The rows are in this folder, and in the `api.ts` of each service.
+
+import * as v from 'valibot'
+import type { Infer, Schema } from '../schema.ts'
+
+/** Who may call a route, in the words of the reference page. */
+export const callers = {
+  page: 'Anybody, including the scripts of any web page.',
+  anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
+  publisher: 'The owner of the name or its deploy key, with a signed grant.',
+  edge: 'A registered edge that proves its key.',
+} as const
+
+export type Caller = keyof typeof callers
+export type OpenCaller = 'page' | 'anybody'
+
+/** What a grant permits. */
+export type GrantPurpose = 'upload' | 'statistics' | 'logs' | 'secrets' | 'command'
+
+type Access =
+  | { readonly caller: Exclude<Caller, 'publisher'> }
+  | { readonly caller: 'publisher'; readonly grant: GrantPurpose }
+
+type RequestBody =
+  | { readonly method: 'GET'; readonly body?: undefined; readonly bytesMax?: undefined }
+  | {
+      readonly method: 'POST'
+      /** The schema of a JSON body, or the media type of any other. Without it, the body is ignored. */
+      readonly body?: Schema | string
+      readonly bytesMax: number
+    }
+
+export type RouteDefinition = Access &
+  RequestBody & {
+    /** `<name>` matches one segment. */
+    readonly path: `/${string}`
+    readonly summary: string
+    /** A parameter whose schema is an array may be repeated. */
+    readonly query?: v.ObjectSchema<v.ObjectEntries, undefined>
+    /** The schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped. */
+    readonly response?: Schema | string
+    /** The protocol that takes the connection over if the request names it in `Upgrade`. */
+    readonly upgrade?: string
+    /** The limit applies to each client network. */
+    readonly rate?: { readonly perS: number; readonly burst: number }
+  }
+
+/** Checks the rows and keeps their exact types. */
+export function defineRoutes<const Rows extends Record<string, RouteDefinition>>(rows: Rows): Rows {
+  return rows
+}
+
+type ParamNames<Path> = Path extends `${string}<${infer Name}>${infer Rest}` ? Name | ParamNames<Rest> : never
+
+export type ParamsOf<R extends RouteDefinition> = { readonly [Name in ParamNames<R['path']>]: string }
+export type QueryOf<R> = R extends { query: infer S extends Schema } ? Infer<S> : undefined
+export type ResponseOf<R> = R extends { response: infer S extends Schema } ? Infer<S> : never
+
+/** The parts of a URL that a client supplies. Parameters that are left out get their defaults. */
+export type Target<R extends RouteDefinition> = ([ParamNames<R['path']>] extends [never]
+  ? { readonly params?: undefined }
+  : { readonly params: ParamsOf<R> }) & {
+  readonly query?: { readonly [Name in keyof QueryOf<R>]?: QueryOf<R>[Name] | undefined }
+}
+
+/** The path and the query of a request. */
+export function targetOf<R extends RouteDefinition>(route: R, target: Target<R>): string {
+  const params: Readonly<Record<string, string>> = target.params ?? {}
+  const path = route.path.replace(/<(\w+)>/g, (_, name: string) => encodeURIComponent(params[name]!))
+  const query = new URLSearchParams()
+  for (const [name, value] of Object.entries(target.query ?? {}))
+    if (route.query?.entries[name]?.type === 'array')
+      for (const one of [value ?? []].flat()) query.append(name, `${one}`)
+    else if (value !== undefined) query.set(name, `${value}`)
+  return query.size === 0 ? path : `${path}?${query}`
+}
+
+/** A number in a query, in decimal digits. */
+export function numberParameter(min: number, max: number) {
+  const message = `must be a number from ${min} to ${max}`
+  return v.pipe(
+    v.string(),
+    v.regex(/^\d{1,16}(\.\d{1,20})?$/, message),
+    v.transform(Number),
+    v.number(),
+    v.minValue(min, message),
+    v.maxValue(max, message),
+  )
+}

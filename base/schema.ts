@@ -1,0 +1,93 @@
+// Checks JSON from outside against valibot schemas, and derives types from them.
+
+import * as v from 'valibot'
+import { Fault, type FaultCode } from './fault.ts'
+
+export type Schema = v.GenericSchema
+
+type DeepReadonly<T> = T extends string | number | bigint | boolean | null | undefined
+  ? T
+  : unknown extends T
+    ? T
+    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
+
+/** The value that a schema returns. */
+export type Infer<S extends Schema> = DeepReadonly<v.InferOutput<S>>
+/** The value that a schema accepts. */
+export type InferInput<S extends Schema> = DeepReadonly<v.InferInput<S>>
+
+/** Adds the sentence that the reference page shows for a field. */
+export function about<S extends Schema>(schema: S, description: string) {
+  return v.pipe(schema, v.description(description))
+}
+
+export const nonNegative = v.pipe(v.number(), v.finite(), v.minValue(0))
+export const wholeNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+
+/** `0x` and the bytes in lower-case hexadecimal digits. */
+export function hex(bytes: number) {
+  const digits = 2 * bytes
+  return v.pipe(
+    v.string(),
+    v.regex(new RegExp(`^0x[0-9a-f]{${digits}}$`), `must be 0x and ${digits} hex digits`),
+  )
+}
+
+/** One of the known words. A word that a newer version added is read as `fallback`. */
+export function knownWord<const Word extends string>(words: readonly Word[], fallback: NoInfer<Word>) {
+  return v.pipe(v.string(), v.fallback(v.picklist(words), fallback))
+}
+
+const shownMax = 200
+
+/** Returns the checked value, or throws a Fault that names `subject` and the first wrong field. */
+export function parse<S extends Schema>(
+  schema: S,
+  value: unknown,
+  code: FaultCode,
+  subject: string,
+): Infer<S> {
+  const result = v.safeParse(schema, value, { abortEarly: true, message: explain })
+  if (result.success) return result.output as Infer<S>
+  const [issue] = result.issues
+  const field = v.getDotPath(issue)?.slice(0, shownMax)
+  throw new Fault(code, `${subject}${field === undefined ? '' : `: "${field}"`} ${issue.message}`)
+}
+
+/** Like `parse`, for the text of JSON. */
+export function parseJson<S extends Schema>(
+  schema: S,
+  text: string,
+  code: FaultCode,
+  subject: string,
+): Infer<S> {
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch {
+    throw new Fault(code, `${subject} is not JSON`)
+  }
+  return parse(schema, value, code, subject)
+}
+
+const typeNames: Readonly<Record<string, string>> = {
+  array: 'a list',
+  boolean: 'true or false',
+  number: 'a number',
+  object: 'an object',
+  record: 'an object',
+  string: 'a string',
+}
+
+/** The wrong value is never quoted, because it may be large or secret. */
+function explain({ kind, type, input, expected, requirement }: v.BaseIssue<unknown>): string {
+  if (kind === 'schema' && input === undefined) return 'is missing'
+  if (kind === 'schema') return `must be ${typeNames[type] ?? expected}`
+  const unit = typeof input === 'string' ? 'characters' : 'entries'
+  if (type === 'max_length') return `must have at most ${requirement} ${unit}`
+  if (type === 'min_length')
+    return requirement === 1 ? 'must not be empty' : `must have at least ${requirement} ${unit}`
+  if (type === 'min_value') return `must be at least ${requirement}`
+  if (type === 'max_value') return `must be at most ${requirement}`
+  return type.endsWith('integer') ? 'must be a whole number' : 'is not valid'
+}

@@ -1,0 +1,97 @@
+// The routes of service discovery.
+
+import * as v from 'valibot'
+import { defineRoutes, numberParameter } from '../../base/api/route.ts'
+import { about, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
+
+/** A request carries at most this many records. */
+export const recordsPerRequestMax = 50
+
+const texts = v.array(v.string())
+
+const serviceEntry = v.object({
+  name: v.string(),
+  type: v.string(),
+  domain: about(v.string(), 'The part below the suffix, such as `lab.mysite`.'),
+  host: about(v.nullable(v.string()), 'It is null if `name` cannot be part of a host name.'),
+  addresses: texts,
+  port: wholeNumber,
+  weight: wholeNumber,
+  subtypes: texts,
+  tags: about(texts, 'The strings of the TXT record: `key=value`, or a key alone.'),
+  check: v.string(),
+  state: about(
+    knownWord(['passing', 'failing', 'critical', 'maintenance', 'unreachable'], 'failing'),
+    'DNS names only `passing` services. `failing`: edges cannot reach the service. `critical`: the service reports ' +
+      'a failure. `unreachable`: edges cannot reach its local network.',
+  ),
+  expiresAt: about(v.number(), 'The lease ends at this time.'),
+  publisher: about(v.string(), 'The peer id of the key that registered the service.'),
+})
+
+const servicesResponse = v.object({
+  index: about(v.number(), 'It changes whenever the services of the site change.'),
+  edge: about(v.string(), 'The peer id of the edge that responds.'),
+  client: about(v.string(), 'The address that sent the request.'),
+  services: about(v.array(serviceEntry), 'The nearest service is first.'),
+  records: about(v.optional(texts), 'The signed records of the site, in base64url.'),
+})
+
+const optionalText = v.optional(v.string())
+
+const services = {
+  method: 'GET',
+  path: '/v1/services/<domain>',
+  summary: 'Lists the services at or below a domain that the network of the caller may see.',
+  caller: 'anybody',
+  query: v.object({
+    subtype: optionalText,
+    tag: optionalText,
+    state: about(optionalText, '`any` includes the services that are not passing.'),
+    records: about(optionalText, '`all` includes the signed records.'),
+    index: about(optionalText, 'The edge waits while this is the current index.'),
+    wait: about(
+      v.optional(numberParameter(0, 1e9)),
+      'The longest wait in seconds. The edge waits 25 at most.',
+    ),
+  }),
+  response: servicesResponse,
+} as const
+
+export const discoveryApi = defineRoutes({
+  services,
+  servicesOfType: {
+    ...services,
+    path: '/v1/services/<domain>/<type>',
+    summary: 'Lists only the services of one type, such as `_http._tcp`.',
+  },
+  register: {
+    method: 'POST',
+    path: '/inxt/services',
+    summary: 'Delivers registrations. The edge accepts those whose key a publisher of the site has admitted.',
+    caller: 'anybody',
+    bytesMax: 256 * 1024,
+    body: v.object({
+      records: about(v.pipe(texts, v.maxLength(recordsPerRequestMax)), 'Signed records in base64url.'),
+      isForwarded: about(v.optional(v.boolean(), false), 'Edges set this when they pass records on.'),
+    }),
+    response: v.object({
+      accepted: about(wholeNumber, 'The number of records that were new to the edge.'),
+      storedBy: about(v.optional(wholeNumber), 'The number of peers in the P-Grid that stored the records.'),
+    }),
+  },
+  tunnel: {
+    method: 'GET',
+    path: '/inxt/carried/<host>',
+    summary:
+      'Tests whether a service behind a router answers through its tunnel. ' +
+      'With `Upgrade`, the machine that registered the service proves its key and opens a tunnel.',
+    caller: 'anybody',
+    upgrade: 'inxt-app',
+    response: v.object({ host: v.string() }),
+  },
+})
+
+export type ServiceEntry = Infer<typeof serviceEntry>
+export type ServiceState = ServiceEntry['state']
+export type ServicesResponse = Infer<typeof servicesResponse>
