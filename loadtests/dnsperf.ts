@@ -23,7 +23,8 @@ const run = promisify(execFile)
 const loadCore = 1
 const outputBytesMax = 64 * 1024 * 1024
 
-async function dnsperf({ address, port }: DnsTarget, words: readonly string[]): Promise<string> {
+/** Returns the report. */
+export async function dnsperf({ address, port }: DnsTarget, words: readonly string[]): Promise<string> {
   const all = ['-c', `${loadCore}`, 'dnsperf', '-s', address, '-p', `${port}`, '-t', '2', ...words]
   const { stdout } = await run('taskset', all, { maxBuffer: outputBytesMax })
   return stdout

@@ -9,6 +9,7 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { onDevnet } from './devnet.ts'
+import { DnsRows } from './edge/dns-rows.ts'
 import { HttpRows } from './edge/http-rows.ts'
 import { devnetFlags, MeasuredNetwork } from './edge/measured-network.ts'
 import { measureRow } from './edge/row.ts'
@@ -25,9 +26,12 @@ const { values: flags } = parseArgs({
   },
 })
 
-const missing = ['nginx', 'h2load', 'knotd', 'dnsperf', 'curl'].filter(command => !isInstalled(command))
+const missing = ['nginx', 'h2load', 'knotd', 'dnsperf', 'dig', 'curl'].filter(
+  command => !isInstalled(command),
+)
 if (missing.length > 0) {
-  const packages = 'nginx-light libnginx-mod-http-brotli-static nghttp2-client knot dnsperf curl'
+  const packages =
+    'nginx-light libnginx-mod-http-brotli-static nghttp2-client knot dnsperf bind9-dnsutils curl'
   console.error(`These programs are missing: ${missing.join(', ')}. Debian has them in: ${packages}`)
   process.exit(1)
 }
@@ -43,7 +47,7 @@ await onDevnet(devnetFlags, async devnet => {
   await network.startEdge(
     flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`],
   )
-  const rows = [...new HttpRows(network).rows()]
+  const rows = [...new HttpRows(network).rows(), ...new DnsRows(network).rows()]
   const unknown = flags.row?.find(name => !rows.some(row => row.name === name))
   if (unknown !== undefined) throw new Error(`${unknown} is no row: ${rows.map(row => row.name).join(', ')}`)
   if (!flags.json) console.log('row             edge µs    peer µs   ratio   peer    traffic')
