@@ -63,8 +63,8 @@ export const dnsSettings = {
     unit: 'count',
     min: 0,
     max: 1_000_000,
-    description: 'Number of encoded answers kept in memory, at most 1,232 bytes each.',
-    advice: 'With the default, the cache takes at most 20 MB.',
+    description: 'Number of combinations of edges whose address records are kept encoded.',
+    advice: 'Each takes up to 1 kB. Edges are selected for every query, so no answer is ever outdated.',
   },
   'dns.clientSubnet': {
     default: 'use',

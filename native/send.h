@@ -135,7 +135,8 @@ void Group(const Batch& batch, unsigned received, bool can_divide, Groups* group
   }
 }
 
-void SendAnswers(Socket* socket, Batch* batch, unsigned received) {
+void SendAnswers(Socket* socket, unsigned received) {
+  Batch* batch = &socket->batch;
   Groups groups;
   Group(*batch, received, socket->can_divide, &groups);
   iovec* data = batch->answers_data;
@@ -148,7 +149,7 @@ void SendAnswers(Socket* socket, Batch* batch, unsigned received) {
     header.msg_iov = data;
     header.msg_iovlen = groups.sizes[first];
     for (uint8_t at = first; at != kNone; at = groups.next[at])
-      *data++ = {batch->output + at * batch->output_bytes, bytes};
+      *data++ = {batch->output + at * kSlotBytes, bytes};
   }
   if (groups.count > 0) batch->lengths[kSlots] += SendAll(socket, batch->answers, groups.count);
 }

@@ -1,4 +1,4 @@
-// The system's side of a UDP socket that works in batches: bind, receive, send. udp.cc connects it to JavaScript.
+// The kernel's side of a UDP socket that works in batches: bind, receive, send. udp.cc connects it to JavaScript.
 
 #pragma once
 
@@ -14,14 +14,14 @@
 
 #include <atomic>
 
-#include "ready-answers.h"
+#include "repeated-answers.h"
 
 namespace {
 
 constexpr unsigned kSlots = 64;
 /** Larger datagrams are cut. The next slot begins in another set of the CPU cache. */
 constexpr size_t kSlotBytes = 4096 + 64;
-/** Batches before timers and other sockets have their turn. */
+/** Timers and other sockets have their turn after this many batches. */
 constexpr int kBatchesPerTurn = 4;
 /** How long a full send buffer may hold up everything else. */
 constexpr int kSendWaitMs = 10;
@@ -38,66 +38,48 @@ static_assert(sizeof(Peer) == 72, "the size is part of the interface to JavaScri
 struct Batch {
   uint8_t* input;
   uint8_t* output;
-  /** Bytes of `output` for each answer. */
-  size_t output_bytes;
   Peer* peers;
   /**
-   * Of the received datagrams, then of the answers, which are negative if JavaScript has nothing to do. The last one
-   * counts answers that could not be sent.
+   * The sizes of the answers replace those of the received datagrams. They are negative if JavaScript has nothing to
+   * do. The last number counts answers that could not be sent.
    */
   int32_t* lengths;
   mmsghdr received[kSlots];
   mmsghdr answers[kSlots];
   iovec received_data[kSlots];
   iovec answers_data[kSlots];
-  /** Of answers that leave together (send.h). */
+  /** Answers that leave together need a control message (send.h). */
   alignas(cmsghdr) char controls[kSlots][sizeof(Peer::control) + CMSG_SPACE(sizeof(uint16_t))];
-};
-
-/** Datagrams that a thread leaves to JavaScript. It goes on receiving until there is no room. */
-struct Queue {
-  uv_mutex_t mutex;
-  uv_cond_t taken;
-  unsigned count;
-  size_t used_bytes;
-  uint32_t lengths[kSlots];
-  Peer peers[kSlots];
-  uint8_t data[64 * 1024];
 };
 
 /** What a socket needs for a thread of its own. */
 struct Worker {
   uv_thread_t thread;
-  /** Posted when JavaScript can be woken. */
-  uv_sem_t started;
+  /** JavaScript posts it when the batch belongs to the thread again. */
+  uv_sem_t turn;
   std::atomic<bool> is_stopping;
-  /** JavaScript has to look for changes of the ready answers. */
-  std::atomic<bool> wants_permission;
-  std::atomic<int> unsent;
-  Queue queue;
-  Batch batch;
-  Peer peers[kSlots];
-  int32_t lengths[kSlots + 1];
-  uint8_t input[kSlots * kSlotBytes];
-  uint8_t output[kSlots * kAnswerWords * 8];
+  /** This many datagrams wait for JavaScript. */
+  std::atomic<int> received;
 };
 
 struct Socket {
-  /** `poll` on the thread of JavaScript; otherwise `wake` tells it that datagrams wait in the queue. */
+  /** The thread of JavaScript polls the socket, or a worker wakes it when a batch waits. */
   union {
     uv_handle_t handle;
     uv_poll_t poll;
     uv_async_t wake;
   };
-  /** Null without a thread of its own. */
-  Worker* worker;
-  /** May be null. */
-  ReadyAnswers* ready;
+  bool has_worker;
+  Worker worker;
+  /** A socket with a worker has no table. */
+  RepeatedAnswers* repeated;
+  /** JavaScript was last asked to count the repeated answers at this time. */
+  uint64_t counted_ns;
   int fd;
-  /** The JavaScript object and the libuv handle. */
+  /** The JavaScript object and the libuv handle own the socket. */
   int owners;
   bool is_any_address;
-  /** Whether the system cuts packets into datagrams (Linux 4.18). */
+  /** The kernel can cut packets into datagrams since Linux 4.18. */
   bool can_divide;
   napi_env env;
   napi_ref on_batch;
@@ -128,33 +110,9 @@ void KeepLocalAddress(Peer* peer, const msghdr& header) {
   }
 }
 
-/** Whether a datagram has an answer for which `ready` needs permission. */
-bool MeetsReadyAnswer(const Socket* socket, const Batch& batch, unsigned count) {
-  for (unsigned i = 0; i < count; i++)
-    if (socket->ready->Knows(batch.input + i * kSlotBytes, batch.lengths[i])) return true;
-  return false;
-}
-
-/** Answers what is ready. Returns how many datagrams are left for JavaScript. */
-unsigned AnswerReady(Socket* socket, Batch* batch, unsigned count, uint64_t now_ns) {
-  unsigned left = 0;
-  if (!socket->ready->BeginReading()) return count;
-  for (unsigned i = 0; i < count; i++) {
-    const Peer& peer = batch->peers[i];
-    // Port 0 cannot receive an answer.
-    const uint8_t* packet = batch->input + i * kSlotBytes;
-    uint8_t* output = batch->output + i * batch->output_bytes;
-    const size_t bytes = peer.name.sin6_port == 0 ? 0 : socket->ready->Find(packet, batch->lengths[i],
-                                                                            ClientOf(peer.name), output, now_ns);
-    if (bytes > 0) batch->lengths[i] = -static_cast<int32_t>(bytes);
-    else left++;
-  }
-  socket->ready->EndReading();
-  return left;
-}
-
 /** Receives up to 64 datagrams; with `MSG_WAITFORONE` it waits for the first. Returns 0 or less without any. */
-int Receive(Socket* socket, Batch* batch, int flags) {
+int Receive(Socket* socket, int flags) {
+  Batch* batch = &socket->batch;
   int count = recvmmsg(socket->fd, batch->received, kSlots, flags, nullptr);
   for (int i = 0; i < count; i++) {
     batch->lengths[i] = static_cast<int32_t>(batch->received[i].msg_len);
@@ -176,7 +134,7 @@ int Bind(const char* address, int port, int receive_bytes, bool has_thread, bool
   const int on = 1;
   if (is_ipv6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
   if (has_thread) setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on));
-  // The system may cap the size (net.core.rmem_max) or refuse it. The server works in both cases.
+  // The kernel may cap the size (net.core.rmem_max) or refuse it. The server works in both cases.
   setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
   *is_any_address = is_ipv6 ? IN6_IS_ADDR_UNSPECIFIED(&reinterpret_cast<sockaddr_in6*>(&name)->sin6_addr)
                             : reinterpret_cast<sockaddr_in*>(&name)->sin_addr.s_addr == INADDR_ANY;

@@ -18,13 +18,13 @@ namespace {
 
 void Release(Socket* socket) {
   if (--socket->owners > 0) return;
-  if (socket->ready != nullptr) socket->ready->Release();
+  if (socket->repeated != nullptr) socket->repeated->Release();
   free(socket);
 }
 
 void Close(Socket* socket) {
   if (socket->fd < 0) return;
-  if (socket->worker != nullptr) StopWorker(socket);
+  if (socket->has_worker) StopWorker(socket);
   else uv_poll_stop(&socket->poll);
   close(socket->fd);
   socket->fd = -1;
@@ -37,37 +37,44 @@ void Close(Socket* socket) {
   });
 }
 
-/**
- * Has JavaScript answer those of `count` datagrams that are left, and look for changes of the ready answers. It may
- * close the socket meanwhile.
- */
+/** Has JavaScript answer those of `count` datagrams that are left. It may close the socket meanwhile. */
 void Deliver(Socket* socket, unsigned count) {
-  const bool is_done = CallWithCount(socket->env, socket->on_batch, count);
-  if (is_done && socket->ready != nullptr) socket->ready->Permit();
-  if (is_done || socket->fd < 0) return;
+  if (CallWithCount(socket->env, socket->on_batch, count) || socket->fd < 0) return;
   for (unsigned i = 0; i < count; i++)
     if (socket->batch.lengths[i] > 0) socket->batch.lengths[i] = 0;
 }
 
 void OnWake(uv_async_t* handle) {
   Socket* socket = static_cast<Socket*>(handle->data);
-  const bool wants_permission = socket->worker->wants_permission.exchange(false);
-  const unsigned count = TakeQueue(socket);
-  socket->batch.lengths[kSlots] += socket->worker->unsent.exchange(0);
-  if (count > 0 || wants_permission) Deliver(socket, count);
-  if (socket->fd >= 0) SendAnswers(socket, &socket->batch, count);
+  const int count = socket->worker.received.exchange(0);
+  if (count == 0 || socket->fd < 0) return;
+  Deliver(socket, count);
+  if (socket->fd >= 0) uv_sem_post(&socket->worker.turn);
 }
 
-/** On the thread of JavaScript. Returns how many datagrams are left. */
-unsigned AnswerFirst(Socket* socket, unsigned count) {
-  if (socket->ready == nullptr) return count;
-  uint64_t now_ns = uv_hrtime();
-  if (!socket->ready->IsPermitted(now_ns, 0)) {
-    if (!MeetsReadyAnswer(socket, socket->batch, count)) return count;
-    Deliver(socket, 0);
-    if (socket->fd < 0 || !socket->ready->IsPermitted(now_ns, 0)) return count;
+constexpr uint64_t kCountEveryNs = kSecondNs / 10;
+
+/** Answers from the table of repeated answers. Returns how many datagrams are left. */
+unsigned Repeat(Socket* socket, unsigned count) {
+  if (socket->repeated == nullptr) return count;
+  const uint64_t now_ns = uv_hrtime();
+  Batch& batch = socket->batch;
+  unsigned left = 0;
+  for (unsigned i = 0; i < count; i++) {
+    const sockaddr_in6& client = batch.peers[i].name;
+    const size_t at = i * kSlotBytes;
+    // Port 0 cannot receive an answer.
+    const bool is_allowed = client.sin6_port != 0 && IsLoopback(client);
+    const size_t bytes =
+        is_allowed ? socket->repeated->Find(batch.input + at, batch.lengths[i], batch.output + at, now_ns) : 0;
+    if (bytes > 0) batch.lengths[i] = -static_cast<int32_t>(bytes);
+    else left++;
   }
-  return AnswerReady(socket, &socket->batch, count, now_ns);
+  if (left < count && now_ns - socket->counted_ns >= kCountEveryNs) {
+    socket->counted_ns = now_ns;
+    Deliver(socket, 0);
+  }
+  return left;
 }
 
 void OnReadable(uv_poll_t* handle, int status, int) {
@@ -81,11 +88,11 @@ void OnReadable(uv_poll_t* handle, int status, int) {
     return;
   }
   for (int batch = 0; batch < kBatchesPerTurn; batch++) {
-    int count = Receive(socket, &socket->batch, MSG_DONTWAIT);
+    int count = Receive(socket, MSG_DONTWAIT);
     if (count <= 0) return;
-    if (AnswerFirst(socket, count) > 0 && socket->fd >= 0) Deliver(socket, count);
+    if (Repeat(socket, count) > 0 && socket->fd >= 0) Deliver(socket, count);
     if (socket->fd < 0) return;
-    SendAnswers(socket, &socket->batch, count);
+    SendAnswers(socket, count);
     if (count < static_cast<int>(kSlots)) return;
   }
 }
@@ -96,7 +103,7 @@ void Start(Socket* socket, bool has_thread) {
   socket->handle.data = socket;
   if (has_thread && StartWorker(socket)) {
     uv_async_init(loop, &socket->wake, OnWake);
-    uv_sem_post(&socket->worker->started);
+    uv_sem_post(&socket->worker.turn);
   } else {
     uv_poll_init(loop, &socket->poll, socket->fd);
     uv_poll_start(&socket->poll, UV_READABLE, OnReadable);
@@ -104,8 +111,8 @@ void Start(Socket* socket, bool has_thread) {
 }
 
 /**
- * open(address, port, receiveBytes, hasThread, onBatch, input, output, peers, lengths, ready) returns a socket. Those
- * with threads share their port. `ready` may be undefined.
+ * open(address, port, receiveBytes, hasThread, onBatch, input, output, peers, lengths, repeated) returns a socket.
+ * Those with threads share their port. `repeated` may be undefined.
  */
 napi_value Open(napi_env env, napi_callback_info info) {
   size_t count = 10;
@@ -133,7 +140,6 @@ napi_value Open(napi_env env, napi_callback_info info) {
   Batch& batch = socket->batch;
   batch.input = static_cast<uint8_t*>(Buffer(env, arguments[5], kSlots * kSlotBytes, &socket->buffers[0]));
   batch.output = static_cast<uint8_t*>(Buffer(env, arguments[6], kSlots * kSlotBytes, &socket->buffers[1]));
-  batch.output_bytes = kSlotBytes;
   batch.peers = static_cast<Peer*>(Buffer(env, arguments[7], kSlots * sizeof(Peer), &socket->buffers[2]));
   batch.lengths = static_cast<int32_t*>(Buffer(env, arguments[8], (kSlots + 1) * 4, &socket->buffers[3]));
   if (!batch.input || !batch.output || !batch.peers || !batch.lengths) {
@@ -142,8 +148,8 @@ napi_value Open(napi_env env, napi_callback_info info) {
     return Throw(env, "open", EINVAL);
   }
   Connect(&batch, socket->is_any_address);
-  socket->ready = TableOf(env, arguments[9]);
-  if (socket->ready != nullptr) socket->ready->owners++;
+  socket->repeated = has_thread ? nullptr : TableOf(env, arguments[9]);
+  if (socket->repeated != nullptr) socket->repeated->owners++;
   socket->owners = 2;
   Start(socket, has_thread);
   napi_add_async_cleanup_hook(
@@ -163,18 +169,16 @@ Socket* SocketOf(napi_env env, napi_value value) {
 
 /** port(socket) */
 napi_value Port(napi_env env, napi_callback_info info) {
-  size_t count = 1;
-  napi_value argument, result;
-  napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr);
+  napi_value result;
   sockaddr_in6 name = {};
   socklen_t bytes = sizeof(name);
-  getsockname(SocketOf(env, argument)->fd, reinterpret_cast<sockaddr*>(&name), &bytes);
-  // Both address families have the port at the same place.
+  getsockname(SocketOf(env, ArgumentOf(env, info))->fd, reinterpret_cast<sockaddr*>(&name), &bytes);
+  // Both address families have the port at the same offset.
   napi_create_uint32(env, ntohs(name.sin6_port), &result);
   return result;
 }
 
-/** send(socket, answer, peer) returns whether the system took the datagram. */
+/** send(socket, answer, peer) returns whether the kernel took the datagram. */
 napi_value Send(napi_env env, napi_callback_info info) {
   size_t count = 3;
   napi_value arguments[3], result;
@@ -201,10 +205,7 @@ napi_value Send(napi_env env, napi_callback_info info) {
 
 /** close(socket) */
 napi_value CloseSocket(napi_env env, napi_callback_info info) {
-  size_t count = 1;
-  napi_value argument;
-  napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr);
-  Close(SocketOf(env, argument));
+  Close(SocketOf(env, ArgumentOf(env, info)));
   return nullptr;
 }
 
@@ -219,10 +220,7 @@ NAPI_MODULE_INIT() {
                  {"createTable", CreateTable},
                  {"set", Set},
                  {"clear", Clear},
-                 {"useZones", UseZones},
-                 {"useSecret", UseSecret},
                  {"takeSent", TakeSent},
-                 {"find", Find},
                  {"openUpstream", OpenUpstream},
                  {"ask", Ask},
                  {"askAgain", AskAgain},

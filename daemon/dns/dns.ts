@@ -1,6 +1,5 @@
 // The DNS side of an edge: the names of the registry and the places that serve them.
 
-import { realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
 import type { EdgeSelection } from '../../resolver/authoritative/site-addresses.ts'
@@ -35,22 +34,27 @@ export interface DnsSources {
 export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsSources): Promise<Respond> {
   const { network, clients, names, zones, withRefusalHook, admittedTo } = sources
   const { settings, meter, log } = edgeContext
-  const tlsPort = memoize(network.liveEdges, tlsPortOf)
-  const asAddress = ({ address, ipv6 }: LiveEdge): EdgeAddress => ({
-    ipv4: address,
-    ipv6: ipv6 === '' ? undefined : ipv6,
-    httpsPort: tlsPort(),
+  // An edge has one address object until the edges change, so that the responder finds its encoded records.
+  const addresses = memoize(network.liveEdges, edges => {
+    const httpsPort = tlsPortOf(edges)
+    const known = new Map<LiveEdge, EdgeAddress>()
+    return (edge: LiveEdge): EdgeAddress => {
+      let address = known.get(edge)
+      if (address === undefined)
+        known.set(edge, (address = { ipv4: edge.address, ipv6: edge.ipv6 || undefined, httpsPort }))
+      return address
+    }
   })
   const suffix = settings['edge.suffix']
   const places: EdgeSelection & Servers = {
     near(site, ...client) {
       const admitted = admittedTo(site)
       const near = admitted ? clients.nearestOf(admitted, ...client) : clients.nearestEdges(...client)
-      return near.map(asAddress)
+      return near.map(addresses())
     },
     scopeBits: clients.scopeBits,
     servers: memoize(network.liveEdges, edges =>
-      edges.map(edge => ({ name: serverName(edge.peerKey), address: asAddress(edge) })),
+      edges.map(edge => ({ name: serverName(edge.peerKey), address: addresses()(edge) })),
     ),
   }
   const ttls = { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
@@ -68,7 +72,6 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   edgeContext.onReload(() => Object.assign(common.limit, ratesOf(settings)))
   const respond = createResponder({
     ...common,
-    version: createVersion(network),
     suffixes: signed === undefined ? [suffix] : [],
     zones: joined(zones, signed),
   })
@@ -111,20 +114,5 @@ export function createNames(
       return name && { contentCid: network.rootOf(name), sequence: name.sequence }
     },
     serial: () => network.follower.registry.head()?.number ?? 0,
-  }
-}
-
-/** A number that grows with every change, and with every second, since names expire by the clock. */
-function createVersion(network: Network): () => number {
-  let version = 0
-  let second = 0
-  network.onChange(() => version++)
-  return () => {
-    const now = Math.floor(realClock.now() / 1000)
-    if (now !== second) {
-      second = now
-      version++
-    }
-    return version
   }
 }

@@ -3,7 +3,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { fromHex, utf8 } from '../../base/bytes.ts'
-import { oncePerTurn, realClock } from '../../base/io/clock.ts'
+import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ResponderOptions } from '../../resolver/authoritative/responder.ts'
@@ -38,12 +38,12 @@ export function answeringFrom(settings: Settings, log: Log): Answering {
     udpBytesMax: settings['dns.udpBytesMax'],
     cacheMax: settings['dns.answerCacheMax'],
     usesSubnets: settings['dns.clientSubnet'] === 'use',
-    cookies: { secret: secret === '' ? randomBytes(16) : fromHex(secret)!, now: oncePerTurn(Date.now) },
+    cookies: { secret: secret === '' ? randomBytes(16) : fromHex(secret)!, now: Date.now },
     limit: {
       ...ratesOf(settings),
       buckets: 2 ** settings['dns.rrl.bucketsLog2'],
       seed: randomInt(2 ** 32),
-      now: oncePerTurn(realClock.now),
+      now: realClock.now,
       onLimited: createLimitLog(log),
     },
     ...(nsid !== '' && { nsid: utf8(nsid) }),

@@ -1,6 +1,7 @@
 // Signs the zone of the edge's suffix online, if the operator provides its keys (`dns.signingKeysFolder`).
 
 import { Fault } from '../../base/fault.ts'
+import { memoize } from '../../base/memoize.ts'
 import { withDelegations } from '../../resolver/dnssec/child-delegations.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, parseName } from '../../resolver/wire/name.ts'
@@ -10,10 +11,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { openOnlineSigning } from '../zones/online-signing.ts'
 
 export interface OnlineSuffix {
-  /**
-   * Returns the signed zone of the suffix. Those of `children` that lie below it become delegations. Key changes do
-   * not invalidate cached answers, so the responder must rebuild them every second.
-   */
+  /** Returns the signed zone of the suffix. Those of `children` that lie below it become delegations. */
   sign(suffix: Zone, servers: Servers, children: () => readonly Zone[]): Zone
 }
 
@@ -35,19 +33,14 @@ export async function openOnlineSuffix({
   stack.use(signing)
   return {
     sign(zone, servers, children) {
-      let known: readonly Zone[] | undefined
-      let below: readonly Zone[] = []
-      const childZones = (): readonly Zone[] => {
-        const all = children()
-        if (all !== known) below = all.filter(({ apex }) => apex !== zone.apex && isWithin(apex, zone.apex))
-        known = all
-        return below
-      }
-      const siteTypes = (): number[] => [
-        ...(servers.servers().some(({ address }) => address.ipv4) ? [types.A] : []),
-        ...(servers.servers().some(({ address }) => address.ipv6) ? [types.AAAA] : []),
-        ...(servers.servers().some(({ address }) => address.httpsPort) ? [types.HTTPS] : []),
-      ]
+      const childZones = memoize(children, all =>
+        all.filter(({ apex }) => apex !== zone.apex && isWithin(apex, zone.apex)),
+      )
+      const siteTypes = memoize(servers.servers, all => [
+        ...(all.some(({ address }) => address.ipv4) ? [types.A] : []),
+        ...(all.some(({ address }) => address.ipv6) ? [types.AAAA] : []),
+        ...(all.some(({ address }) => address.httpsPort) ? [types.HTTPS] : []),
+      ])
       return signing.sign(withDelegations(zone, childZones), {
         ttlS: settings['dns.addressTtlS'],
         types: siteTypes,

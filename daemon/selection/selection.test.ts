@@ -97,7 +97,6 @@ function respondWith(clients: EdgeSelector): Respond {
       servers: () => [],
     },
     meter: createMeter(),
-    version: () => 0,
     addressesMax: 2,
   })
 }

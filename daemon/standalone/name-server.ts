@@ -11,7 +11,6 @@ import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
-import { createReadyTable } from '../../resolver/io/ready-answers.ts'
 import { serveTcp } from '../../resolver/io/tcp.ts'
 import { serveTls, type TlsListener } from '../../resolver/io/tls.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
@@ -30,7 +29,7 @@ import { parseListenAddress } from '../io/listen-address.ts'
 import { onReloadSignal, shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
 import { openJournalFiles } from '../zones/ixfr-journal-files.ts'
-import { type SigningReads, signWhileServing } from '../zones/online-signing.ts'
+import { signWhileServing } from '../zones/online-signing.ts'
 import { openTransfers, type Transfers } from '../zones/secondary-servers.ts'
 import { openZoneFiles, type ZoneFile, type ZoneFiles } from '../zones/zone-files.ts'
 import { createZoneReader } from '../zones/zone-reader.ts'
@@ -89,7 +88,7 @@ export async function serveDnsStandalone(options: StandaloneOptions): Promise<vo
   const transfers = await openTransfers(options.transfer, options.tsigFile, zones.zones, log, journal)
   stack.use(transfers)
   const context = { options, settings, log, stack }
-  const listeners = await listen(context, { ...zones, ...online }, transfers)
+  const listeners = await listen(context, zones, transfers)
   const reload = async (file?: string): Promise<void> => {
     await zones.reload(file)
     transfers?.notify(listeners.dns)
@@ -132,18 +131,14 @@ interface Listeners {
 
 async function listen(
   { options, settings, log, stack }: ServerContext,
-  zones: ZoneFiles & Partial<SigningReads>,
+  zones: ZoneFiles,
   transfers: Transfers | undefined,
 ): Promise<Listeners> {
   const meter = createMeter()
   const responderOptions = answeringFrom(settings, log)
-  // Each query has to pass the query log.
-  const ready = createReadyTable(log, { isOn: () => settings['dns.logPer1000'] === 0 })
   const responder = createResponder({
     ...responderOptions,
-    ready,
     suffixes: [],
-    ...(zones.version && { version: zones.version }),
     zones: zones.zones,
     names: { site: () => undefined, serial: () => 0 },
     edges: { near: () => [], servers: () => [] },
@@ -154,7 +149,6 @@ async function listen(
   const respond = withQueryLog(handler?.respond ?? responder, () => settings['dns.logPer1000'], log)
   const serveOptions = {
     respond,
-    ready,
     meter,
     log,
     workers: workersFrom(settings),

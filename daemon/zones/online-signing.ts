@@ -30,8 +30,6 @@ export interface OnlineSigning extends Disposable {
    * Returns `zone`, which must have the apex of the keys, with signed answers. Key changes apply to it automatically.
    */
   sign(zone: Zone, site?: SiteAnswers): Zone
-  /** Changes when cached answers must be built again: with new keys, and every hour. */
-  version(): number
 }
 
 interface Signers {
@@ -41,7 +39,6 @@ interface Signers {
 }
 
 const reloadIntervalMs = 60_000
-const hourS = 3600
 
 /**
  * Undefined if the folder has no keys of `apex` (lower case). Faults: config/unreadable, config/invalid,
@@ -60,7 +57,6 @@ export async function openOnlineSigning(
   let ring = await keys.readRing()
   if (ring === undefined) return undefined
   let signers = await signersOf(ring)
-  let generation = 0
   async function signersOf(ring: Keyring): Promise<Signers> {
     const held = await readKeys(keys, ring)
     const uses = held.map(({ key, state }) => ({ key, ...usesOf(state, ring.keys) }))
@@ -78,7 +74,6 @@ export async function openOnlineSigning(
       if (now === undefined || JSON.stringify(now.keys) === JSON.stringify(ring?.keys)) return
       signers = await signersOf(now)
       ring = now
-      generation++
       log.info({ zone: nameText(apex), keys: now.keys }, 'the keys of a zone changed')
     } catch (error) {
       if (!isFault(error)) throw error
@@ -107,7 +102,6 @@ export async function openOnlineSigning(
         nowS,
         ...(site && { site }),
       }),
-    version: () => generation + Math.floor(nowS() / hourS),
     [Symbol.dispose]: end,
   }
 }
@@ -123,8 +117,6 @@ async function passphraseOf(file: string): Promise<string> {
 
 export interface SigningReads extends Disposable {
   readonly read: ReadZone
-  /** The combined version of all signed zones. */
-  version(): number
 }
 
 /**
@@ -156,11 +148,6 @@ export async function signWhileServing(
         throw new Fault('config/invalid', `${file.file} is signed already, so it cannot be signed online`)
       }
       return { ...version, zone: signing.sign(version.zone) }
-    },
-    version() {
-      let sum = 0
-      for (const signing of signings.values()) sum += signing.version()
-      return sum
     },
     [Symbol.dispose]() {
       for (const signing of signings.values()) signing[Symbol.dispose]()

@@ -67,7 +67,6 @@ const respondWith = (isPerClient: boolean): Respond =>
       servers: () => [],
     },
     meter: createMeter(),
-    version: () => 0,
   })
 
 const packets = prefixes.map(({ octets }) => {

@@ -1,5 +1,4 @@
-// CPU time per answer without sockets: ns, best of five rounds, with rate limit and cookies. `long` is a first
-// question, `short` a cached one.
+// CPU time per answer without sockets: ns, best of five rounds, with rate limit and cookies.
 //
 //   npm run bench -- responder
 //
@@ -42,8 +41,7 @@ const limit = {
   now: () => nowMs,
 }
 const cookies = { secret: new Uint8Array(16), now: () => nowMs }
-const long = responderWith({ limit, cookies })
-const short = responderWith({ limit, cookies, version: () => 0 })
+const respond = responderWith({ limit, cookies })
 
 const edns = { udpBytesMax: 1232, version: 0, dnssecOk: false, rcodeHigh: 0 }
 const cookie = { code: 10, bytes: new Uint8Array(8) }
@@ -71,7 +69,6 @@ function cost(respond: Respond, packet: Uint8Array): number {
   return Math.round(best)
 }
 
-console.log(`${'ns per answer'.padEnd(16)}    long   short`)
 for (const [label, name, type, options] of rows) {
   const packet = encodeMessage({
     id: 7,
@@ -81,6 +78,5 @@ for (const [label, name, type, options] of rows) {
     authorities: [],
     additionals: options === undefined ? [] : [optRecord({ ...edns, options })],
   })
-  const figures = [long, short].map(respond => `${cost(respond, packet)}`.padStart(8))
-  console.log(`${label.padEnd(16)}${figures.join('')}`)
+  console.log(`${label.padEnd(16)}${`${cost(respond, packet)}`.padStart(8)} ns`)
 }

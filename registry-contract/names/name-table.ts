@@ -41,6 +41,8 @@ export interface RowImage {
 export const numberMax = 2 ** 48 - 1
 /** 4,096 rows a block: 768 KiB, small enough to waste, large enough to be few. */
 const blockRows = 4096
+/** An entry takes 600 bytes. */
+const recentMax = 10_000
 const blockWords = blockRows * rowWords
 
 function nibble(code: number): number {
@@ -74,6 +76,8 @@ export class Rows {
     for (let i = 0; i < 8; i++) if (words[from + at.node + i] !== this.#wanted[i]) return false
     return true
   }
+  /** Every query and request looks up a name, and decoding its hashes takes longer than the rest of a DNS answer. */
+  readonly #recent = new Map<number, NameEntry>()
   #count = 0
   #lastNode = ''
   #lastRow = -1
@@ -139,6 +143,7 @@ export class Rows {
   }
 
   write(row: number, change: RowChange): void {
+    this.#recent.delete(row)
     const words = this.#block(row)
     const from = this.#from(row)
     if (change.owner !== undefined) writeHex(words, from + at.owner, 5, change.owner, 2)
@@ -181,6 +186,15 @@ export class Rows {
     return new NameEntry(label, picture, this.#overflowOf(row))
   }
 
+  /** As `entry`, but it returns the same object until the row changes, for names that are looked up often. */
+  recentEntry(row: number, label: string): NameEntry {
+    let entry = this.#recent.get(row)
+    if (entry !== undefined) return entry
+    if (this.#recent.size >= recentMax) this.#recent.clear()
+    this.#recent.set(row, (entry = this.entry(row, label)))
+    return entry
+  }
+
   /** Returns whether a row of another table has the same name with the same facts. */
   same(row: number, others: Rows, other: number): boolean {
     const [words, from] = [this.#block(row), this.#from(row)]
@@ -214,6 +228,7 @@ export class Rows {
 
   /** Undoes all changes of a row since its image was made. */
   putBack(row: number, image: RowImage): void {
+    this.#recent.delete(row)
     this.#unlabel(row)
     this.#block(row).set(image.words, this.#from(row))
     this.#restoreOverflow(row, image.overflow)
@@ -226,6 +241,7 @@ export class Rows {
     this.#lastNode = ''
     while (this.#count > count) {
       const row = --this.#count
+      this.#recent.delete(row)
       this.#unlabel(row)
       this.#byNode.remove(hashNode(this.#block(row), this.#from(row) + at.node, this.#seed), row)
       this.#restoreOverflow(row, none)

@@ -259,7 +259,7 @@ function createReaders(state: State) {
     lookup(label: string, now: number): NameEntry | undefined {
       const { rows } = state.table
       const row = rows.ofLabel(label)
-      return row >= 0 && now < rows.expiresAt(row) * 1000 ? rows.entry(row, label) : undefined
+      return row >= 0 && now < rows.expiresAt(row) * 1000 ? rows.recentEntry(row, label) : undefined
     },
     labelOf(node: string): string | undefined {
       const { rows } = state.table

@@ -11,45 +11,46 @@ import type { ResourceRecord } from '../wire/record.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
 import { acceptsCompact, type Query } from './read-query.ts'
 
-export function buildResponse(query: Query, decision: ZoneResult): Message {
-  assert(decision.kind !== 'site', 'the edges of a site are selected before its response is built')
-  const bare = emptyResponse(query, rcodeFor(query, decision))
-  // A referral is not authoritative.
-  const authoritative = decision.kind !== 'error' && decision.kind !== 'referral'
-  return { ...bare, flags: bare.flags | (authoritative ? flagBits.AA : 0), ...sectionsOf(decision) }
-}
-
 const noRecords: readonly ResourceRecord[] = []
 
-function sectionsOf(
-  decision: Exclude<ZoneResult, { kind: 'site' }>,
-): Pick<Message, 'answers' | 'authorities' | 'additionals'> {
+/** `rcode` is the result of `rcodeFor`. */
+export function buildResponse(query: Query, decision: ZoneResult, rcode: number): Message {
+  assert(decision.kind !== 'site', 'the edges of a site are selected before its response is built')
   switch (decision.kind) {
-    case 'answer': {
-      const { records, authorities = noRecords, glue } = decision
-      return { answers: records, authorities, additionals: glue }
-    }
+    case 'answer':
+      return response(query, rcode, flagBits.AA, decision.records, decision.authorities, decision.glue)
     case 'referral':
-      return { answers: noRecords, authorities: decision.authorities, additionals: decision.glue }
+      return response(query, rcode, 0, noRecords, decision.authorities, decision.glue)
     case 'nodata':
     case 'nxdomain': {
-      const { aliases = noRecords, soa, proof = noRecords } = decision
-      return { answers: aliases, authorities: [soa, ...proof], additionals: noRecords }
+      const { aliases, soa, proof } = decision
+      return response(query, rcode, flagBits.AA, aliases, proof === undefined ? [soa] : [soa, ...proof])
     }
     case 'error':
-      return { answers: noRecords, authorities: noRecords, additionals: noRecords }
+      return emptyResponse(query, rcode, 0)
   }
 }
 
-/** A response with header and question only. */
-export function emptyResponse(query: Query, rcode: number): Message {
+/** Returns a response with header and question only. */
+export function emptyResponse(query: Query, rcode: number, flags: number): Message {
+  return response(query, rcode, flags)
+}
+
+function response(
+  query: Query,
+  rcode: number,
+  flags: number,
+  answers = noRecords,
+  authorities = noRecords,
+  additionals = noRecords,
+): Message {
   return {
     id: query.id,
-    flags: flagBits.QR | (query.flags & (flagBits.RD | flagBits.CD)) | (rcode & 0xf),
+    flags: flagBits.QR | flags | (query.flags & (flagBits.RD | flagBits.CD)) | (rcode & 0xf),
     questions: query.hasQuestion ? [query.question] : [],
-    answers: [],
-    authorities: [],
-    additionals: [],
+    answers,
+    authorities,
+    additionals,
   }
 }
 

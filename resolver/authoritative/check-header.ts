@@ -10,7 +10,7 @@ import { flagBits, headerBytes, opcodeOf } from '../wire/header.ts'
 const additionalsMax = 2
 
 /** Returns `'silence'`, or the rcode to answer with: NOERROR if the body may be parsed. */
-export function guard(packet: Uint8Array): 'silence' | number {
+export function checkHeader(packet: Uint8Array): 'silence' | number {
   if (packet.length < headerBytes) return 'silence'
   const flags = u16(packet, 2)
   if ((flags & flagBits.QR) !== 0) return 'silence'

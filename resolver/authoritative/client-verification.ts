@@ -32,6 +32,8 @@ export function verifyClient(
 const unknownAddress = new Uint8Array(16)
 
 /** Returns the octets of a socket address. IPv6 addresses may have a zone index (RFC 4007 §11). */
-export function addressOctets({ address, octets }: ClientAddress): Uint8Array {
-  return octets ?? parseIpv4(address) ?? parseIpv6(address.split('%')[0]!) ?? unknownAddress
+export function addressOctets(client: ClientAddress): Uint8Array {
+  // A socket that has the octets would have to format `address` first.
+  if (client.octets !== undefined) return client.octets
+  return parseIpv4(client.address) ?? parseIpv6(client.address.split('%')[0]!) ?? unknownAddress
 }

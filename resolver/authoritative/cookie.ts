@@ -38,8 +38,6 @@ export interface ServerCookies {
    * `isCookieLength` accepts; `address` has 4 or 16 octets.
    */
   verify(cookie: Uint8Array, address: Uint8Array): { known: boolean; reply: Uint8Array }
-  /** The time in seconds, the day since 1970, and its secret: the same array until the next day. */
-  today(): { nowS: number; day: number; secret: Uint8Array }
 }
 
 export function isCookieLength(length: number): boolean {
@@ -66,10 +64,6 @@ export function createServerCookies(options: CookieOptions): ServerCookies {
       }
       putServerCookie(reply, nowS, 0, address, secretOf(nowS))
       return { known: false, reply }
-    },
-    today() {
-      const nowS = Math.floor(options.now() / 1000)
-      return { nowS, day: Math.floor(nowS / dayS), secret: secretOf(nowS) }
     },
   }
 }
@@ -114,7 +108,7 @@ export function putServerCookie(
   for (let i = 0; i < 4; i++) cookie[12 + i] = atS >>> (24 - 8 * i)
   const input = inputs[address.length === 4 ? 0 : 1]!
   for (let i = 0; i < 16; i++) input[i] = cookie[i]!
-  input.set(address, 16)
+  for (let i = 0; i < address.length; i++) input[16 + i] = address[i]!
   sipHash24(secret, input, cookie, 16)
 }
 

@@ -1,8 +1,7 @@
 // The OPT record of an answer, appended to a message that was built without one.
 //
-// OPT differs between queries (cookie, padding), while the rest of an answer may be the same for thousands and can be
-// cached. Padding is computed last, when the size is known (RFC 8467: up to a multiple of 468 octets, on encrypted
-// transports only).
+// OPT describes one exchange (cookie, subnet, padding), so it stays when the rest is truncated or cached. Padding is
+// computed last, when the size is known (RFC 8467: up to a multiple of 468 octets, on encrypted transports only).
 
 import { subnetOption } from '../selection/client-subnet.ts'
 import { type EdnsReply, optionCodes, writeOpt } from '../wire/edns.ts'
@@ -15,9 +14,9 @@ export interface OptOptions {
   /** Largest UDP message that this server accepts. */
   readonly udpBytesMax: number
   /** Name of this server (RFC 5001). Absent unless the operator sets it. */
-  readonly nsid?: Uint8Array
+  readonly nsid?: Uint8Array | undefined
   /** Idle timeout of connections (RFC 7828), in ms. Absent, it is not announced. */
-  readonly idleTimeoutMs?: number
+  readonly idleTimeoutMs?: number | undefined
 }
 
 /** Values that depend on the query. */
@@ -120,12 +119,4 @@ export function putOpt(bytes: Uint8Array, at: number, opt: EdnsReply | undefined
   const count = ((bytes[10]! << 8) | bytes[11]!) + 1
   bytes[10] = count >>> 8
   bytes[11] = count
-}
-
-/** Returns a new message: `body` followed by `opt`, if there is one. */
-export function appendOpt(body: Uint8Array, query: Query, opt: EdnsReply | undefined): Uint8Array {
-  const bytes = Buffer.allocUnsafe(wholeBytes(body.length, opt, isPadded(query)))
-  bytes.set(body)
-  putOpt(bytes, body.length, opt)
-  return bytes
 }

@@ -30,6 +30,11 @@ export interface Query {
   readonly transport: Transport
 }
 
+/** Returns whether the client wants signatures and proofs: DO of RFC 3225. */
+export function asksDnssec({ edns }: Query): boolean {
+  return edns !== undefined && edns !== 'faulty' && edns.dnssecOk
+}
+
 /** Returns whether the client supports compact denial (RFC 9824 §5.1). */
 export function acceptsCompact({ edns }: Query): boolean {
   return edns !== undefined && edns !== 'faulty' && edns.dnssecOk && edns.compactOk === true
@@ -41,7 +46,7 @@ export const noQuestion: Question = { name: rootName, type: 0, class: 0 }
 /** Parses a packet whose header is valid. Throws Fault `bytes/malformed`. */
 export function readQuery(packet: Uint8Array, client: ClientAddress, transport: Transport): Query {
   const message = decodeMessage(packet)
-  const [question] = message.questions
+  const question = message.questions[0]
   const edns = ednsOf(message.additionals)
   const extensions = extensionsOf(edns)
   const wantsCookie = extensions !== 'malformed' && extensions.cookie !== undefined

@@ -122,14 +122,12 @@ describe('other options', () => {
   ]
   for (const [transport, values] of rows) {
     test(`over ${transport}`, () => {
-      const respond = responder({ nsid, idleTimeoutMs: 12_345, version: () => 0 })
-      for (const way of ['long', 'short']) {
-        const got = send(respond, { options }, transport)
-        assert.deepEqual([...optionsOf(got).keys()], values, way)
-        assert.equal(optionsOf(got).get(optionCodes.nsid), '6162')
-        assert.equal(optionsOf(got).get(optionCodes.keepalive), values.includes(11) ? '007b' : undefined)
-        assert.equal(got.bytes % 468 === 0, values.includes(optionCodes.padding), `${got.bytes} octets`)
-      }
+      const respond = responder({ nsid, idleTimeoutMs: 12_345 })
+      const got = send(respond, { options }, transport)
+      assert.deepEqual([...optionsOf(got).keys()], values)
+      assert.equal(optionsOf(got).get(optionCodes.nsid), '6162')
+      assert.equal(optionsOf(got).get(optionCodes.keepalive), values.includes(11) ? '007b' : undefined)
+      assert.equal(got.bytes % 468 === 0, values.includes(optionCodes.padding), `${got.bytes} octets`)
     })
   }
   test('NSID and padding are absent unless configured and requested', () => {
@@ -153,13 +151,11 @@ describe('client subnets', () => {
   ]
   for (const [what, type, hex, sentSubnet, scoped] of rows) {
     test(what, () => {
-      const respond = responder({ edges: { near, scopeBits, servers: () => [] }, version: () => 0 })
-      for (const way of ['long', 'short']) {
-        query.length = 0
-        const got = send(respond, { type, options: subnet(hex) })
-        assert.deepEqual(query, sentSubnet === undefined ? [] : [sentSubnet], way)
-        assert.equal(optionsOf(got).get(optionCodes.subnet), scoped, way)
-      }
+      const respond = responder({ edges: { near, scopeBits, servers: () => [] } })
+      query.length = 0
+      const got = send(respond, { type, options: subnet(hex) })
+      assert.deepEqual(query, sentSubnet === undefined ? [] : [sentSubnet])
+      assert.equal(optionsOf(got).get(optionCodes.subnet), scoped)
     })
   }
   test('a malformed one is FORMERR', () => {
@@ -251,7 +247,7 @@ describe('a flood with a forged address', () => {
       const bounds = { ...limit, now, ...defaults }
       const site = () => ({ contentCid: `b${'a'.repeat(58)}`, sequence: 1 })
       const names = { site: (label: string) => (label === 'none' ? undefined : site()), serial: () => 1 }
-      const respond = responder({ limit: bounds, version: () => 0, names })
+      const respond = responder({ limit: bounds, names })
       let received = 0
       let sent = 0
       for (let i = 0; i < 5000; i++) {
@@ -265,10 +261,10 @@ describe('a flood with a forged address', () => {
   }
 })
 
-test('cached answers equal new ones for every spelling, size and transport', () => {
+test('answers with cached addresses equal others for every spelling, size and transport', () => {
   const random = seededRandom(7)
   const meter = createMeter()
-  const [long, short] = [responder(), responder({ version: () => 0, meter })]
+  const [long, short] = [responder({ cacheMax: 0 }), responder({ meter })]
   const names = [
     'a.inxt',
     'b.inxt',
@@ -283,7 +279,6 @@ test('cached answers equal new ones for every spelling, size and transport', () 
   const pick = <T>(items: readonly T[]): T => items[integerBelow(random, items.length)]!
   const spell = (name: string): string =>
     [...name].map(letter => (random.next() < 0.3 ? letter.toUpperCase() : letter)).join('')
-  const folded = (bytes: Uint8Array): string => messageText(decodeMessage(bytes)).toLowerCase()
   for (let i = 0; i < 5000; i++) {
     const packet = packetOf({
       name: spell(pick(names)),
@@ -297,23 +292,26 @@ test('cached answers equal new ones for every spelling, size and transport', () 
     packet[0] = integerBelow(random, 256)
     const transport = pick(['udp', 'udp', 'tcp', 'https'] as const)
     const [expected, got] = [long(packet, client, transport)!, short(packet, client, transport)!]
-    assert.equal(folded(got), folded(expected))
+    assert.deepEqual(got, expected)
     const [query, { id, questions }] = [decodeMessage(packet), decodeMessage(got)]
     assert.deepEqual([id, questions], [query.id, query.questions], 'octet for octet')
   }
   const { 'dns.answerCache.hits': ready = 0 } = meter.read()
-  assert.ok(ready > 2500, `${ready} answers were cached`)
+  assert.ok(ready > 200, `${ready} answers were cached`)
 })
 
-test('a change clears the cache', () => {
-  let version = 0
-  let cid = 'bafy1'
-  const names = { site: () => ({ contentCid: cid, sequence: 1 }), serial: () => 1 }
-  const respond = responder({ names, version: () => version })
-  const link = (): string => messageText(send(respond, { type: types.TXT }))
-  for (let i = 0; i < 2; i++) assert.match(link(), /bafy1/)
-  cid = 'bafy2'
-  assert.match(link(), /bafy1/, 'the version is unchanged')
-  version++
-  assert.match(link(), /bafy2/)
+test('the next answer shows a publication and a change of the edges', () => {
+  let contentCid = 'bafy1'
+  let live = [{ ipv4: '10.0.0.1' }, { ipv4: '10.0.0.2' }]
+  const names = { site: () => ({ contentCid, sequence: 1 }), serial: () => 1 }
+  const respond = responder({ names, edges: { near: () => live, servers: () => [] } })
+  const ask = (type: number): string => messageText(send(respond, { type }))
+  for (let i = 0; i < 3; i++) {
+    assert.match(ask(types.TXT), /bafy1/)
+    assert.match(ask(types.A), /10\.0\.0\.1.*10\.0\.0\.2/s)
+  }
+  contentCid = 'bafy2'
+  live = live.slice(0, 1)
+  assert.match(ask(types.TXT), /bafy2/)
+  assert.doesNotMatch(ask(types.A), /10\.0\.0\.2/)
 })

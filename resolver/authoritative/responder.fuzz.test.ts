@@ -105,7 +105,6 @@ test(`${packets} packets`, () => {
       servers: () => servers,
     },
     meter,
-    version: () => integerBelow(random, 1000) === 0,
     cookies: { secret: new Uint8Array(16), now: () => 1_700_000_000_000 },
     nsid: new Uint8Array(3),
     idleTimeoutMs: 10_000,
@@ -130,7 +129,6 @@ test(`${packets} packets`, () => {
   }
   const counts = meter.read()
   assert.equal(counts['dns.bug'], undefined)
-  assert.ok((counts['dns.answerCache.hits'] ?? 0) > 200, 'answers came from the cache')
   for (const rcode of ['NOERROR', 'FORMERR', 'NXDOMAIN', 'NOTIMP', 'REFUSED', 'BADVERS']) {
     assert.ok((counts[`dns.rcode.${rcode}`] ?? 0) > 50, `${rcode} was reached`)
   }

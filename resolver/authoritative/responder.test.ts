@@ -133,7 +133,7 @@ describe('edges', () => {
     // A client that sees the record may use either edge.
     const [https] = texts(types.HTTPS)
     assert.match(https!, /ipv4hint=192\.0\.2\.1,192\.0\.2\.2 ipv6hint=fd00::2$/)
-    edges[1]!.httpsPort = 8443
+    edges[1] = { ...edges[1]!, httpsPort: 8443 }
     assert.deepEqual(texts(types.HTTPS), [])
     edges.pop()
     const none = answer(respond, query('b.inxt', types.AAAA))
@@ -212,12 +212,10 @@ test('an answer does not change when the next one is built', () => {
   assert.equal(Buffer.from(first).toString('hex'), kept)
 })
 
-test('measures only answers that are not cached', () => {
+test('measures one answer in sixteen', () => {
   const meter = createMeter()
   let nowMs = 0
-  const respond = responder({ meter, version: () => 0, now: () => (nowMs += 0.005) })
-  for (let i = 0; i < 3; i++) answer(respond, query('welcome.inxt', types.A))
-  const counts = meter.read()
-  // The second question shows that the answer is worth keeping.
-  assert.deepEqual([counts['dns.long.8us'], counts['dns.answerCache.hits']], [2, 1])
+  const respond = responder({ meter, now: () => (nowMs += 0.005) })
+  for (let i = 0; i < 48; i++) answer(respond, query('welcome.inxt', types.A))
+  assert.equal(meter.read()['dns.long.8us'], 3)
 })

@@ -1,79 +1,67 @@
-// The order of a DNS query: the lists in `createResponder`, from top to bottom.
+// The order of a DNS query: `Responder.respond` and `#answer`, from top to bottom.
 //
-// Everything is synchronous and pure: other parts of the server keep in memory what answers depend on. A step answers
-// by itself or calls the next one, and may change the answer that comes back.
+// Everything is synchronous and pure: other parts of the server keep in memory what answers depend on. Every answer is
+// built from their present state, so none is outdated, and a random name costs as much as a popular one.
 
+import { isFault } from '../../base/fault.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
-import { joinSteps, type Step } from '../../base/pipeline.ts'
+import { rcodes } from '../wire/codes.ts'
+import { flagBits } from '../wire/header.ts'
+import { foldCase } from '../wire/name.ts'
 import type { Servers } from '../zone/edge-name-servers.ts'
+import { lookUpIn } from '../zone/look-up-name.ts'
 import type { Names } from '../zone/registered-names.ts'
 import { createSuffixZone, defaultTtls, type Ttls } from '../zone/suffix-zone.ts'
 import type { Zone } from '../zone/zone.ts'
-import { createAnswerCache } from './answer-cache.ts'
-import { answerFromCache, cacheAnswer } from './answer-from-cache.ts'
-import { createRateLimit, limitRate } from './answer-over-rate-limit.ts'
-import { checkEdns } from './check-edns.ts'
-import { type CookieOptions, createServerCookies } from './cookie.ts'
-import { type DraftContext, draftAnswer } from './draft-answer.ts'
+import { ZoneIndex } from '../zone/zone-index.ts'
+import { buildResponse, emptyResponse, rcodeFor } from './build-response.ts'
+import { bareReply, checkHeader } from './check-header.ts'
+import { checkQuery } from './check-query.ts'
+import { type ClientVerification, verifyClient } from './client-verification.ts'
+import { type CookieOptions, createServerCookies, type ServerCookies } from './cookie.ts'
 import { createDurationHistogram } from './duration-histogram.ts'
-import { checkHeader, handleFaults } from './handle-faults.ts'
-import { appendOpt } from './opt.ts'
-import { countAnswer, countQuery, createCounters } from './query-counters.ts'
-import type { ClientAddress, Transport } from './read-query.ts'
-import type { ReadyAnswers } from './ready-answers.ts'
-import { rejectUnsupported } from './reject-unsupported.ts'
-import { createLimiter, type LimitOptions } from './response-rate-limit.ts'
-import { createServedZones, lookUpZone } from './served-zones.ts'
-import type { EdgeSelection } from './site-addresses.ts'
-import type { Answer, Draft, Packet } from './step-values.ts'
-import { defaultUdpBytesMax, encodeResponse } from './truncate.ts'
+import { defaultUdpBytesMax, encodeResponse } from './encode-response.ts'
+import { extendedErrorOf, type OptOptions, type OptValues, optFor } from './opt.ts'
+import { QueryCounters } from './query-counters.ts'
+import { asksDnssec, type ClientAddress, type Query, readQuery, type Transport } from './read-query.ts'
+import { amplificationMax, type LimitOptions, limitKeyFor, ResponseRateLimit } from './response-rate-limit.ts'
+import { type EdgeSelection, SiteAddresses } from './site-addresses.ts'
 
 export interface ResponderOptions {
-  /**
-   * The suffixes that the server is authoritative for, such as `inxt`. Each is a zone with every registered name.
-   */
+  /** The server has a zone with every registered name for each of these suffixes, such as `inxt`. */
   readonly suffixes: readonly string[]
-  /**
-   * Returns another value (`!==`) whenever an answer from a suffix may change, except for the addresses of sites, and
-   * when answers must be signed again. Without it, answers are not cached if there are suffixes.
-   */
-  readonly version?: () => unknown
-  /** Additional zones. A new array replaces all of them from the next query on; returned arrays must not change. */
+  /** Returns further zones. A new array replaces all of them from the next query on; an array must not change. */
   readonly zones?: () => readonly Zone[]
   readonly names: Names
   readonly edges: EdgeSelection & Servers
   readonly meter: Meter
   readonly ttls?: Partial<Ttls>
-  /** Addresses per answer. Four allow a client to try others. */
+  /** An answer has at most this many addresses. The default of four allows a client to try others. */
   readonly addressesMax?: number
-  /** Maximum size of answers over UDP; the client's own limit applies too. */
+  /** An answer over UDP has at most this size. The client's own limit applies too. */
   readonly udpBytesMax?: number
-  /** Number of cached answers of about 1 kB; 0 disables the cache. */
+  /** The encoded addresses of this many combinations of edges are kept. */
   readonly cacheMax?: number
-  /** Protocols that the edges offer over TLS (`h2`). If empty, sites have no HTTPS record. */
+  /** The edges offer these protocols over TLS (`h2`). Without any, sites have no HTTPS record. */
   readonly alpn?: readonly string[]
-  /** Whether the client subnets of resolvers are used and answered (RFC 7871). */
+  /** Client subnets (RFC 7871) are used and answered unless this is false. */
   readonly usesSubnets?: boolean
-  /** If absent, cookies are ignored (RFC 7873). */
+  /** Cookies (RFC 7873) are ignored if this is absent. */
   readonly cookies?: CookieOptions
-  /** If absent, there is no rate limit. */
+  /** There is no rate limit if this is absent. */
   readonly limit?: LimitOptions
-  /** If given, the sockets repeat answers by themselves. */
-  readonly ready?: ReadyAnswers | undefined
-  /** The name of this server (RFC 5001). If absent, requests for it are ignored. */
+  /** Requests for the name of this server (RFC 5001) are ignored if it is absent. */
   readonly nsid?: Uint8Array
-  /** The announced idle timeout of connections (RFC 7828), in ms. */
+  /** The server announces this idle timeout of connections (RFC 7828). */
   readonly idleTimeoutMs?: number
-  /** Time in ms, as precise as possible, to measure answers that are not cached (`dns.long.…us`). */
+  /** Returns a precise time in ms, with which a sample of the answers is measured (`dns.long.…us`). */
   readonly now?: () => number
-  /** Called with every exception that is a bug, to log it. */
+  /** Receives every exception that is a bug. */
   readonly onBug?: (error: unknown) => void
 }
 
-/**
- * Returns the answer to `packet`, or undefined if nothing is sent. Never throws, never waits. Over UDP, the next call
- * may change the answer.
- */
+/** Returns the answer to `packet`, or undefined if nothing is sent. It never throws and never waits. */
 export type Respond = (
   packet: Uint8Array,
   client: ClientAddress,
@@ -82,68 +70,136 @@ export type Respond = (
 
 /** Throws Fault `name/invalid` for an invalid suffix. */
 export function createResponder(options: ResponderOptions): Respond {
-  const { version, cacheMax = 16_384, meter } = options
-  const mayCache = cacheMax > 0 && (options.suffixes.length === 0 || version !== undefined)
-  const cache = mayCache ? createAnswerCache(cacheMax) : undefined
-  const context = contextOf(options)
-  const { authority, counters, opt } = context
-  const limiter = options.limit && createLimiter(options.limit)
-  const limit = createRateLimit(limiter, options.limit?.onLimited, counters, opt)
-
-  const lookUp = joinSteps([checkEdns, rejectUnsupported], lookUpZone(authority))
-  const draft = draftAnswer(context, lookUp)
-  const send = joinSteps<Draft, Answer>(
-    [limitRate(limit), countAnswer(counters), addOpt(), cacheAnswer(cache)],
-    encodeResponse(opt.udpBytesMax, counters),
-  )
-  const answer = joinSteps<Packet, Answer>(
-    [
-      countQuery(counters),
-      checkHeader(counters),
-      handleFaults(counters, options.onBug),
-      answerFromCache(cache, context, { limit, limiter, ready: options.ready }),
-      measure(meter, options.now),
-    ],
-    packet => send(draft(packet)),
-  )
-  return (bytes, client, transport) => answer({ bytes, client, transport })
+  const responder = new Responder(options)
+  const respond: Respond = (packet, client, transport) => responder.respond(packet, client, transport)
+  return options.now === undefined ? respond : measured(respond, options.meter, options.now)
 }
 
-function contextOf(options: ResponderOptions): DraftContext {
-  const { names, edges, version, udpBytesMax = defaultUdpBytesMax, nsid, idleTimeoutMs } = options
-  const ttls = { ...defaultTtls, ...options.ttls }
-  const own = options.suffixes.map(suffix => createSuffixZone({ suffix, names, servers: edges, ttls }))
-  return {
-    authority: createServedZones({ own, others: options.zones, version }),
-    cookies: options.cookies && createServerCookies(options.cookies),
-    counters: createCounters(options.meter),
-    edges: {
+const noZones: readonly Zone[] = []
+
+class Responder {
+  readonly #options: ResponderOptions
+  readonly #zones: () => ZoneIndex
+  readonly #sites: SiteAddresses
+  readonly #cookies: ServerCookies | undefined
+  readonly #limit: ResponseRateLimit | undefined
+  readonly #counters: QueryCounters
+  readonly #opt: OptOptions
+
+  constructor(options: ResponderOptions) {
+    const { names, edges, meter, udpBytesMax = defaultUdpBytesMax, nsid, idleTimeoutMs } = options
+    const ttls = { ...defaultTtls, ...options.ttls }
+    const own = options.suffixes.map(suffix => createSuffixZone({ suffix, names, servers: edges, ttls }))
+    this.#options = options
+    this.#zones = memoize(options.zones ?? (() => noZones), others => new ZoneIndex([...own, ...others]))
+    // Two zones with one apex are noticed at once.
+    this.#zones()
+    this.#sites = new SiteAddresses({
       edges,
       countMax: options.addressesMax ?? 4,
       ttlS: ttls.addressS,
       alpn: options.alpn ?? [],
-      usesSubnets: options.usesSubnets ?? true,
-    },
-    opt: { udpBytesMax, ...(nsid && { nsid }), ...(idleTimeoutMs !== undefined && { idleTimeoutMs }) },
+      cacheMax: options.cacheMax ?? 16_384,
+      cacheHits: meter.counter('dns.answerCache.hits'),
+    })
+    this.#cookies = options.cookies && createServerCookies(options.cookies)
+    this.#limit = options.limit && new ResponseRateLimit(options.limit)
+    this.#counters = new QueryCounters(meter)
+    this.#opt = { udpBytesMax, nsid, idleTimeoutMs }
   }
-}
 
-/** Records the duration of answers that are not cached. */
-function measure(meter: Meter, now: (() => number) | undefined): Step<Packet, Answer> {
-  if (now === undefined) return (packet, next) => next(packet)
-  const took = createDurationHistogram(meter, 'dns.long')
-  return (packet, next) => {
-    const startMs = now()
-    const answer = next(packet)
-    took(now() - startMs)
+  respond(packet: Uint8Array, client: ClientAddress, transport: Transport): Uint8Array | undefined {
+    this.#counters.queries[transport].value++
+    const rcode = checkHeader(packet)
+    if (rcode === 'silence') {
+      this.#counters.ignored.value++
+      return undefined
+    }
+    if (rcode !== rcodes.NOERROR) return this.#reject(packet, rcode)
+    try {
+      return this.#answer(readQuery(packet, client, transport), packet.length)
+    } catch (error) {
+      if (isFault(error, 'bytes/malformed')) return this.#reject(packet, rcodes.FORMERR)
+      // One packet must not stop the server.
+      this.#counters.bugs.value++
+      this.#options.onBug?.(error)
+      return this.#reject(packet, rcodes.SERVFAIL)
+    }
+  }
+
+  #answer(query: Query, queryBytes: number): Uint8Array | undefined {
+    const { question, extensions } = query
+    const client = verifyClient(query, this.#cookies)
+
+    const name = foldCase(question.name)
+    const zone = query.hasQuestion ? this.#zones().find(name, question.type) : undefined
+    const found = checkQuery(query) ?? lookUpIn(zone, question, name, asksDnssec(query))
+
+    const usesSubnets = this.#options.usesSubnets !== false
+    const subnet = usesSubnets && extensions !== 'malformed' ? extensions.subnet : undefined
+    const site =
+      found.kind === 'site' ? this.#sites.select(found, question.type, subnet, client.address) : undefined
+    const decision = site?.decision ?? found
+    const optValues = {
+      cookie: client.cookie,
+      scopeBits: usesSubnets ? (site?.scopeBits ?? 0) : undefined,
+      isCompact: zone?.denial?.compact === true,
+    }
+
+    // The address of a verified client is not forged (RFC 7873 §1).
+    const limit = client.isVerified ? undefined : this.#limit
+    const verdict = limit?.check(client.address, limitKeyFor(found, name, zone?.apex)) ?? 'send'
+    if (verdict === 'drop' || verdict === 'slip') return this.#overLimit(verdict, query, client, optValues)
+
+    const rcode = rcodeFor(query, decision)
+    const opt = optFor(query, rcode, extendedErrorOf(decision), optValues, this.#opt)
+    const response = buildResponse(query, decision, rcode)
+    const answer = encodeResponse(response, query, opt, decision.kind === 'referral')
+    if (verdict === 'small' && answer.length > amplificationMax * queryBytes)
+      return this.#overLimit('slip', query, client, optValues)
+
+    this.#counters.answered(rcode, query.hasQuestion ? question.type : undefined, zone?.apex)
+    if ((answer[2]! & (flagBits.TC >>> 8)) !== 0) this.#counters.truncated.value++
     return answer
   }
+
+  /**
+   * A client that sent a cookie gets BADCOOKIE with the right one (RFC 7873 §5.2.3), all others an empty answer with
+   * TC. Both make a real client return, and neither is worth forging a query for.
+   */
+  #overLimit(
+    verdict: 'drop' | 'slip',
+    query: Query,
+    { address, cookie }: ClientVerification,
+    optValues: OptValues,
+  ): Uint8Array | undefined {
+    this.#counters.limited[verdict].value++
+    this.#options.limit?.onLimited?.(address, verdict)
+    if (verdict === 'drop') return undefined
+    const rcode = cookie === undefined ? rcodes.NOERROR : rcodes.BADCOOKIE
+    const response = emptyResponse(query, rcode, cookie === undefined ? flagBits.TC : 0)
+    return encodeResponse(response, query, optFor(query, rcode, undefined, optValues, this.#opt), false)
+  }
+
+  /** Twelve octets for twelve or more give an attacker no gain, so they need no rate limit. */
+  #reject(packet: Uint8Array, rcode: number): Uint8Array {
+    this.#counters.answered(rcode, undefined, undefined)
+    return bareReply(packet, rcode)
+  }
 }
 
-/** Appends OPT to the response, which is encoded without it. */
-function addOpt(): Step<Draft, Answer> {
-  return (draft, next) => {
-    const body = next(draft)
-    return body && appendOpt(body, draft.query, draft.opt)
+/** Reading the clock twice for every answer would take a tenth of its time. */
+const answersPerSample = 16
+
+function measured(respond: Respond, meter: Meter, now: () => number): Respond {
+  const took = createDurationHistogram(meter, 'dns.long')
+  let skipped = answersPerSample
+  return (packet, client, transport) => {
+    if (++skipped < answersPerSample) return respond(packet, client, transport)
+    skipped = 0
+    const startedAt = now()
+    const answer = respond(packet, client, transport)
+    took(now() - startedAt)
+    return answer
   }
 }

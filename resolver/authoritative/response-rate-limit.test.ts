@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import {
-  createLimiter,
-  type Limiter,
-  type LimitOptions,
-  type LimitResult,
-  limitKeyOf,
-} from './response-rate-limit.ts'
+import { type LimitOptions, type LimitResult, limitKeyOf, ResponseRateLimit } from './response-rate-limit.ts'
 
 const address = parseIpv4('192.0.2.1')!
 const name = limitKeyOf(0, '\x01a\x07example')
 const other = limitKeyOf(0, '\x01b\x07example')
 
-function limiter(nowMs: () => number, options: Partial<LimitOptions> = {}): Limiter {
+function createLimiter(options: LimitOptions): Pick<ResponseRateLimit, 'check'> {
+  const limit = new ResponseRateLimit(options)
+  return { check: (address, limitKey) => limit.check(address, limitKey) }
+}
+
+function limiter(nowMs: () => number, options: Partial<LimitOptions> = {}) {
   return createLimiter({
     answersPerS: 10,
     prefixAnswersPerS: 0,

@@ -13,6 +13,8 @@
 // its own limit.
 
 import { assert } from '../../base/fault.ts'
+import { foldCase, type Name } from '../wire/name.ts'
+import type { ZoneResult } from '../zone/lookup-result.ts'
 
 /** The rates and `slip` may change while the limiter is in use. */
 export interface LimitOptions {
@@ -40,71 +42,68 @@ export type LimitResult = 'send' | 'small' | 'slip' | 'drop'
 /** Octets of an answer for each octet of its query, above which a flood is amplified. */
 export const amplificationMax = 1.5
 
-export interface Limiter {
-  /** The buckets, for the add-on that shares them (native/rate-limit.h). */
-  readonly memory: Uint8Array
-  readonly buckets: number
-  readonly seed: number
-  /** Writes the time of the buckets in ms and the three rates. */
-  putRates(into: Float64Array, at: number): void
-  /** Counts an answer to `address` (4 or 16 octets) with the key of `limitKeyOf`. */
-  check(address: Uint8Array, limitKey: number): LimitResult
-}
-
 /** Prefixes that usually belong to one network: /24 and /56. */
 const prefixBytes = { ipv4: 3, ipv6: 7 }
-/** Burst after a pause, in seconds of the rate: one, as in BIND. */
-const defaultBurstS = 1
 /** Number of adjacent slots that can hold a bucket. */
 const slotsPerKey = 4
-const bucketBytes = 16
 
+/** `burstS` is the size of a full bucket and `debtS` that of an overdrawn one, in seconds of the rate. */
+interface BucketShape {
+  readonly burstS: number
+  readonly debtS: number
+}
+
+/** A client may use a second's worth of answers at once, as in BIND. */
+const usual: BucketShape = { burstS: 1, debtS: 0 }
 /** A flood is noticed after a quarter of a second's worth of queries, and over a second after it ended. */
-const flood = { burstS: 0.25, debtS: 1 }
+const flood: BucketShape = { burstS: 0.25, debtS: 1 }
 
-export function createLimiter(options: LimitOptions): Limiter {
-  const { buckets, seed, floodQueriesPerS = 2000 } = options
-  assert(buckets >= slotsPerKey && (buckets & (buckets - 1)) === 0, 'the number of buckets is a power of two')
-  // Separate tables, so that random names do not evict the bucket of their own prefix.
-  const memory = new Uint8Array(3 * bucketBytes * buckets)
-  const tableAt = (index: number) => memory.subarray(index * bucketBytes * buckets)
-  const names = createTable(buckets, tableAt(0))
-  const prefixes = createTable(buckets, tableAt(1))
-  const floods = createTable(buckets, tableAt(2), flood)
-  let slipped = 0
-  let clockMs = options.now()
-  // Slots are evicted by age, so time must never run ahead and then back.
-  let nowMs = 1
-  const advance = (): number => {
-    const clockNowMs = options.now()
-    if (clockNowMs > clockMs) nowMs += clockNowMs - clockMs
-    clockMs = clockNowMs
-    return nowMs
+export class ResponseRateLimit {
+  readonly #options: LimitOptions
+  /** The tables are separate, so that random names do not evict the bucket of their own prefix. */
+  readonly #names: Buckets
+  readonly #prefixes: Buckets
+  readonly #floods: Buckets
+  #slipped = 0
+  #clockMs: number
+  /** Slots are evicted by age, so this time never runs ahead and then back. */
+  #nowMs = 1
+
+  constructor(options: LimitOptions) {
+    const { buckets } = options
+    assert(
+      buckets >= slotsPerKey && (buckets & (buckets - 1)) === 0,
+      'the number of buckets is a power of two',
+    )
+    this.#options = options
+    this.#names = new Buckets(buckets, usual)
+    this.#prefixes = new Buckets(buckets, usual)
+    this.#floods = new Buckets(buckets, flood)
+    this.#clockMs = options.now()
   }
-  return {
-    memory,
-    buckets,
-    seed,
-    putRates(into, at) {
-      into[at] = advance()
-      into[at + 1] = options.answersPerS
-      into[at + 2] = options.prefixAnswersPerS
-      into[at + 3] = floodQueriesPerS
-    },
-    check(address, limitKey) {
-      const { slip, answersPerS, prefixAnswersPerS } = options
-      if ((answersPerS === 0 && prefixAnswersPerS === 0) || isLoopback(address)) return 'send'
-      advance()
-      const prefix = hashOctets(seed, address, address.length === 4 ? prefixBytes.ipv4 : prefixBytes.ipv6)
-      // Always counts in all tables.
-      const forName = answersPerS === 0 || names.take(mix(prefix, limitKey), answersPerS, nowMs)
-      const forPrefix = prefixAnswersPerS === 0 || prefixes.take(mix(prefix, 0), prefixAnswersPerS, nowMs)
-      const isCalm = floodQueriesPerS === 0 || floods.take(mix(prefix, 0), floodQueriesPerS, nowMs)
-      if (forName && forPrefix) return isCalm ? 'send' : 'small'
-      if (slip === 0) return 'drop'
-      slipped = (slipped + 1) % slip
-      return slipped === 0 ? 'slip' : 'drop'
-    },
+
+  /** Counts an answer to `address` (4 or 16 octets) with the key of `limitKeyOf`. */
+  check(address: Uint8Array, limitKey: number): LimitResult {
+    const { seed, slip, answersPerS, prefixAnswersPerS, floodQueriesPerS = 2000 } = this.#options
+    if ((answersPerS === 0 && prefixAnswersPerS === 0) || isLoopback(address)) return 'send'
+    const nowMs = this.#advance()
+    const prefix = hashOctets(seed, address, address.length === 4 ? prefixBytes.ipv4 : prefixBytes.ipv6)
+    const prefixKey = mix(prefix, 0)
+    // An answer counts in all tables, whatever the first one says.
+    const forName = answersPerS === 0 || this.#names.take(mix(prefix, limitKey), answersPerS, nowMs)
+    const forPrefix = prefixAnswersPerS === 0 || this.#prefixes.take(prefixKey, prefixAnswersPerS, nowMs)
+    const isFlood = floodQueriesPerS !== 0 && !this.#floods.take(prefixKey, floodQueriesPerS, nowMs)
+    if (forName && forPrefix) return isFlood ? 'small' : 'send'
+    if (slip === 0) return 'drop'
+    this.#slipped = (this.#slipped + 1) % slip
+    return this.#slipped === 0 ? 'slip' : 'drop'
+  }
+
+  #advance(): number {
+    const clockMs = this.#options.now()
+    if (clockMs > this.#clockMs) this.#nowMs += clockMs - this.#clockMs
+    this.#clockMs = clockMs
+    return this.#nowMs
   }
 }
 
@@ -126,42 +125,69 @@ export function limitKeyOf(kind: number, foldedName: string): number {
   return hash
 }
 
-interface Table {
-  /** Takes a token from the bucket of `key`, which refills at `perS`. Returns false if it is empty. */
-  take(key: number, perS: number, nowMs: number): boolean
+/**
+ * Returns the key for the result of a look-up of `name` (in lower case) in the zone `apex`. The missing names of a zone
+ * share one key, and so do all names that a wildcard, DNAME, delegation or site answers. Otherwise random names would
+ * never reach the limit.
+ */
+export function limitKeyFor(found: ZoneResult, name: Name, apex: Name | undefined): number {
+  switch (found.kind) {
+    case 'error':
+      return limitKeyOf(0, '')
+    case 'nxdomain':
+      return limitKeyOf(1, apex ?? '')
+    case 'nodata':
+      return limitKeyOf(2, apex ?? '')
+    case 'referral':
+      return limitKeyOf(3, foldCase(found.authorities[0]?.name ?? name))
+    case 'site':
+      return limitKeyOf(4, found.site)
+    case 'answer':
+      return limitKeyOf(3, found.through ?? name)
+  }
 }
 
-/** `burstS` is the size of a full bucket and `debtS` that of an overdrawn one, in seconds of the rate. */
-function createTable(
-  buckets: number,
-  { buffer, byteOffset }: Uint8Array,
-  { burstS = defaultBurstS, debtS = 0 } = {},
-): Table {
-  const seenAt = new Float64Array(buffer, byteOffset, buckets)
-  const keys = new Int32Array(buffer, byteOffset + 8 * buckets, buckets)
-  const tokens = new Float32Array(buffer, byteOffset + 12 * buckets, buckets)
+/** A table of token buckets. The slots of one key lie in one cache line of the CPU. */
+class Buckets {
+  readonly #shape: BucketShape
+  readonly #mask: number
+  /** Three views share the 16 octets of each slot: the time of its last use, its key, and its tokens. */
+  readonly #seenAt: Float64Array
+  readonly #keys: Int32Array
+  readonly #tokens: Float32Array
+
+  constructor(count: number, shape: BucketShape) {
+    const memory = new ArrayBuffer(16 * count)
+    this.#shape = shape
+    this.#mask = (count - 1) & ~(slotsPerKey - 1)
+    this.#seenAt = new Float64Array(memory)
+    this.#keys = new Int32Array(memory, 8)
+    this.#tokens = new Float32Array(memory, 12)
+  }
+
+  /** Takes a token from the bucket of `key`, which refills at `perS`. Returns false if it is empty. */
+  take(key: number, perS: number, nowMs: number): boolean {
+    const { burstS, debtS } = this.#shape
+    const slot = this.#slotOf(key)
+    const seenAt = this.#seenAt[2 * slot]!
+    const full = perS * burstS
+    const isKnown = this.#keys[4 * slot] === key && seenAt !== 0
+    const left = isKnown ? Math.min(full, this.#tokens[4 * slot]! + ((nowMs - seenAt) / 1000) * perS) : full
+    this.#keys[4 * slot] = key
+    this.#seenAt[2 * slot] = nowMs
+    this.#tokens[4 * slot] = left < 1 && debtS === 0 ? left : Math.max(left - 1, -perS * debtS)
+    return left >= 1
+  }
+
   /** Returns the slot of `key`, or the least recently used of its candidates. */
-  const slotOf = (key: number): number => {
-    const first = key & (buckets - 1) & ~(slotsPerKey - 1)
+  #slotOf(key: number): number {
+    const first = key & this.#mask
     let oldest = first
-    for (let at = first; at < first + slotsPerKey; at++) {
-      if (keys[at] === key) return at
-      if (seenAt[at]! < seenAt[oldest]!) oldest = at
+    for (let slot = first; slot < first + slotsPerKey; slot++) {
+      if (this.#keys[4 * slot] === key) return slot
+      if (this.#seenAt[2 * slot]! < this.#seenAt[2 * oldest]!) oldest = slot
     }
     return oldest
-  }
-  return {
-    take(key, perS, nowMs) {
-      const at = slotOf(key)
-      const full = perS * burstS
-      const known = keys[at] === key && seenAt[at] !== 0
-      const grown = ((nowMs - seenAt[at]!) / 1000) * perS
-      const left = known ? Math.min(full, tokens[at]! + grown) : full
-      keys[at] = key
-      seenAt[at] = nowMs
-      tokens[at] = left < 1 && debtS === 0 ? left : Math.max(left - 1, -perS * debtS)
-      return left >= 1
-    },
   }
 }
 

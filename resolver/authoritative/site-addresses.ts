@@ -6,98 +6,86 @@
 // unless all edges support TLS, because a browser that saw one uses TLS with every edge. `EdgeSelection` therefore
 // returns edges that all have an HTTPS port, or none that has one.
 
-import { type ClientPrefix, clientPrefix } from '../selection/client-subnet.ts'
-import { httpsData } from '../selection/https-record.ts'
-import { types } from '../wire/codes.ts'
+import { type ClientPrefix, clientPrefix, type Subnet } from '../selection/client-subnet.ts'
+import { classes, types } from '../wire/codes.ts'
+import type { ResourceRecord } from '../wire/record.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
-import { recordsFor, unavailable } from '../zone/look-up-name.ts'
+import { unavailable } from '../zone/look-up-name.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
-import { addressData } from '../zone/suffix-zone.ts'
-import type { HostChoice } from '../zone/zone.ts'
-import type { Query } from './read-query.ts'
+import { AddressCache, type AddressCacheOptions } from './address-cache.ts'
 
 export interface EdgeSelection {
   /**
    * Returns up to `countMax` live edges that may serve `site` to `client`, best first; with `hasIpv6` only those with
-   * an IPv6 address. Never waits.
+   * an IPv6 address. It never waits. Answers cost less if an edge is the same object each time.
    */
   near(site: string, client: ClientPrefix, countMax: number, hasIpv6: boolean): readonly EdgeAddress[]
-  /**
-   * Returns how many bits of `client` the result of `near` depends on (resolver/selection/prefix-map.ts); none if
-   * absent.
-   */
+  /** Returns how many bits of `client` the result of `near` depends on (resolver/selection/prefix-map.ts). */
   scopeBits?(client: ClientPrefix): number
 }
 
-export interface EdgeOptions {
+interface SiteOptions extends AddressCacheOptions {
   readonly edges: EdgeSelection
   readonly countMax: number
   readonly ttlS: number
-  /** Whether the client subnet of a resolver is used instead of its own address (RFC 7871 §7.2.1). */
-  readonly usesSubnets: boolean
-  /** Protocols of the edges over TLS. If empty, sites have no HTTPS record. */
-  readonly alpn: readonly string[]
 }
 
-/**
- * Selects the edges for `type`. `scopeBits` is the number of subnet bits that mattered; `address` is the sender's.
- */
-export function edgesFor(
-  { edges, countMax, usesSubnets }: EdgeOptions,
-  { label, type }: { label: string; type: number },
-  { extensions }: Query,
-  address: Uint8Array,
-): { edges: readonly EdgeAddress[]; scopeBits: number } {
-  const subnet = usesSubnets && extensions !== 'malformed' ? extensions.subnet : undefined
-  const client = clientPrefix(subnet, address)
-  // Without a client subnet the answer is for the resolver only and has no scope.
-  const scopeBits = (subnet !== undefined && subnet.sourceBits > 0 && edges.scopeBits?.(client)) || 0
-  const near = (hasIpv6: boolean): readonly EdgeAddress[] =>
-    edges.near(label, client, countMax, hasIpv6).slice(0, countMax)
-  const chosen = near(type === types.AAAA)
-  // After an HTTPS record, a browser uses TLS with every edge that A and AAAA name.
-  const isPartial = type === types.HTTPS && chosen.some(({ ipv6 }) => ipv6 === undefined)
-  return { edges: isPartial ? [...chosen, ...near(true)] : chosen, scopeBits }
-}
+type Site = Extract<ZoneResult, { kind: 'site' }>
 
-/** Completes `decision` with the selected edges if it is about a site. */
-export function siteAddresses(
-  options: EdgeOptions,
-  query: Query,
-  decision: ZoneResult,
-  address: Uint8Array,
-): { decision: ZoneResult; scopeBits: number } {
-  if (decision.kind !== 'site') return { decision, scopeBits: 0 }
-  const { type } = query.question
-  if (type === types.HTTPS && options.alpn.length === 0) return { decision: decision.absent(), scopeBits: 0 }
-  const selection = decision.hosts === undefined ? options : withHosts(options, decision.hosts)
-  const chosen = (type: number) => edgesFor(selection, { label: decision.site, type }, query, address)
-  const { edges, scopeBits } = chosen(type)
-  // There may be edges but none with IPv6.
-  const isAny = edges.length > 0 || (type === types.AAAA && chosen(types.A).edges.length > 0)
-  if (!isAny) return { decision: unavailable, scopeBits }
-  const { owner = query.question.name, aliases = [] } = decision
-  const data = type === types.HTTPS ? httpsData(edges, options.alpn) : addressData(edges, type)
-  const own =
-    decision.signed === undefined
-      ? recordsFor({ ...query.question, name: owner }, data, selection.ttlS)
-      : decision.signed(data)
-  if (own === undefined || own.length === 0) return { decision: decision.absent(), scopeBits }
-  return { decision: { kind: 'answer', records: [...aliases, ...own], glue: [] }, scopeBits }
-}
+const noRecords: readonly ResourceRecord[] = []
 
-/** Selects among the machines of a service in the same way. */
-function withHosts(options: EdgeOptions, { near, ttlS }: HostChoice): EdgeOptions {
-  const edges: EdgeSelection = {
-    near: (_site, ...client) => near(...client),
-    scopeBits: client => options.edges.scopeBits?.(client) ?? 0,
+export class SiteAddresses {
+  readonly #options: SiteOptions
+  readonly #cache: AddressCache
+
+  constructor(options: SiteOptions) {
+    this.#options = options
+    this.#cache = new AddressCache(options)
   }
-  return { ...options, edges, ttlS }
+
+  /**
+   * Completes the look-up of a site for the client in `subnet` (RFC 7871 §7.2.1), or else for the resolver at
+   * `address`. `scopeBits` is the number of bits of the subnet that mattered.
+   */
+  select(
+    site: Site,
+    type: number,
+    subnet: Subnet | undefined,
+    address: Uint8Array,
+  ): { decision: ZoneResult; scopeBits: number } {
+    const { edges, alpn } = this.#options
+    if (type === types.HTTPS && alpn.length === 0) return { decision: site.absent(), scopeBits: 0 }
+    const client = clientPrefix(subnet, address)
+    // Without a client subnet the answer is for the resolver only and has no scope.
+    const scopeBits = (subnet !== undefined && subnet.sourceBits > 0 && edges.scopeBits?.(client)) || 0
+    return { decision: this.#decide(site, type, client), scopeBits }
+  }
+
+  #decide(site: Site, type: number, client: ClientPrefix): ZoneResult {
+    let edges = this.#near(site, client, type === types.AAAA)
+    // After an HTTPS record, a browser uses TLS with every edge that A and AAAA name.
+    if (type === types.HTTPS && edges.some(lacksIpv6)) edges = edges.concat(this.#near(site, client, true))
+    // There may be edges but none with IPv6.
+    if (edges.length === 0 && (type !== types.AAAA || this.#near(site, client, false).length === 0))
+      return unavailable
+    const data = this.#cache.dataOf(edges, type)
+    const ttlS = site.hosts?.ttlS ?? this.#options.ttlS
+    const own: readonly ResourceRecord[] | undefined =
+      site.signed === undefined
+        ? data.map(one => ({ name: site.owner, type, class: classes.IN, ttlS, data: one }))
+        : site.signed(data)
+    if (own === undefined || own.length === 0) return site.absent()
+    return { kind: 'answer', records: site.aliases?.concat(own) ?? own, glue: noRecords }
+  }
+
+  /** The machines of a service are selected in the same way as edges. */
+  #near({ site, hosts }: Site, client: ClientPrefix, hasIpv6: boolean): readonly EdgeAddress[] {
+    const { edges, countMax } = this.#options
+    const near = hosts?.near(client, countMax, hasIpv6) ?? edges.near(site, client, countMax, hasIpv6)
+    return near.length > countMax ? near.slice(0, countMax) : near
+  }
 }
 
-/** Returns the addresses of `type` (A or AAAA) of `edges`. */
-export function addressesOf(edges: readonly EdgeAddress[], type: number): readonly Uint8Array[] {
-  const octets: Uint8Array[] = []
-  for (const data of addressData(edges, type)) if (data.kind === 'address') octets.push(data.bytes)
-  return octets
+function lacksIpv6({ ipv6 }: EdgeAddress): boolean {
+  return ipv6 === undefined
 }

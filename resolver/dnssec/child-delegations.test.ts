@@ -80,7 +80,6 @@ const zones = [signed, ...children]
 const respond = createResponder({
   suffixes: [],
   zones: () => zones,
-  version: () => 0,
   names,
   edges: places,
   alpn: ['h2'],

@@ -67,7 +67,7 @@ export function serveBatches(native: NativeUdp, options: ServeOptions, receiveBy
 
 function openSocket(
   native: NativeUdp,
-  { address, port, respond, ready, meter }: ServeOptions,
+  { address, port, respond, repeated, meter }: ServeOptions,
   receiveBytes: number,
   hasThread: boolean,
 ): Listener {
@@ -109,10 +109,9 @@ function openSocket(
     return 0
   }
   const onBatch = (count: number): void => {
-    // Negative sizes belong to answers that were ready.
+    if (count === 0) repeated?.countSent()
+    // Negative sizes belong to answers that the add-on repeated.
     for (let slot = 0; slot < count; slot++) if (lengths[slot]! > 0) lengths[slot] = answerTo(slot)
-    ready?.permit()
-    if (count === 0) return
     if (lengths[slots]! > 0) meter.count('dns.udp.unsent', lengths[slots])
     lengths[slots] = 0
   }
@@ -126,7 +125,7 @@ function openSocket(
     output,
     peers,
     lengths,
-    ready?.native,
+    repeated?.native,
   )
   return {
     port: native.port(socket),

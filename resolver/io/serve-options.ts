@@ -4,7 +4,7 @@ import type { ListenAddress } from '../../base/io/listen.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Respond } from '../authoritative/responder.ts'
-import type { ReadyTable } from './ready-answers.ts'
+import type { RepeatedTable } from './repeated-answers.ts'
 
 /** As `Respond`, for a server that may have to ask others first. */
 export type RespondLater = (
@@ -15,8 +15,8 @@ export interface ServeOptions extends ListenAddress {
   readonly respond: RespondLater
   /** Threads that receive and send UDP with the add-on; 1, the default, is the thread of the event loop itself. */
   readonly workers?: number
-  /** What the add-on answers by itself. */
-  readonly ready?: ReadyTable | undefined
+  /** The add-on answers from this table by itself, unless there are several workers. */
+  readonly repeated?: RepeatedTable | undefined
   readonly meter: Meter
   readonly log: Log
 }

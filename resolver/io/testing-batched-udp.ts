@@ -11,7 +11,7 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { serveBatches } from './batched-udp.ts'
 import { nativeUdp } from './native-udp.ts'
-import { createReadyTable } from './ready-answers.ts'
+import { createRepeatedTable } from './repeated-answers.ts'
 import type { RespondLater, ServeOptions } from './serve-options.ts'
 import { sendQuery } from './udp-query.ts'
 
@@ -85,20 +85,16 @@ async function exchangeAll(workers: number): Promise<void> {
 }
 
 /** The add-on repeats answers by itself, and counts them. */
-async function repeat(workers: number): Promise<void> {
-  const ready = createReadyTable(silentLog, { places: 4 })!
+async function repeat(): Promise<void> {
   let [sent, answered] = [0, 0]
-  ready.connect({
-    check() {},
-    onSent(_group, count) {
-      sent += count
-    },
-  })
-  const listener = serve('127.0.0.1', 0, workers, {
-    ready,
+  const repeated = createRepeatedTable(silentLog, 4, count => {
+    sent += count
+  })!
+  const listener = serve('127.0.0.1', 0, 1, {
+    repeated,
     respond(packet) {
       answered++
-      ready.set(packet, packet, { group: ready })
+      repeated.set(packet, packet, { ttlsAt: [], ageMs: 0, lifeMs: 600_000 })
       return Uint8Array.from(packet)
     },
   })
@@ -110,55 +106,12 @@ async function repeat(workers: number): Promise<void> {
     const answer = once(socket, 'message', { signal: AbortSignal.timeout(20_000) })
     socket.send(query, listener.port, '127.0.0.1')
     assert.deepEqual((await answer)[0], query)
-    if (id % 50 === 0) ready.clear()
-    ready.countSent()
+    if (id % 50 === 0) repeated.clear()
+    repeated.countSent()
     assert.equal(sent + answered, id + 1)
   }
   socket.close()
   await listener.close()
-}
-
-/** Threads send ready answers while this one is busy. */
-async function stayReady(): Promise<void> {
-  const ready = createReadyTable(silentLog)!
-  ready.connect({ check() {}, onSent() {} })
-  const listener = serve('127.0.0.1', 0, 2, {
-    ready,
-    respond(packet) {
-      ready.set(packet, packet, { group: ready })
-      return Uint8Array.from(packet)
-    },
-  })
-  const answers = new Int32Array(new SharedArrayBuffer(4))
-  const client = new Worker(new URL(import.meta.url), { workerData: { port: listener.port, answers } })
-  const endsAt = performance.now() + 20_000
-  for (let inBusyTurn = 0; inBusyTurn < 2; ) {
-    assert.ok(performance.now() < endsAt, 'no answer while this thread was busy')
-    await new Promise(resolve => setTimeout(resolve, 20))
-    const before = Atomics.load(answers, 0)
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
-    inBusyTurn = Atomics.load(answers, 0) - before
-  }
-  await client.terminate()
-  await listener.close()
-}
-
-interface Repeated {
-  readonly port: number
-  readonly answers: Int32Array
-  readonly packet?: Uint8Array
-}
-
-/** Repeats one query, and counts its answers. */
-function askAgain({ port, answers, packet = Buffer.alloc(40, 1) }: Repeated): void {
-  const socket = createSocket('udp4')
-  const send = (): void => socket.send(packet, port, '127.0.0.1')
-  socket.on('message', () => {
-    Atomics.add(answers, 0, 1)
-    send()
-  })
-  setInterval(send, 500)
-  send()
 }
 
 /** The port of a thread that was ended is free at once. */
@@ -212,15 +165,10 @@ else if (isMainThread) {
   await askOthers()
   for (const workers of [1, 3]) {
     await exchangeAll(workers)
-    await repeat(workers)
     await endThread(workers)
   }
-  await stayReady()
-  // Threads load this file too, and would take longer to start with more imports.
-  const { replaceZones } = await import('./testing-zone-changes.ts')
-  await replaceZones(options => serve('127.0.0.1', 0, 2, options), new URL(import.meta.url))
-} else if (typeof workerData === 'object') askAgain(workerData)
-else {
+  await repeat()
+} else {
   sendQuery('127.0.0.1', 9, Buffer.alloc(12), () => {})
   parentPort!.postMessage(serve('127.0.0.1', 0, workerData).port)
 }

@@ -3,15 +3,29 @@
 // An entry is a complete message. Its TTLs count down, and AD is only sent to clients that understand it (RFC 6840
 // §5.7). Near its end, a popular entry is looked up again before a client has to wait.
 
-import { createAnswerCache, questionEnd } from '../authoritative/answer-cache.ts'
-import { copyQuestion } from '../authoritative/answer-from-cache.ts'
+import { bytesMaxFor } from '../authoritative/encode-response.ts'
 import { isPadded, optBytes, optFor, putOpt, wholeBytes } from '../authoritative/opt.ts'
-import type { ClientAddress, Query, Transport } from '../authoritative/read-query.ts'
-import type { ReadyAnswers } from '../authoritative/ready-answers.ts'
-import { bytesMaxFor } from '../authoritative/truncate.ts'
+import { asksDnssec, type ClientAddress, type Query, type Transport } from '../authoritative/read-query.ts'
 import type { EdnsReply } from '../wire/edns.ts'
-import { flagBits } from '../wire/header.ts'
+import { flagBits, headerBytes } from '../wire/header.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
+import { QuestionCache, questionEnd } from './question-cache.ts'
+
+/** A table from which the sockets answer by themselves (resolver/io/repeated-answers.ts). */
+export interface RepeatedAnswers {
+  /** Repeats `answer` to packets that equal `packet` in everything but the id. */
+  set(packet: Uint8Array, answer: Uint8Array, aging: Aging): void
+  clear(): void
+}
+
+export interface Aging {
+  /** The TTLs at these offsets count down. */
+  readonly ttlsAt: readonly number[]
+  /** The TTLs have had their values for this long. */
+  readonly ageMs: number
+  /** The responder must answer again after this time. */
+  readonly lifeMs: number
+}
 
 interface HotAnswer {
   readonly body: Uint8Array
@@ -55,17 +69,9 @@ const optOptions = { udpBytesMax }
 /** As in unbound: a tenth of the time is left. */
 const endingShare = 0.1
 const bodyBytesMax = 4096
-/** Answers in `ready` are counted together. */
-const group = {}
 
-/** `onSent` is called with the number of answers that were sent from `ready`. */
-export function createHotAnswers(
-  entriesMax: number,
-  ready: ReadyAnswers | undefined,
-  onSent: (count: number) => void,
-): HotAnswers {
-  const cache = createAnswerCache<HotAnswer>(entriesMax)
-  ready?.connect({ check() {}, onSent: (_group, count) => onSent(count) })
+export function createHotAnswers(entriesMax: number, repeated: RepeatedAnswers | undefined): HotAnswers {
+  const cache = new QuestionCache<HotAnswer>(entriesMax)
   return {
     find(packet, client, transport, now) {
       const found = cache.find(packet, client, transport)
@@ -76,7 +82,7 @@ export function createHotAnswers(
       if (answer.body.length + optBytes(reply) > bytesMaxFor(query, udpBytesMax)) return undefined
       const bytes = Buffer.allocUnsafe(wholeBytes(answer.body.length, reply, isPadded(query)))
       bytes.set(answer.body)
-      copyQuestion(bytes, packet, answer.body)
+      copyQuestion(bytes, packet)
       if (!wantsAd(query)) bytes[3]! &= ~flagBits.AD
       countDown(bytes, answer, Math.floor((now - answer.storedAt) / 1000))
       putOpt(bytes, answer.body.length, reply)
@@ -85,7 +91,7 @@ export function createHotAnswers(
       const isEnding = !answer.isRefreshed && lifeMs < 0
       if (isEnding) answer.isRefreshed = true
       if (transport === 'udp')
-        ready?.set(packet, bytes, { group, ttlsAt, ageMs: (now - storedAt) % 1000, lifeMs })
+        repeated?.set(packet, bytes, { ttlsAt, ageMs: (now - storedAt) % 1000, lifeMs })
       return { answer: bytes, isEnding }
     },
     add(packet, answer, body, details, { now, ttlS, transport }) {
@@ -100,18 +106,18 @@ export function createHotAnswers(
       const endsAt = now + lifeMs
       cache.set(packet, { ...details, body: kept, ttlsAt, storedAt: now, endsAt, isRefreshed: false })
       if (transport === 'udp')
-        ready?.set(packet, answer, { group, ttlsAt, lifeMs: (1 - endingShare) * lifeMs })
+        repeated?.set(packet, answer, { ttlsAt, ageMs: 0, lifeMs: (1 - endingShare) * lifeMs })
     },
     clear() {
       cache.clear()
-      ready?.clear()
+      repeated?.clear()
     },
   }
 }
 
 /** Whether the client understands AD: it sets DO or AD itself. */
-export function wantsAd({ edns, flags }: Query): boolean {
-  return (flags & flagBits.AD) !== 0 || (edns !== undefined && edns !== 'faulty' && edns.dnssecOk)
+export function wantsAd(query: Query): boolean {
+  return (query.flags & flagBits.AD) !== 0 || asksDnssec(query)
 }
 
 /** The OPT of an answer, with `more` options. */
@@ -119,6 +125,18 @@ export function replyOpt(query: Query, rcode: number, more: readonly EdnsOption[
   const values = { cookie: undefined, scopeBits: undefined, isCompact: false }
   const opt = optFor(query, rcode, undefined, values, optOptions)
   return opt === undefined || more.length === 0 ? opt : { ...opt, options: [...opt.options, ...more] }
+}
+
+/** Copies id, RD, CD and the spelling of the name from `packet`. Names that point to the question adopt its case. */
+function copyQuestion(bytes: Uint8Array, packet: Uint8Array): void {
+  bytes[0] = packet[0]!
+  bytes[1] = packet[1]!
+  bytes[2]! |= packet[2]! & (flagBits.RD >>> 8)
+  bytes[3]! |= packet[3]! & flagBits.CD
+  for (let at = headerBytes; packet[at] !== 0; ) {
+    const end = at + 1 + packet[at]!
+    for (; at < end; at++) bytes[at] = packet[at]!
+  }
 }
 
 function countDown(bytes: Buffer, { ttlsAt }: HotAnswer, ageS: number): void {

@@ -5,14 +5,17 @@
 // (RFC 5358).
 
 import { isFault } from '../../base/fault.ts'
-import { joinSteps } from '../../base/pipeline.ts'
-import { checkEdns } from '../authoritative/check-edns.ts'
-import { bareReply, guard } from '../authoritative/check-header.ts'
+import { bareReply, checkHeader } from '../authoritative/check-header.ts'
+import { checkQuery, type Refusal } from '../authoritative/check-query.ts'
+import { bytesMaxFor, encodeWithin } from '../authoritative/encode-response.ts'
 import { isPadded, optBytes, putOpt, wholeBytes } from '../authoritative/opt.ts'
-import { type ClientAddress, type Query, readQuery, type Transport } from '../authoritative/read-query.ts'
-import type { ReadyAnswers } from '../authoritative/ready-answers.ts'
-import { rejectUnsupported } from '../authoritative/reject-unsupported.ts'
-import { bytesMaxFor, encodeWithin } from '../authoritative/truncate.ts'
+import {
+  asksDnssec,
+  type ClientAddress,
+  type Query,
+  readQuery,
+  type Transport,
+} from '../authoritative/read-query.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
 import type { RespondLater } from '../io/serve-options.ts'
 import { classes, rcodes, types } from '../wire/codes.ts'
@@ -20,9 +23,14 @@ import { flagBits } from '../wire/header.ts'
 import type { Message } from '../wire/message.ts'
 import { foldCase, type Name } from '../wire/name.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
-import type { ZoneResult } from '../zone/lookup-result.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import { createHotAnswers, replyOpt, udpBytesMax, wantsAd } from './encoded-answer-cache.ts'
+import {
+  createHotAnswers,
+  type RepeatedAnswers,
+  replyOpt,
+  udpBytesMax,
+  wantsAd,
+} from './encoded-answer-cache.ts'
 import { type Reason, reasonOption, reasons } from './extended-dns-error.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
@@ -52,7 +60,7 @@ export interface LocalResponderOptions {
   /** Called for answers that were ready, with their number. */
   readonly onReady: (count: number) => void
   /** If given, the sockets repeat answers by themselves. */
-  readonly repeated?: ReadyAnswers | undefined
+  readonly repeated?: RepeatedAnswers | undefined
   readonly onBug: (error: unknown) => void
   /** Runs what the client need not wait for. */
   readonly later: (work: () => void) => void
@@ -65,12 +73,9 @@ export interface LocalResponder {
   clear(): void
 }
 
-const accepted: ZoneResult = { kind: 'error', rcode: -1 }
-const check = joinSteps<Query, ZoneResult>([checkEdns, rejectUnsupported], () => accepted)
-
 export function createLocalResponder(options: LocalResponderOptions): LocalResponder {
   const { now, isAllowed, onReady, onBug } = options
-  const ready = createHotAnswers(options.readyMax, options.repeated, onReady)
+  const ready = createHotAnswers(options.readyMax, options.repeated)
 
   const resolve = (
     name: Name,
@@ -111,7 +116,7 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     }
   }
   const respond = (packet: Uint8Array, client: ClientAddress, transport: Transport) => {
-    const result = guard(packet)
+    const result = checkHeader(packet)
     if (result === 'silence') return undefined
     if (result !== rcodes.NOERROR) return bareReply(packet, result)
     if (!isAllowed(client.address)) return bareReply(packet, rcodes.REFUSED)
@@ -127,8 +132,8 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     // The buffers of a connection are used again while the answer is looked up.
     const kept = Buffer.from(packet)
     const query = readQuery(kept, keptClient(client), transport)
-    const decision = check(query)
-    if (decision !== accepted) return refusal(query, decision)
+    const refused = checkQuery(query)
+    if (refused !== undefined) return refusal(query, refused)
     return refuseFlood(query, options) ?? answer(kept, query)
   }
   return {
@@ -164,13 +169,7 @@ function keptClient({ address, port }: ClientAddress): ClientAddress {
   return { address, port }
 }
 
-function asksDnssec({ edns }: Query): boolean {
-  return edns !== undefined && edns !== 'faulty' && edns.dnssecOk
-}
-
-function refusal(query: Query, decision: ZoneResult): Uint8Array {
-  if (decision.kind !== 'error') return bareReply(new Uint8Array(12), rcodes.SERVFAIL)
-  const { rcode, extendedError } = decision
+function refusal(query: Query, { rcode, extendedError }: Refusal): Uint8Array {
   const reason = extendedError === undefined ? undefined : { code: extendedError, text: '' }
   return encode(query, { ...nothing, rcode, reason }).bytes
 }

@@ -35,7 +35,7 @@ export function readSubnet(bytes: Uint8Array): Subnet | undefined {
   const family = (bytes[0]! << 8) | bytes[1]!
   const sourceBits = bytes[2]!
   const addressBytes = familyBytes.get(family)
-  const octets = bytes.subarray(4)
+  const octets = bytes.slice(4)
   if (addressBytes === undefined || sourceBits > 8 * addressBytes) return undefined
   // Queries must have a scope of 0.
   if (bytes[3] !== 0 || octets.length !== (sourceBits + 7) >>> 3) return undefined
@@ -47,7 +47,9 @@ export function readSubnet(bytes: Uint8Array): Subnet | undefined {
 /** The option of an answer that depended on `scopeBits` of the subnet. */
 export function subnetOption({ family, sourceBits, octets }: Subnet, scopeBits: number): EdnsOption {
   const bytes = new Uint8Array(4 + octets.length)
-  bytes.set([family >>> 8, family & 0xff, sourceBits, scopeBits])
+  bytes[1] = family
+  bytes[2] = sourceBits
+  bytes[3] = scopeBits
   bytes.set(octets, 4)
   return { code: optionCodes.subnet, bytes }
 }

@@ -15,7 +15,7 @@ import { addressOctets } from '../authoritative/client-verification.ts'
 import { createDurationHistogram } from '../authoritative/duration-histogram.ts'
 import type { ClientAddress, Transport } from '../authoritative/read-query.ts'
 import type { Respond } from '../authoritative/responder.ts'
-import { createLimiter, type LimitOptions, limitKeyOf } from '../authoritative/response-rate-limit.ts'
+import { type LimitOptions, limitKeyOf, ResponseRateLimit } from '../authoritative/response-rate-limit.ts'
 import { classes, opcodes, rcodes, types } from '../wire/codes.ts'
 import { ednsOf } from '../wire/edns.ts'
 import { flagBits, opcodeOf } from '../wire/header.ts'
@@ -79,7 +79,7 @@ export function createTransferHandler(options: TransferHandlerOptions): Transfer
     took: createDurationHistogram(options.meter, 'dns.transfer'),
   }
   // Secondaries retry by themselves, so truncated answers are not needed.
-  const limiter = options.limit && createLimiter({ ...options.limit, slip: 0 })
+  const limiter = options.limit && new ResponseRateLimit({ ...options.limit, slip: 0 })
   const mayRefuse = (client: ClientAddress, transport: Transport): boolean => {
     if (transport !== 'udp' || limiter === undefined) return true
     const isSent = limiter.check(addressOctets(client), limitKeyOf(0, '')) !== 'drop'

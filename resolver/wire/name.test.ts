@@ -13,7 +13,6 @@ import {
   parseName,
   readName,
   rootName,
-  writeName,
 } from './name.ts'
 import { Reader } from './reader.ts'
 import { Writer } from './writer.ts'
@@ -112,7 +111,7 @@ describe('compression', () => {
   function written(...names: string[]): string {
     const writer = new Writer()
     writer.reset(65_535)
-    for (const name of names) writeName(writer, parseName(name))
+    for (const name of names) writer.name(parseName(name))
     return Buffer.from(writer.copy()).toString('latin1')
   }
   test('points to the longest suffix', () =>
@@ -124,7 +123,7 @@ describe('compression', () => {
       const names = Array.from({ length: 12 }, () => all[Math.floor(random.next() * all.length)]!)
       const writer = new Writer()
       writer.put(new Uint8Array(headerBytes))
-      for (const name of names) writeName(writer, name)
+      for (const name of names) writer.name(name)
       const reader = new Reader(writer.copy())
       reader.at = headerBytes
       assert.deepEqual(
@@ -139,8 +138,8 @@ describe('compression', () => {
     const writer = new Writer()
     writer.reset(65_535)
     writer.put(new Uint8Array(0x4000))
-    writeName(writer, parseName('inxt'))
-    writeName(writer, parseName('inxt'))
+    writer.name(parseName('inxt'))
+    writer.name(parseName('inxt'))
     assert.equal(writer.at, 0x4000 + 12)
   })
 })

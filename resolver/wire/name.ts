@@ -7,13 +7,11 @@
 // easier to read but costs an object per label.
 //
 // A compression pointer (RFC 1035 §4.1.4) must point before the part that contains it, so reading always ends; the
-// number of pointers is limited too. Writing compresses only against names in the same case, so that no spelling is
-// lost.
+// number of pointers is limited too.
 
 import { domainToASCII } from 'node:url'
 import { Fault } from '../../base/fault.ts'
 import { malformed, type Reader } from './reader.ts'
-import type { Writer } from './writer.ts'
 
 declare const brand: unique symbol
 export type Name = string & { readonly [brand]: 'name' }
@@ -27,7 +25,6 @@ export const nameBytesMax = 255 - 1
 const hopsMax = 32
 /** No name can start within the header. */
 const headerBytes = 12
-const pointerOffsetMax = 0x3fff
 
 /** Reads a name and follows its compression pointers. The reader continues after the first part. Throws a Fault. */
 export function readName(reader: Reader): Name {
@@ -64,42 +61,6 @@ export function readName(reader: Reader): Name {
   if (reader.at === headerBytes) reader.firstName = name as Name
   reader.at = resumeAt < 0 ? at + 1 : resumeAt
   return name as Name
-}
-
-/** Writes a name and replaces the longest suffix that was written before with a pointer. */
-export function writeName(writer: Writer, name: Name): void {
-  const { last } = writer
-  if (name === last.name && name !== rootName) {
-    writer.u16(0xc000 | last.at)
-    return
-  }
-  addSuffixes(writer)
-  const start = writer.at
-  let seenAt: number | undefined
-  for (let rest = name; rest !== rootName; rest = parentOf(rest)) {
-    seenAt = writer.names.get(rest)
-    if (seenAt !== undefined) break
-    writer.latin1(rest.slice(0, 1 + rest.charCodeAt(0)))
-  }
-  const end = writer.at
-  if (seenAt === undefined) writer.u8(0)
-  else writer.u16(0xc000 | seenAt)
-  const isSeen = seenAt !== undefined && end === start
-  if (isSeen) writer.last = { name, at: seenAt!, end: seenAt! }
-  else if (start <= pointerOffsetMax) writer.last = { name, at: start, end }
-}
-
-/** Only when another name is written, because many messages have one. */
-function addSuffixes({ names, last }: Writer): void {
-  let at = last.at
-  for (
-    let rest = last.name as Name;
-    rest !== rootName && at < last.end && at <= pointerOffsetMax;
-    rest = parentOf(rest)
-  ) {
-    names.set(rest, at)
-    at += 1 + rest.charCodeAt(0)
-  }
 }
 
 /** Removes the first label. The parent of the root is the root. */

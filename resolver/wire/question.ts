@@ -1,7 +1,7 @@
 // The question of a message (RFC 1035 §4.1.2). An answer repeats it octet for octet, so that the client can detect
 // forged answers.
 
-import { type Name, readName, writeName } from './name.ts'
+import { type Name, readName } from './name.ts'
 import type { Reader } from './reader.ts'
 import type { Writer } from './writer.ts'
 
@@ -16,7 +16,7 @@ export function readQuestion(reader: Reader): Question {
 }
 
 export function writeQuestion(writer: Writer, question: Question): void {
-  writeName(writer, question.name)
+  writer.name(question.name)
   writer.u16(question.type)
   writer.u16(question.class)
 }

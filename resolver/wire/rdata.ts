@@ -7,7 +7,7 @@
 import { concatBytes, equalBytes } from '../../base/bytes.ts'
 import { assert, isFault } from '../../base/fault.ts'
 import { classes, types } from './codes.ts'
-import { type Name, nameOctets, readName, writeName } from './name.ts'
+import { type Name, nameOctets, readName } from './name.ts'
 import { malformed, Reader } from './reader.ts'
 import { canonicalOctets, parseOctets, takeOctets } from './record-layouts.ts'
 import { octets16, type Writer } from './writer.ts'
@@ -173,15 +173,15 @@ function writeKind(writer: Writer, data: RecordData): void {
       writer.put(data.bytes)
       return
     case 'host':
-      writeName(writer, data.host)
+      writer.name(data.host)
       return
     case 'exchange':
       writer.u16(data.preference)
-      writeName(writer, data.host)
+      writer.name(data.host)
       return
     case 'authority':
-      writeName(writer, data.primary)
-      writeName(writer, data.mailbox)
+      writer.name(data.primary)
+      writer.name(data.mailbox)
       writer.u32(data.serial)
       writer.u32(data.refreshS)
       writer.u32(data.retryS)

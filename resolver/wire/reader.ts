@@ -10,6 +10,9 @@ export function malformed(what: string): Fault {
   return new Fault('bytes/malformed', `DNS message: ${what}`)
 }
 
+/** V8 keeps arrays up to this size on its heap, and would first move them to pass them to C++. */
+const loopBytesMax = 64
+
 export class Reader {
   readonly bytes: Buffer
   at = 0
@@ -45,7 +48,9 @@ export class Reader {
   /** Returns a copy, so that decoded data neither retains the packet nor changes with its buffer. */
   take(count: number): Uint8Array {
     this.need(count)
-    const bytes = new Uint8Array(this.bytes.subarray(this.at, this.at + count))
+    const bytes = new Uint8Array(count)
+    if (count > loopBytesMax) this.bytes.copy(bytes, 0, this.at, this.at + count)
+    else for (let i = 0; i < count; i++) bytes[i] = this.bytes[this.at + i]!
     this.at += count
     return bytes
   }

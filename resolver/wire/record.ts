@@ -1,6 +1,6 @@
 // A resource record (RFC 1035 §4.1.3): owner, type, class, TTL and data.
 
-import { type Name, readName, writeName } from './name.ts'
+import { type Name, readName } from './name.ts'
 import { type RecordData, readData, writeData } from './rdata.ts'
 import type { Reader } from './reader.ts'
 import type { Writer } from './writer.ts'
@@ -24,7 +24,7 @@ export function readRecord(reader: Reader): ResourceRecord {
 }
 
 export function writeRecord(writer: Writer, record: ResourceRecord): void {
-  writeName(writer, record.name)
+  writer.name(record.name)
   writer.u16(record.type)
   writer.u16(record.class)
   writer.u32(record.ttlS)

@@ -3,34 +3,32 @@
 // Exceeding the size limit is normal: the answer is then truncated. Writes past the limit do nothing and set
 // `overflowed`, which the caller checks once at the end. An exception would cost a stack trace for each large answer.
 
+import { NameCompression, pointerOffsetMax } from './name-compression.ts'
+
 /** The largest message that the length field of TCP allows (RFC 1035 §4.2.2). */
 export const messageBytesMax = 0xffff
-
-interface WrittenName {
-  readonly name: string
-  readonly at: number
-  readonly end: number
-}
-
-const nothing: WrittenName = { name: '', at: 0, end: 0 }
+/** A name is written in full before it is compressed, even at the end of the largest message. */
+const spareBytes = 256
+/** A loop copies this many octets faster than a call of `set`. */
+const loopBytesMax = 16
 
 export class Writer {
   at = 0
   overflowed = false
-  /** Offsets of names and their suffixes that were written, as targets for compression. */
-  readonly names = new Map<string, number>()
-  /** The last name, and where it was written. Its suffixes up to `end` are not in `names` yet. */
-  last = nothing
   private limit = messageBytesMax
-  private readonly buffer = Buffer.alloc(messageBytesMax)
+  private readonly buffer = Buffer.alloc(messageBytesMax + spareBytes)
+  private readonly names = new NameCompression(this.buffer)
+  /** Most records have the same owner as the one before. */
+  private lastName = ''
+  private lastNameAt = 0
 
   /** Starts a message of at most `bytesMax` octets. */
   reset(bytesMax: number): void {
     this.at = 0
     this.overflowed = false
     this.limit = Math.min(bytesMax, messageBytesMax)
-    this.names.clear()
-    this.last = nothing
+    this.names.reset()
+    this.lastName = ''
   }
 
   u8(value: number): void {
@@ -50,15 +48,19 @@ export class Writer {
   }
 
   put(bytes: Uint8Array): void {
-    if (!this.room(bytes.length)) return
-    this.buffer.set(bytes, this.at)
-    this.at += bytes.length
+    const { buffer, at } = this
+    const { length } = bytes
+    if (!this.room(length)) return
+    if (length > loopBytesMax) buffer.set(bytes, at)
+    else for (let i = 0; i < length; i++) buffer[at + i] = bytes[i]!
+    this.at += length
   }
 
-  /** Writes one octet per character, the form in which names are stored. */
-  latin1(text: string): void {
-    if (!this.room(text.length)) return
-    this.at += this.buffer.write(text, this.at, 'latin1')
+  /** Writes a `Name` and replaces the longest suffix that was written before with a pointer. */
+  name(name: string): void {
+    if (name.length === 0) this.u8(0)
+    else if (name === this.lastName) this.u16(0xc000 | this.lastNameAt)
+    else if (!this.overflowed) this.anotherName(name)
   }
 
   /** Overwrites two octets, for lengths that are known only after writing. */
@@ -68,11 +70,26 @@ export class Writer {
     this.buffer[at + 1] = value
   }
 
-  /** Returns a copy of the message. */
-  copy(): Uint8Array {
-    const bytes = Buffer.allocUnsafe(this.at)
+  /** Returns a copy of the message at the start of `sizeBytes` octets. The caller must fill the rest. */
+  copy(sizeBytes = this.at): Uint8Array {
+    const bytes = Buffer.allocUnsafe(sizeBytes)
     this.buffer.copy(bytes, 0, 0, this.at)
     return bytes
+  }
+
+  private anotherName(name: string): void {
+    const { buffer, names, at: start } = this
+    const end = start + name.length
+    for (let i = 0; i < name.length; i++) buffer[start + i] = name.charCodeAt(i)
+    const ownEnd = names.add(start, end)
+    if (!this.room(ownEnd - start)) return
+    this.at = ownEnd
+    if (ownEnd === end) this.u8(0)
+    else this.u16(0xc000 | names.suffixAt)
+    const nameAt = ownEnd === start ? names.suffixAt : start
+    if (nameAt > pointerOffsetMax) return
+    this.lastName = name
+    this.lastNameAt = nameAt
   }
 
   private room(count: number): boolean {

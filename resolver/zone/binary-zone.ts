@@ -97,14 +97,6 @@ function hashOf(name: string, seed: number): number {
   return (hash ^ (hash >>> 13)) >>> 0
 }
 
-/** What zones were opened from. Those that others derive from them have answers of their own, and are not here. */
-const opened = new WeakMap<Zone, PackedZone>()
-
-/** Returns the binary form if it has all answers of `zone`. */
-export function packedFormOf(zone: Zone): PackedZone | undefined {
-  return opened.get(zone)
-}
-
 /** Opens the zone in constant time. Throws Fault `config/invalid` without an SOA at the apex. */
 export function openZone(packed: PackedZone): Zone {
   const { apex } = packed
@@ -115,15 +107,13 @@ export function openZone(packed: PackedZone): Zone {
     throw new Fault('config/invalid', `there is no SOA at ${nameText(apex)}`)
   }
   const absence = { ...soa, ttlS: Math.min(soa.ttlS, authority.negativeS) }
-  const zone = {
+  return {
     apex,
     node: (name: Name) => store.node(name),
     soa: () => absence,
     denial: denialOf(packed, store),
     sets: () => store.sets(),
   }
-  opened.set(zone, packed)
-  return zone
 }
 
 function denialOf({ apex, links, hashing }: PackedZone, store: Store): Denial | undefined {

@@ -7,7 +7,7 @@
 
 import { assert } from '../../base/fault.ts'
 import { classes, rcodes, types } from '../wire/codes.ts'
-import { foldCase, isWithin, type Name, nameBytesMax, parentOf, rootName } from '../wire/name.ts'
+import { foldCase, isWithin, type Name, nameBytesMax } from '../wire/name.ts'
 import type { Question } from '../wire/question.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
@@ -15,39 +15,32 @@ import { wildcardOf } from './denial-proofs.ts'
 import { extendedErrors, type ZoneResult } from './lookup-result.ts'
 import { distinct, type Rrset } from './rrset.ts'
 import { type Cut, encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
+import { ZoneIndex } from './zone-index.ts'
 
 /** Answers a question of class IN, with proofs if `dnssecOk`. */
 export type ZoneLookup = (question: Question, dnssecOk?: boolean) => ZoneResult
 
 /** Creates the look-up function for `zones`. The closest zone answers. */
 export function createZoneLookup(zones: readonly Zone[]): ZoneLookup {
-  const byApex = new Map(zones.map(zone => [zone.apex, zone]))
-  assert(byApex.size === zones.length, 'every zone has an apex of its own')
+  const index = new ZoneIndex(zones)
   return (question, dnssecOk = false) => {
     const name = foldCase(question.name)
-    let zone = closestZone(byApex, name)
-    // A DS belongs to the parent zone (RFC 4035 §3.1.4.1), which answers if it is served here.
-    if (question.type === types.DS && zone !== undefined && zone.apex === name && name !== rootName) {
-      zone = closestZone(byApex, parentOf(name)) ?? zone
-    }
-    if (zone === undefined) return notAuthoritative
-    if (zone.isUnavailable === true) return notReady
-    const apex = question.name.slice(name.length - zone.apex.length) as Name
-    const secure = dnssecOk && zone.denial !== undefined
-    return lookUpName(
-      { zone, apex, type: question.type, secure, aliases: [], proofs: [] },
-      question.name,
-      name,
-    )
+    return lookUpIn(index.find(name, question.type), question, name, dnssecOk)
   }
 }
 
-/** Step 2: finds the zone that is the nearest ancestor of `name`. */
-function closestZone(byApex: ReadonlyMap<Name, Zone>, name: Name): Zone | undefined {
-  for (let ancestor = name; ; ancestor = parentOf(ancestor)) {
-    const zone = byApex.get(ancestor)
-    if (zone !== undefined || ancestor === rootName) return zone
-  }
+/** Answers from the zone that `ZoneIndex` found for `name`, which is the name of the question in lower case. */
+export function lookUpIn(
+  zone: Zone | undefined,
+  { name: owner, type }: Question,
+  name: Name,
+  dnssecOk: boolean,
+): ZoneResult {
+  if (zone === undefined) return notAuthoritative
+  if (zone.isUnavailable === true) return notReady
+  const apex = owner.slice(name.length - zone.apex.length) as Name
+  const secure = dnssecOk && zone.denial !== undefined
+  return lookUpName({ zone, apex, type, secure, aliases: [], proofs: [] }, owner, name)
 }
 
 /** No zone matches: REFUSED. An empty answer or a referral to the root would help amplification attacks. */
@@ -167,9 +160,8 @@ function answer(state: LookupState, set: NodeSet, owner: Name, absent: () => Zon
   if (set.kind === 'unavailable') return unavailable
   const { aliases, secure } = state
   const signed = set.signed && signedRecords(set.signed, owner, secure)
-  const choice = { ...(signed && { signed }), ...(set.hosts && { hosts: set.hosts }) }
-  const site = { kind: 'site', site: set.site, absent, ...choice } as const
-  return aliases.length === 0 ? site : { ...site, aliases, owner }
+  const chain = aliases.length === 0 ? undefined : aliases
+  return { kind: 'site', site: set.site, absent, signed, hosts: set.hosts, aliases: chain, owner }
 }
 
 function signedRecords(
@@ -283,8 +275,9 @@ function absence(kind: 'nodata' | 'nxdomain', state: LookupState, sets: readonly
   const proof: ResourceRecord[] = []
   pushSignatures(proof, set, apex)
   pushProofs(proof, distinct(...state.proofs, ...sets))
-  const isCompact = kind === 'nxdomain' && zone.denial!.compact === true
-  return { kind, soa, aliases, proof, ...(isCompact && { compact: true }) }
+  if (kind === 'nxdomain' && zone.denial!.compact === true)
+    return { kind, soa, aliases, proof, compact: true }
+  return { kind, soa, aliases, proof }
 }
 
 function soaRecord({ type, ttlS, data }: Rrset, apex: Name): ResourceRecord {
@@ -347,14 +340,4 @@ function pushSet(records: ResourceRecord[], set: Rrset, name: Name, signed: bool
 
 function pushSignatures(records: ResourceRecord[], { signatures: all, ttlS }: Rrset, name: Name): void {
   for (const data of all) records.push({ name, type: types.RRSIG, class: classes.IN, ttlS, data })
-}
-
-/** Returns the data as records with the name and type of `question`. */
-export function recordsFor(
-  question: Question,
-  data: readonly RecordData[],
-  ttlS: number,
-): readonly ResourceRecord[] {
-  const { name, type } = question
-  return data.map(item => ({ name, type, class: classes.IN, ttlS, data: item }))
 }

@@ -37,17 +37,15 @@ export type ZoneResult =
   | {
       readonly kind: 'site'
       readonly site: string
-      /** The decision if no edge has an address of the type: no data, with a proof if requested. */
+      /** Returns the decision if no edge has an address of the type: no data, with a proof if requested. */
       readonly absent: () => ZoneResult
-      /**
-       * Returns the signed RRset for the edges in `wanted`; undefined if there is none. Absent in unsigned zones.
-       */
-      readonly signed?: (wanted: readonly RecordData[]) => Records | undefined
-      /** The chain of aliases that led to `owner`. Both are absent if the question named the owner itself. */
-      readonly aliases?: Records
-      readonly owner?: Name
-      /** The machines of a service, chosen in place of edges. */
-      readonly hosts?: HostChoice
+      /** Returns the signed RRset for the edges in `wanted`, if there is one. Unsigned zones have no such function. */
+      readonly signed: ((wanted: readonly RecordData[]) => Records | undefined) | undefined
+      /** The chain of aliases that led to `owner` is undefined if the question named the owner itself. */
+      readonly aliases: Records | undefined
+      readonly owner: Name
+      /** The machines of a service are chosen in place of edges. */
+      readonly hosts: HostChoice | undefined
     }
   | {
       readonly kind: 'nodata' | 'nxdomain'

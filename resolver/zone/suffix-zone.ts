@@ -11,7 +11,6 @@
 // Records are computed per query. A table rebuilt for each block would be faster to read, but outdated between an
 // event and the rebuild.
 
-import { utf8 } from '../../base/bytes.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { memoize } from '../../base/memoize.ts'
 import { classes, types } from '../wire/codes.ts'
@@ -54,7 +53,6 @@ export const reservedLabels: ReadonlySet<string> = new Set(['ns', 'ipfs'])
 const none: readonly RecordData[] = []
 /** Record types that describe the edges of a site. */
 const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
-const ldh = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/
 const stringBytesMax = 255
 
 /** Throws Fault `name/invalid` if `suffix` is not a name or is too long for the names below it. */
@@ -68,28 +66,36 @@ export function createSuffixZone(options: {
   // Each answer about a missing name needs one of them, and there may be thousands.
   const servers = memoize(
     () => options.servers.servers(),
-    all => all.filter(({ name }) => ldh.test(name)),
+    all => all.filter(({ name }) => isLdh(name)),
   )
-  const soa = (apex: Name): Rrset => ({
-    name: apex,
-    type: types.SOA,
-    // RFC 2308 §5: negative answers are cached for the lower of TTL and minimum, so both are equal here.
-    ttlS: ttls.negativeS,
-    data: [soaData(apex, servers()[0], names.serial(), ttls.negativeS)],
-    signatures: none,
-  })
   const apex = foldCase(parseName(options.suffix))
   hostOf('x'.repeat(63), apex) // throws if the longest generated name does not fit
+  const soaOfSerial = memoize(servers, ([primary]) =>
+    memoize(
+      () => names.serial(),
+      (serial): Rrset => ({
+        name: apex,
+        type: types.SOA,
+        // RFC 2308 §5: negative answers are cached for the lower of TTL and minimum, so both are equal here.
+        ttlS: ttls.negativeS,
+        data: [soaData(apex, primary, serial, ttls.negativeS)],
+        signatures: none,
+      }),
+    ),
+  )
+  const soa = (): Rrset => soaOfSerial()()
   return {
     apex,
     soa,
     node(name, queried) {
-      const labels = labelsOf(name.slice(0, name.length - apex.length) as Name)
-      const [first, second] = labels
-      if (first === undefined) return apexNode(queried, soa, servers, ttls.serversS)
-      if (labels.length === 1) {
-        return reservedLabels.has(first) ? emptyNode : siteNode(first, siteOf(names, first), ttls.contentS)
+      if (name.length === apex.length) return apexNode(queried, soa, servers, ttls.serversS)
+      const firstEnd = 1 + name.charCodeAt(0)
+      const first = name.slice(1, firstEnd)
+      if (firstEnd + apex.length === name.length) {
+        if (!isLdh(first)) return undefined
+        return reservedLabels.has(first) ? emptyNode : siteNode(first, names.site(first), ttls.contentS)
       }
+      const labels = labelsOf(name.slice(0, name.length - apex.length) as Name)
       const label = labels.at(-1)!
       if (!reservedLabels.has(label)) {
         const site = siteOf(names, label)
@@ -97,29 +103,35 @@ export function createSuffixZone(options: {
         return link ?? (site && names.service?.(label, childOf(label, apex), name))
       }
       if (labels.length > 2) return undefined
-      if (second === 'ns') return serverNode(servers(), first, ttls.serversS)
-      return ldh.test(first) && names.isRoot?.(first) ? addressesNode(first) : undefined
+      if (label === 'ns') return serverNode(servers(), first, ttls.serversS)
+      return isLdh(first) && names.isRoot?.(first) ? addressesNode(first) : undefined
     },
   }
 }
 
+/** Returns whether `label` has 1 to 63 lower-case letters, digits and inner hyphens. A pattern would take longer. */
+function isLdh(label: string): boolean {
+  const last = label.length - 1
+  for (let at = 0; at <= last; at++) {
+    const code = label.charCodeAt(at)
+    const isLetterOrDigit = (code >= 0x61 && code <= 0x7a) || (code >= 0x30 && code <= 0x39)
+    if (!isLetterOrDigit && (code !== 0x2d || at === 0 || at === last)) return false
+  }
+  return last >= 0 && last < 63
+}
+
 /** Looks up valid labels only. */
 function siteOf(names: Names, label: string): Site | undefined {
-  return ldh.test(label) && !reservedLabels.has(label) ? names.site(label) : undefined
+  return isLdh(label) && !reservedLabels.has(label) ? names.site(label) : undefined
 }
 
 export const emptyNode: ZoneNode = { empty: true, rrset: () => undefined }
 
-function apexNode(
-  apex: Name,
-  soa: (apex: Name) => Rrset,
-  servers: () => readonly Server[],
-  ttlS: number,
-): ZoneNode {
+function apexNode(apex: Name, soa: () => Rrset, servers: () => readonly Server[], ttlS: number): ZoneNode {
   return {
     empty: false,
     rrset(type) {
-      if (type === types.SOA) return soa(apex)
+      if (type === types.SOA) return soa()
       return type === types.NS ? serverSet(servers().slice(0, serversMax), apex, ttlS) : undefined
     },
   }
@@ -156,14 +168,24 @@ function serverNode(servers: readonly Server[], name: string, ttlS: number): Zon
 function siteNode(label: string, site: Site | undefined, ttlS: number): ZoneNode | undefined {
   if (site === undefined) return undefined
   // A registered name without content exists but has no records.
-  if (site.contentCid === undefined) return emptyNode
-  const link = linkSet(site.contentCid, ttlS)
-  return {
-    empty: false,
-    rrset(type) {
-      if (siteTypes.has(type)) return { kind: 'site', site: label }
-      return type === types.TXT ? link : undefined
-    },
+  return site.contentCid === undefined ? emptyNode : new SiteNode(label, site.contentCid, ttlS)
+}
+
+class SiteNode implements ZoneNode {
+  readonly empty = false
+  readonly #label: string
+  readonly #contentCid: string
+  readonly #ttlS: number
+
+  constructor(label: string, contentCid: string, ttlS: number) {
+    this.#label = label
+    this.#contentCid = contentCid
+    this.#ttlS = ttlS
+  }
+
+  rrset(type: number): NodeSet | undefined {
+    if (siteTypes.has(type)) return { kind: 'site', site: this.#label }
+    return type === types.TXT ? linkSet(this.#contentCid, this.#ttlS) : undefined
   }
 }
 
@@ -173,13 +195,13 @@ function addressesNode(site: string): ZoneNode {
 
 function linkNode(site: Site | undefined, ttlS: number): ZoneNode | undefined {
   if (site?.contentCid === undefined) return undefined
-  const link = linkSet(site.contentCid, ttlS)
-  return { empty: false, rrset: type => (type === types.TXT ? link : undefined) }
+  const { contentCid } = site
+  return { empty: false, rrset: type => (type === types.TXT ? linkSet(contentCid, ttlS) : undefined) }
 }
 
 /** The TXT record for DNSLink. Long values continue in a second string, which clients join. */
 export function linkSet(cid: string, ttlS: number): Rrset {
-  const bytes = utf8(`dnslink=/ipfs/${cid}`)
+  const bytes = Buffer.from(`dnslink=/ipfs/${cid}`)
   const strings: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += stringBytesMax) {
     strings.push(bytes.subarray(at, at + stringBytesMax))

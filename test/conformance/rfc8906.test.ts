@@ -28,7 +28,6 @@ before(async () => {
     },
     edges: { near: () => [server.address], servers: () => [server] },
     meter,
-    version: () => 0,
     cookies: { secret: new Uint8Array(16), now: realClock.now },
     nsid: Uint8Array.of(0x61),
     onBug: error => assert.fail(String(error)),

@@ -95,7 +95,6 @@ export function responderOf(meter: Meter = createMeter()): Respond {
   }))
   return createResponder({
     suffixes: ['inxt'],
-    version: () => 0,
     zones: () => zones,
     names: {
       site: label => (label === 'welcome' ? { contentCid: 'bafy', sequence: 1 } : undefined),

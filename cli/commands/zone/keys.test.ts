@@ -72,7 +72,6 @@ describe('online signing', () => {
     using signing = await openOnlineSigning(folder, apex, silentLog, clock)
     const { zone: plain } = await read({ apex, file: 'zone' })
     const zone = signing!.sign(plain)
-    const version = signing!.version()
     assert.equal(keysIn(zone), 1)
     {
       await using open = await openZoneKeys({ ...session, keys: folder })
@@ -85,6 +84,5 @@ describe('online signing', () => {
     checks.pop()!()
     while (checks.length === 0) await new Promise(resolve => setImmediate(resolve))
     assert.equal(keysIn(zone), 2)
-    assert.notEqual(signing!.version(), version)
   })
 })

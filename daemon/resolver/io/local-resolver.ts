@@ -12,7 +12,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import { createReadyTable, type ReadyTable } from '../../../resolver/io/ready-answers.ts'
+import { createRepeatedTable, type RepeatedTable } from '../../../resolver/io/repeated-answers.ts'
 import { type ServeTlsOptions, serveTls, type TlsListener } from '../../../resolver/io/tls.ts'
 import { fingerprintOf, loadCache, saveCache } from '../../../resolver/recursive/io/cache-file.ts'
 import {
@@ -108,12 +108,12 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
   const addresses: string[] = []
   for (const address of options.listen) {
     const { respond, repeated } = responder
-    const port = await serveUdpAndTcp({ ...address, respond, ready: repeated, meter, log }, closeAtEnd)
+    const port = await serveUdpAndTcp({ ...address, respond, repeated, meter, log }, closeAtEnd)
     addresses.push(listenAddressText({ ...address, port }))
   }
   for (const address of options.listenIfPossible ?? []) {
     const { respond, repeated } = responder
-    const serving = serveUdpAndTcp({ ...address, respond, ready: repeated, meter, log }, closeAtEnd)
+    const serving = serveUdpAndTcp({ ...address, respond, repeated, meter, log }, closeAtEnd)
     const port = await serving.catch(error => {
       if (!isFault(error)) throw error
     })
@@ -179,7 +179,7 @@ function createNetworkCheck(): () => boolean {
 
 interface Responder extends LocalResponder, Disposable {
   readonly statistics: Statistics
-  readonly repeated: ReadyTable | undefined
+  readonly repeated: RepeatedTable | undefined
   readonly lists: () => readonly ListFile[]
   readonly problem: FailureTexts['read']
 }
@@ -233,8 +233,7 @@ async function openResponder(
     privateDomains,
     blocksPrivateAddresses: !privateDomains.includes(rootName),
   })
-  // The networks that may ask are known to the responder only.
-  const repeated = createReadyTable(log, { places: repeatedMax, isLoopbackOnly: true })
+  const repeated = createRepeatedTable(log, repeatedMax, statistics.onReady)
   const problems = createFailureTexts({
     hasNetwork: createNetworkCheck(),
     onChange: what =>

@@ -4,14 +4,12 @@
 // TC set: a part of an RRset is useless, and TC makes the client retry over TCP. The default limit of 1232 octets
 // passes the smallest MTU of IPv6 without fragments: 1280 − 40 (IPv6) − 8 (UDP).
 
+import type { EdnsReply } from '../wire/edns.ts'
 import { flagBits } from '../wire/header.ts'
 import { type Message, writeMessage } from '../wire/message.ts'
 import { messageBytesMax, Writer } from '../wire/writer.ts'
-import { buildResponse } from './build-response.ts'
-import { optBytes } from './opt.ts'
-import type { QueryCounters } from './query-counters.ts'
+import { isPadded, optBytes, putOpt, wholeBytes } from './opt.ts'
 import type { Query } from './read-query.ts'
-import type { Draft } from './step-values.ts'
 
 export const defaultUdpBytesMax = 1280 - 40 - 8
 /** Without EDNS (RFC 1035 §4.2.1), and the minimum with it (RFC 6891 §6.2.5). */
@@ -27,14 +25,17 @@ export function bytesMaxFor(query: Query, udpBytesMax: number): number {
   return Math.max(plainBytesMax, Math.min(query.edns.udpBytesMax, udpBytesMax))
 }
 
-/** Encodes the response without its OPT, for which it leaves room. */
-export function encodeResponse(udpBytesMax: number, counters: QueryCounters): (draft: Draft) => Uint8Array {
-  return ({ query, decision, opt }) => {
-    const bytesMax = bytesMaxFor(query, udpBytesMax) - optBytes(opt)
-    const isTruncated = truncate(buildResponse(query, decision), bytesMax, decision.kind === 'referral')
-    if (isTruncated) counters.event('truncated')
-    return writer.copy()
-  }
+/** Encodes the response with its OPT and padding. Additional records are optional unless `needsGlue` (RFC 9471). */
+export function encodeResponse(
+  response: Message,
+  query: Query,
+  opt: EdnsReply | undefined,
+  needsGlue: boolean,
+): Uint8Array {
+  truncate(response, bytesMaxFor(query, opt?.udpBytesMax ?? plainBytesMax) - optBytes(opt), needsGlue)
+  const bytes = writer.copy(wholeBytes(writer.at, opt, isPadded(query)))
+  putOpt(bytes, writer.at, opt)
+  return bytes
 }
 
 /** Encodes as much of `message` as fits into `bytesMax` octets. */
@@ -43,18 +44,13 @@ export function encodeWithin(message: Message, bytesMax: number): Uint8Array {
   return writer.copy()
 }
 
-/** Encodes a message that fits. */
-export function encodeBody(message: Message): Uint8Array {
-  writeMessage(writer, message, messageBytesMax)
-  return writer.copy()
-}
-
-/** Writes as much of `message` as allowed. Additional records are optional unless `needsGlue` (RFC 9471). */
-function truncate(message: Message, bytesMax: number, needsGlue: boolean): boolean {
-  if (writeMessage(writer, message, bytesMax)) return false
+function truncate(message: Message, bytesMax: number, needsGlue: boolean): void {
+  if (writeMessage(writer, message, bytesMax)) return
   const bare = { ...message, additionals: [] }
-  if (!needsGlue && writeMessage(writer, bare, bytesMax)) return false
-  const flags = message.flags | flagBits.TC
-  writeMessage(writer, { ...bare, flags, answers: [], authorities: [] }, bytesMax)
-  return true
+  if (!needsGlue && writeMessage(writer, bare, bytesMax)) return
+  writeMessage(
+    writer,
+    { ...bare, flags: message.flags | flagBits.TC, answers: [], authorities: [] },
+    bytesMax,
+  )
 }

@@ -1,0 +1,178 @@
+// A cache whose key is the question of a packet, in any letter case: a look-up does not decode the packet.
+//
+// An entry is a message without OPT. The key does not include the size or the transport: if an answer does not fit, it
+// is built anew.
+//
+// The cache has two generations: when the young one is full it replaces the old one, and entries of the old one
+// survive if they are used again. Random names thus evict each other but not popular names, and no clock is needed.
+// An `lru-cache` would allocate a key string for each query.
+
+import { noExtensions, readExtensions } from '../authoritative/edns-options.ts'
+import { type ClientAddress, noQuestion, type Query, type Transport } from '../authoritative/read-query.ts'
+import { types } from '../wire/codes.ts'
+import type { Edns } from '../wire/edns.ts'
+import { headerBytes } from '../wire/header.ts'
+import { Reader } from '../wire/reader.ts'
+
+/** With a single slot for each hash, one question in ten would never count as repeated. */
+const groupSize = 8
+
+interface CachedBody {
+  /** The body has the header without RD and CD, the question, and the sections without OPT. */
+  readonly body: Uint8Array
+  readonly dnssecOk: boolean
+}
+
+/** Returns the offset after the question; undefined for a compressed or incomplete name. */
+export function questionEnd(packet: Uint8Array): number | undefined {
+  let at = headerBytes
+  for (let length = packet[at]; length !== 0; length = packet[at]) {
+    if (length === undefined || length > 63) return undefined
+    at += 1 + length
+  }
+  return at + 5 <= packet.length ? at + 5 : undefined
+}
+
+export class QuestionCache<T extends CachedBody> {
+  readonly #entriesMax: number
+  #young = new Map<number, T>()
+  #old = new Map<number, T>()
+  /** The last bits of the hash of a question select a group, in which the latest hash is the first. */
+  readonly #asked: Int32Array
+
+  constructor(entriesMax: number) {
+    this.#entriesMax = entriesMax
+    this.#asked = new Int32Array(Math.max(groupSize, 2 ** Math.ceil(Math.log2(2 * entriesMax + 1))))
+  }
+
+  /** Returns the cached answer to `packet`, whose header is valid, and the parsed query without its question. */
+  find(
+    packet: Uint8Array,
+    client: ClientAddress,
+    transport: Transport,
+  ): { answer: T; query: Query } | undefined {
+    const end = questionEnd(packet)
+    if (end === undefined || packet[5] !== 1) return undefined
+    const edns = plainEdns(packet, end)
+    if (edns === null) return undefined
+    const dnssecOk = edns?.dnssecOk ?? false
+    const key = hashOf(packet, end, dnssecOk)
+    let answer = this.#young.get(key)
+    if (answer === undefined) {
+      answer = this.#old.get(key)
+      if (answer !== undefined) this.#put(key, answer)
+    }
+    if (answer === undefined || answer.dnssecOk !== dnssecOk || !sameQuestion(answer.body, packet, end)) {
+      return undefined
+    }
+    return { answer, query: queryOf(packet, edns, client, transport) }
+  }
+
+  /**
+   * Returns whether the question occurred before, as far as is known. Most names are asked for once, and keeping their
+   * answers would take as long as building them.
+   */
+  isRepeated(packet: Uint8Array, dnssecOk: boolean): boolean {
+    const end = questionEnd(packet)
+    if (end === undefined) return false
+    const asked = this.#asked
+    const hash = hashOf(packet, end, dnssecOk)
+    const first = hash & (asked.length - 1) & ~(groupSize - 1)
+    let at = first
+    while (at < first + groupSize - 1 && asked[at] !== hash) at++
+    const isKnown = asked[at] === hash
+    for (; at > first; at--) asked[at] = asked[at - 1]!
+    asked[first] = hash
+    return isKnown
+  }
+
+  set(packet: Uint8Array, answer: T): void {
+    const end = questionEnd(packet)
+    if (end !== undefined) this.#put(hashOf(packet, end, answer.dnssecOk), answer)
+  }
+
+  clear(): void {
+    this.#young.clear()
+    this.#old.clear()
+  }
+
+  #put(key: number, answer: T): void {
+    if (this.#young.size >= this.#entriesMax / 2) {
+      this.#old = this.#young
+      this.#young = new Map()
+    }
+    this.#young.set(key, answer)
+  }
+}
+
+function queryOf(
+  packet: Uint8Array,
+  edns: Edns | undefined,
+  client: ClientAddress,
+  transport: Transport,
+): Query {
+  return {
+    id: (packet[0]! << 8) | packet[1]!,
+    flags: (packet[2]! << 8) | packet[3]!,
+    question: noQuestion,
+    hasQuestion: true,
+    edns,
+    extensions: edns === undefined ? noExtensions : readExtensions(edns.options),
+    client,
+    transport,
+  }
+}
+
+const noOptions: Edns['options'] = []
+
+/**
+ * Returns the OPT after the question; undefined if nothing follows, null for anything but a single OPT of version 0.
+ */
+function plainEdns(packet: Uint8Array, at: number): Edns | undefined | null {
+  const additionals = (packet[10]! << 8) | packet[11]!
+  if (additionals === 0) return packet.length === at ? undefined : null
+  const isOpt = packet[at] === 0 && packet[at + 1] === 0 && packet[at + 2] === types.OPT
+  if (additionals > 1 || packet.length < at + 11 || !isOpt || packet[at + 6] !== 0) return null
+  const dataBytes = (packet[at + 9]! << 8) | packet[at + 10]!
+  if (packet.length !== at + 11 + dataBytes) return null
+  return {
+    udpBytesMax: (packet[at + 3]! << 8) | packet[at + 4]!,
+    version: 0,
+    dnssecOk: (packet[at + 7]! & 0x80) !== 0,
+    compactOk: (packet[at + 7]! & 0x40) !== 0,
+    rcodeHigh: 0,
+    options: dataBytes === 0 ? noOptions : optionsAt(packet, at + 11),
+  }
+}
+
+/** Throws Fault `bytes/malformed`, like `readQuery`. */
+function optionsAt(packet: Uint8Array, at: number): Edns['options'] {
+  const reader = new Reader(packet)
+  reader.at = at
+  const options: Edns['options'][number][] = []
+  while (reader.left > 0) options.push({ code: reader.u16(), bytes: reader.take(reader.u16()) })
+  return options
+}
+
+/** Converts A–Z to lower case. Length octets are below 'A'. */
+function folded(octet: number): number {
+  return octet >= 0x41 && octet <= 0x5a ? octet | 0x20 : octet
+}
+
+function hashOf(packet: Uint8Array, end: number, dnssecOk: boolean): number {
+  const nameEnd = end - 4
+  let hash = dnssecOk ? 0x811c9dc4 : 0x811c9dc5
+  for (let at = headerBytes; at < nameEnd; at++) hash = Math.imul(hash ^ folded(packet[at]!), 0x01000193)
+  for (let at = nameEnd; at < end; at++) hash = Math.imul(hash ^ packet[at]!, 0x01000193)
+  return hash
+}
+
+function sameQuestion(body: Uint8Array, packet: Uint8Array, end: number): boolean {
+  const nameEnd = end - 4
+  if (body.length < end) return false
+  for (let at = headerBytes; at < nameEnd; at++) {
+    if (folded(body[at]!) !== folded(packet[at]!)) return false
+  }
+  for (let at = nameEnd; at < end; at++) if (body[at] !== packet[at]) return false
+  return true
+}
