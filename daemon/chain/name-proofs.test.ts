@@ -51,6 +51,7 @@ function proofsWith(headers: HeaderSource, edges: readonly Uint8Array[] = []) {
     { settings } as unknown as Parameters<typeof createProofs>[0],
     chain as unknown as Parameters<typeof createProofs>[1],
     headers,
+    () => 0,
   )
 }
 
@@ -90,8 +91,7 @@ test('unknown peers cannot use up the checks of registered edges', async () => {
   const edge = testKey(2)
   const { checkProof } = proofsWith(headers, [edge.publicKey])
   const results: unknown[] = []
-  for (let i = 0; i < 1000; i++) results.push(await checkProof(recordOf(testKey(1), i)))
-  // Ten a second are checked, so one of the last ones may be.
-  assert.ok(results.filter(result => result === undefined).length > 500, 'most are not checked')
+  for (let i = 0; i < 12; i++) results.push(await checkProof(recordOf(testKey(1), i)))
+  assert.deepEqual(results, [...Array(10).fill(false), undefined, undefined], 'ten a second are checked')
   assert.equal(await checkProof(recordOf(edge, 1)), false, 'checked')
 })

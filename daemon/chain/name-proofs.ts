@@ -43,13 +43,12 @@ export interface Proofs {
   prove(label: string, height: number): Promise<Uint8Array | undefined>
 }
 
-/** Interval for checking whether a block is final; Ethereum's blocks are 12 s apart. */
+/** Publishers that are not registered have a budget of their own, so they cannot use up that of the edges. */
 const checksPerS = { registered: 50, others: 10 }
-/** Names that wait for a final block; more than change in an hour. */
 const nameLifeMs = 24 * 60 * 60 * 1000
-/** Between two looks at whether a block is final; Ethereum's are 12 s apart. */
+/** The edge checks at this interval whether a block is final. Ethereum's blocks are 12 s apart. */
 const nameTurnMs = 15_000
-/** Names that wait for that; more than change in an hour. */
+/** This many names can wait for a final block, which is more than change in an hour. */
 const waitingMax = 10_000
 /** `chain.pollMs` is a sixth of a block's time, see its setting. */
 const pollsPerSlot = 6
@@ -60,9 +59,10 @@ export function createProofs(
   { settings }: EdgeContext,
   { endpoints, addresses, follower }: ChainPart,
   headers: HeaderSource,
+  now = realClock.now,
 ): Proofs {
   const suffix = settings['edge.suffix']
-  const startedAt = realClock.now()
+  const startedAt = now()
   const budgets = {
     registered: new TokenBucket(checksPerS.registered, startedAt),
     others: new TokenBucket(checksPerS.others, startedAt),
@@ -96,7 +96,7 @@ export function createProofs(
       const label = key.slice(key.lastIndexOf('/') + 1)
       if (key !== nameKey(suffix, label)) return undefined // of a suffix that this edge knows nothing about
       const budget = isRegistered(publisher) ? budgets.registered : budgets.others
-      return budget.take(realClock.now()) ? check(label, value) : undefined
+      return budget.take(now()) ? check(label, value) : undefined
     },
     isKnownPublisher: isRegistered,
     prove: createProver(endpoints, headers, targetOf),
