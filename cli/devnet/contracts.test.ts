@@ -48,11 +48,11 @@ test('a devnet keeps its contracts until its chain is gone, and registers each e
   for (const start of [1, 2]) {
     await registerEdges(plan, anvil.url)
     const addresses = (await readAddresses(addressesFile))!
-    const { registry, ...follower } = await followChain({ rpc, addresses })
+    const follower = await followChain({ rpc, addresses })
     await follower.caughtUp(60_000)
     await follower.stop()
     const { publicKey } = await openIdentity(join(edge.folder, 'identity.pem'))
-    const [found, ...others] = registry.edges()
+    const [found, ...others] = follower.registry.edges()
     const wanted = { ...ports, peerKey: `0x${toHex(publicKey)}`, address: edge.address, ipv6: '' }
     assert.deepEqual([{ ...found, ...wanted }, others], [found, []], `start ${start}`)
   }

@@ -9,10 +9,7 @@ import type { Addresses } from '../../registry-contract/deployment/contract-addr
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { createReader, type Reader } from '../../registry-contract/io/wallet/contract-reader.ts'
-import {
-  createNameTransactions,
-  type NameTransactions,
-} from '../../registry-contract/io/wallet/name-transactions.ts'
+import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { createWallet, type Wallet, type WalletOptions } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
@@ -86,7 +83,7 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     },
     async openRegistrar() {
       const wallet = await openWallet()
-      return { wallet, registrar: createNameTransactions({ wallet, addresses }) }
+      return { wallet, registrar: new NameTransactions({ wallet, addresses }) }
     },
     [Symbol.asyncDispose]: close,
   }

@@ -23,7 +23,7 @@ import { nameHistory } from './name-history.ts'
 import { proveName } from './request-proof.ts'
 import { claimCall, claimOf, claimsOn, edgesOn, labelOn } from './wallet/domain-claim-transactions.ts'
 import { createEdgeTransactions } from './wallet/edge-transactions.ts'
-import { createNameTransactions, type NameTransactions } from './wallet/name-transactions.ts'
+import { NameTransactions } from './wallet/name-transactions.ts'
 import { createWallet, type Wallet } from './wallet/wallet.ts'
 
 const fixture = new URL('../test/first-deployment.json.gz', import.meta.url)
@@ -51,7 +51,7 @@ describe('the first deployment', () => {
     const open = (account: number): Promise<Wallet> =>
       createWallet({ rpc, chainId: 31_337, key: { mnemonic: devnetMnemonic, account } })
     people = await Promise.all([0, 1, 2].map(open))
-    names = people.map(wallet => createNameTransactions({ wallet, addresses }))
+    names = people.map(wallet => new NameTransactions({ wallet, addresses }))
     follower = await followChain({ rpc, addresses, pollMs: 20, checkpointFile: file('registry.bin') })
   })
   after(async () => {

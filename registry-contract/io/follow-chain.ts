@@ -15,7 +15,7 @@ import type { Meter } from '../../base/meter.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { type Source, sources } from '../names/event-signatures.ts'
 import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
-import { type BlockTimes, createBlockTimes } from '../sync/block-times.ts'
+import { createBlockTimes } from '../sync/block-times.ts'
 import { createEndpointQuorum, type EndpointQuorum } from '../sync/endpoint-quorum.ts'
 import { createSync, type Snapshots, type Sync, type SyncProgress } from '../sync/sync-registry.ts'
 import type { EndpointStatus } from '../sync/vote-on-answer.ts'
@@ -80,21 +80,8 @@ export interface CatchUpOptions {
   readonly untilFault?: boolean
 }
 
-export interface Follower {
-  /** The registry is available at once. It has the data of the checkpoint until the chain is read. */
-  readonly registry: Registry
-  status(): FollowStatus
-  /**
-   * Resolves when the registry has the newest block. Rejects with `chain/mismatch` as soon as another chain is
-   * detected, and with `chain/unreachable` at the deadline. The follower continues either way.
-   */
-  caughtUp(deadlineMs: number, options?: CatchUpOptions): Promise<void>
-  /** Stops and writes the checkpoint. */
-  stop(): Promise<void>
-}
-
 const defaults = { pollMs: 300, backoffMaxMs: 5_000, checkpointMs: 5_000, depthMax: 64 }
-/** Missed rounds after which the registry counts as behind. */
+/** The registry counts as behind after this many missed rounds. */
 const missedMax = 10
 /** The chain id of anvil and other development chains. */
 const developmentChainId = 31_337
@@ -161,16 +148,10 @@ export async function followChain(given: FollowOptions): Promise<Follower> {
   const chain = quorumOf(options)
   const registry = createRegistry(registryOptionsOf(options))
   const saved = await openSavedRegistry({ ...options, file: options.checkpointFile }, registry)
-  return run(options, { chain, registry, saved })
+  return new Follower(options, chain, registry, saved)
 }
 
 type Settled = Required<Pick<FollowOptions, 'clock' | 'onFault'>> & FollowOptions & typeof defaults
-
-interface Parts {
-  readonly chain: EndpointQuorum
-  readonly registry: Registry
-  readonly saved: SavedRegistry
-}
 
 /** The contracts of the first deployment have other views, and few names. */
 function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapshots | undefined {
@@ -188,154 +169,150 @@ function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapsh
   }
 }
 
-function createFollowerSync(
-  options: Settled,
-  { chain, registry, saved }: Parts,
-  blocks: BlockTimes,
-  onRange: (progress: SyncProgress) => Promise<void>,
-): Sync {
-  const { addresses, clock } = options
-  return createSync({
-    ...options,
-    chain: {
-      ...chain,
-      async block(number) {
-        const found = await chain.block(number)
-        if (number === 'latest' && found !== undefined) blocks.note(found)
-        return found
-      },
-    },
-    registry,
-    // A development chain is one node, whose last blocks may be undone.
-    ...(addresses.chainId === developmentChainId && { behindMax: 0 }),
-    draft: saved.draft,
-    snapshots: snapshotsOf(options),
-    now: clock.now,
-    confirm: async () => {
-      await checkChain(chain, addresses)
-      await checkHistory(chain, addresses)
-    },
-    addresses: sources.map(source => addresses.contracts[source].address),
-    deployedAtBlock: addresses.deployedAtBlock,
-    onGap: options.onFault,
-    onRange,
-  })
-}
+export class Follower {
+  /** The registry is available at once. It has the data of the checkpoint until the chain is read. */
+  readonly registry: Registry
+  readonly #options: Settled
+  readonly #chain: EndpointQuorum
+  readonly #saved: SavedRegistry
+  readonly #sync: Sync
+  readonly #blockTimes = createBlockTimes()
+  readonly #stopped = new AbortController()
+  readonly #running: Promise<void>
+  /** These are called after each round that reached the newest block or failed. */
+  readonly #waiting = new Set<(fault?: Fault) => void>()
+  #caughtUpAt = Number.NEGATIVE_INFINITY
+  #progressAt = Number.NEGATIVE_INFINITY
+  #pauseMs = 0
+  #fault: Fault | undefined
+  #failures = 0
+  #moves = 0
+  #isChainChecked = false
 
-/** Runs the rounds and stores the result of the last one. */
-function createRounds(options: Settled, { chain, registry, saved }: Parts, stopped: AbortSignal) {
-  const { addresses, clock, pollMs } = options
-  const waiting = new Set<(fault?: Fault) => void>()
-  const blocks = createBlockTimes()
-  const sync = createFollowerSync(options, { chain, registry, saved }, blocks, async progress => {
-    if (stopped.aborted) throw new Fault('chain/unreachable', 'The edge stops.')
-    progressAt = clock.now()
-    options.onProgress?.(progress)
-    await saved.save(sync.draft(), true)
-  })
-  let levelAt = Number.NEGATIVE_INFINITY
-  let progressAt = Number.NEGATIVE_INFINITY
-  let pauseMs = 0
-  let fault: Fault | undefined
-  let failures = 0
-  let moves = 0
-  let checked = false
-  const wake = (outcome?: Fault): void => {
-    for (const one of [...waiting]) one(outcome)
+  constructor(options: Settled, chain: EndpointQuorum, registry: Registry, saved: SavedRegistry) {
+    this.registry = registry
+    this.#options = options
+    this.#chain = chain
+    this.#saved = saved
+    this.#sync = this.#createSync()
+    this.#running = this.#run()
   }
-  const step = async (): Promise<number> => {
+
+  status(): FollowStatus {
+    const behindMs = this.#options.clock.now() - this.#caughtUpAt
+    return {
+      height: this.registry.head()?.number ?? -1,
+      behindMs,
+      endpoint: this.#chain.host,
+      endpoints: this.#chain.endpoints(),
+      healthy: this.#fault === undefined && behindMs <= this.#pauseMs + missedMax * this.#options.pollMs,
+      fault: this.#fault,
+    }
+  }
+
+  /**
+   * Resolves when the registry has the newest block. Rejects with `chain/mismatch` as soon as another chain is
+   * detected, and with `chain/unreachable` at the deadline. The follower continues either way.
+   */
+  caughtUp(deadlineMs: number, { whileReading, untilFault }: CatchUpOptions = {}): Promise<void> {
+    if (this.#fault === undefined && this.#caughtUpAt > Number.NEGATIVE_INFINITY) return Promise.resolve()
+    if (untilFault && this.#fault !== undefined) return Promise.reject(this.#fault)
+    const { clock } = this.#options
+    return new Promise((resolve, reject) => {
+      const onRound = (fault?: Fault): void => {
+        if (fault === undefined || fault.code === 'chain/mismatch' || untilFault) end(fault)
+      }
+      const end = (fault?: Fault): void => {
+        this.#waiting.delete(onRound)
+        cancel()
+        if (fault) reject(fault)
+        else resolve()
+      }
+      const onDeadline = (): void => {
+        const leftMs = this.#progressAt + deadlineMs - clock.now()
+        const what = `${this.#chain.host} could not be followed in ${deadlineMs} ms.`
+        if (whileReading && leftMs > 0) cancel = clock.after(leftMs, onDeadline)
+        else end(this.#fault ?? new Fault('chain/unreachable', what))
+      }
+      let cancel = clock.after(deadlineMs, onDeadline)
+      this.#waiting.add(onRound)
+    })
+  }
+
+  /** Stops and writes the checkpoint. */
+  async stop(): Promise<void> {
+    this.#stopped.abort()
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      this.#pauseMs = await this.#round()
+      await this.#saved.save(this.#sync.draft(), true)
+      await delay(this.#pauseMs, signal)
+    }
+    await this.#saved.save(this.#sync.draft(), false)
+  }
+
+  /** Returns the pause before the next round. */
+  async #round(): Promise<number> {
+    const { addresses, backoffMaxMs, clock, onFault, pollMs } = this.#options
     try {
-      if (!checked) await checkChain(chain, addresses)
-      checked = true
-      const outcome = await sync.round()
-      fault = undefined
-      failures = 0
-      // A chain that moved under us is read again at once, but one that always moves is not hammered.
-      moves = outcome === 'moved' ? moves + 1 : 0
-      if (moves > 0) return moves === 1 ? 0 : pollMs
-      levelAt = clock.now()
-      wake()
-      return blocks.pauseMs(Date.now(), pollMs)
+      if (!this.#isChainChecked) await checkChain(this.#chain, addresses)
+      this.#isChainChecked = true
+      const outcome = await this.#sync.round()
+      this.#fault = undefined
+      this.#failures = 0
+      // A chain that changed during the round is read again at once. If it keeps changing, the usual pause applies.
+      this.#moves = outcome === 'moved' ? this.#moves + 1 : 0
+      if (this.#moves > 0) return this.#moves === 1 ? 0 : pollMs
+      this.#caughtUpAt = clock.now()
+      for (const onRound of [...this.#waiting]) onRound()
+      return this.#blockTimes.pauseMs(Date.now(), pollMs)
     } catch (error) {
       if (!isFault(error)) throw error
-      if (stopped.aborted) return 0
-      fault = error
-      checked = false
-      options.onFault(error)
-      wake(error)
-      return Math.min(pollMs * 2 ** Math.min(failures++, 10), options.backoffMaxMs)
+      if (this.#stopped.signal.aborted) return 0
+      this.#fault = error
+      this.#isChainChecked = false
+      onFault(error)
+      for (const onRound of [...this.#waiting]) onRound(error)
+      return Math.min(pollMs * 2 ** Math.min(this.#failures++, 10), backoffMaxMs)
     }
   }
-  return {
-    waiting,
-    levelAt: () => levelAt,
-    progressAt: () => progressAt,
-    /** Level with the chain not long ago. */
-    isCurrent: () => clock.now() - levelAt <= pauseMs + missedMax * pollMs,
-    fault: () => fault,
-    /** Saves the registry, or the part of it that is read. */
-    save: (isDue: boolean) => saved.save(sync.draft(), isDue),
-    /** One round; returns the pause after it. */
-    async step(): Promise<number> {
-      pauseMs = await step()
-      return pauseMs
-    },
-  }
-}
 
-function run(options: Settled, parts: Parts): Follower {
-  const { chain, registry } = parts
-  const { clock } = options
-  const over = new AbortController()
-  const rounds = createRounds(options, parts, over.signal)
-  const loop = async (): Promise<void> => {
-    while (!over.signal.aborted) {
-      const pauseMs = await rounds.step()
-      await rounds.save(true)
-      await delay(pauseMs, over.signal)
-    }
-    await rounds.save(false)
-  }
-  const running = loop()
-
-  return {
-    registry,
-    status() {
-      const behindMs = clock.now() - rounds.levelAt()
-      const fault = rounds.fault()
-      const healthy = fault === undefined && rounds.isCurrent()
-      const height = registry.head()?.number ?? -1
-      return { height, behindMs, endpoint: chain.host, endpoints: chain.endpoints(), healthy, fault }
-    },
-    caughtUp(deadlineMs, { whileReading = false, untilFault = false } = {}) {
-      if (rounds.fault() === undefined && rounds.levelAt() > Number.NEGATIVE_INFINITY)
-        return Promise.resolve()
-      const failed = rounds.fault()
-      if (untilFault && failed !== undefined) return Promise.reject(failed)
-      return new Promise((resolve, reject) => {
-        const settle = (outcome?: Fault): void => {
-          if (outcome && outcome.code !== 'chain/mismatch' && !untilFault) return
-          end(outcome)
-        }
-        const end = (outcome?: Fault): void => {
-          rounds.waiting.delete(settle)
-          cancel()
-          if (outcome) reject(outcome)
-          else resolve()
-        }
-        const late = (): void => {
-          const leftMs = rounds.progressAt() + deadlineMs - clock.now()
-          if (whileReading && leftMs > 0) cancel = clock.after(leftMs, late)
-          else end(rounds.fault() ?? new Fault('chain/unreachable', what))
-        }
-        const what = `${chain.host} could not be followed in ${deadlineMs} ms.`
-        let cancel = clock.after(deadlineMs, late)
-        rounds.waiting.add(settle)
-      })
-    },
-    async stop() {
-      over.abort()
-      await running
-    },
+  #createSync(): Sync {
+    const [options, chain] = [this.#options, this.#chain]
+    const { addresses, clock } = options
+    return createSync({
+      ...options,
+      chain: {
+        ...chain,
+        block: async number => {
+          const found = await chain.block(number)
+          if (number === 'latest' && found !== undefined) this.#blockTimes.note(found)
+          return found
+        },
+      },
+      registry: this.registry,
+      // A development chain is one node, whose last blocks may be undone.
+      ...(addresses.chainId === developmentChainId && { behindMax: 0 }),
+      draft: this.#saved.draft,
+      snapshots: snapshotsOf(options),
+      now: clock.now,
+      confirm: async () => {
+        await checkChain(chain, addresses)
+        await checkHistory(chain, addresses)
+      },
+      addresses: sources.map(source => addresses.contracts[source].address),
+      deployedAtBlock: addresses.deployedAtBlock,
+      onGap: options.onFault,
+      onRange: async progress => {
+        if (this.#stopped.signal.aborted) throw new Fault('chain/unreachable', 'The edge stops.')
+        this.#progressAt = clock.now()
+        options.onProgress?.(progress)
+        await this.#saved.save(this.#sync.draft(), true)
+      },
+    })
   }
 }

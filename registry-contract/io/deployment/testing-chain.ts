@@ -9,7 +9,7 @@ import { deploymentPresets, type Parameters } from '../../deployment/parameters.
 import { createRpc, type Rpc } from '../json-rpc.ts'
 import { createEdgeTransactions, type EdgeTransactions } from '../wallet/edge-transactions.ts'
 import { fundAccounts } from '../wallet/mint-tokens.ts'
-import { createNameTransactions, type NameTransactions } from '../wallet/name-transactions.ts'
+import { NameTransactions } from '../wallet/name-transactions.ts'
 import { createWallet, type Wallet } from '../wallet/wallet.ts'
 import { type Anvil, type AnvilOptions, devnetMnemonic, startAnvil } from './anvil.ts'
 import { type Artifacts, compileContracts } from './compile.ts'
@@ -95,7 +95,7 @@ export async function startDevchain(
     rpc,
     addresses,
     wallet,
-    registrar: async account => createNameTransactions({ wallet: await wallet(account), addresses }),
+    registrar: async account => new NameTransactions({ wallet: await wallet(account), addresses }),
     operator: async account => createEdgeTransactions({ wallet: await wallet(account), addresses }),
     async stop() {
       await rpc.close()

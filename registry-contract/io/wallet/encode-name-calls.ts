@@ -1,14 +1,13 @@
 // Changes of a name that are one transaction each, encoded for the contracts of either deployment.
 
-import type { Interface } from 'ethers/abi'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
-import { requireLabel } from '../../names/label.ts'
-import type { CallView } from '../contract-call.ts'
+import { childNode, requireLabel } from '../../names/label.ts'
+import { createViewCaller } from '../contract-call.ts'
 import { readName, registryInterface } from '../read-name.ts'
 import type { Call } from './contract-reader.ts'
-import type { Payment } from './pay-with-permit.ts'
+import type { Payment, Spender } from './pay-with-permit.ts'
 import type { Attempt, Wallet } from './wallet.ts'
 
 /** Ready to be estimated and sent. Faults: name/invalid, input/invalid. */
@@ -24,15 +23,6 @@ export interface NameCalls {
   setDelegate(label: string, delegate: string): Promise<Call>
   /** The delegate may set the zone. The first deployment has one delegate for both, so it throws `input/invalid`. */
   setZoneDelegate(label: string, delegate: string): Promise<Call>
-}
-
-interface Context {
-  readonly wallet: Wallet
-  readonly addresses: Addresses
-  readonly payment: Payment
-  readonly callView: CallView
-  readonly registrar: { readonly address: string; readonly calls: Interface }
-  readonly node: (label: string) => string
 }
 
 /** TERM_MAX of NameRegistry.sol, in years, and HASH_LENGTH_MAX of NameRecords.sol. */
@@ -60,8 +50,14 @@ export function renewalAttempt({ to }: Call, label: string, years: number): Atte
   return { purpose: `${to} renew ${label} for ${years} years`, isPayment: true }
 }
 
-export function createNameCalls(context: Context): NameCalls {
-  const { wallet, addresses, payment, callView, registrar, node } = context
+export function createNameCalls(
+  wallet: Wallet,
+  addresses: Addresses,
+  payment: Payment,
+  registrar: Spender,
+): NameCalls {
+  const callView = createViewCaller(wallet)
+  const node = (label: string): string => childNode(addresses.suffixNode, requireLabel(label))
   const isFirst = addresses.format === 1
   const registry = registryInterface(addresses)
   const toRegistry = (name: string, ...values: unknown[]): Call => {

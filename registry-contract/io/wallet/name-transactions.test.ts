@@ -10,7 +10,7 @@ import type { Rpc } from '../json-rpc.ts'
 import { nameHistory } from '../name-history.ts'
 import { readName } from '../read-name.ts'
 import { createReader, zeroAddress } from './contract-reader.ts'
-import { createNameTransactions, type NameTransactions, registrationGas } from './name-transactions.ts'
+import { NameTransactions, registrationGas } from './name-transactions.ts'
 import { expectFault } from './testing-faults.ts'
 import { createWallet, type Wallet, type WalletOptions } from './wallet.ts'
 
@@ -65,7 +65,7 @@ describe('registrar', () => {
       send: call =>
         sent++ === 1 ? Promise.reject(new Fault('chain/unreachable', 'gone')) : wallet.send(call),
     }
-    const broken = createNameTransactions({ wallet: failing, addresses: chain.addresses })
+    const broken = new NameTransactions({ wallet: failing, addresses: chain.addresses })
     await expectFault(broken.register('resumed'), 'chain/unreachable', /gone/)
     const steps: string[] = []
     await alice.register('resumed', { progress: step => steps.push(step) })
@@ -198,7 +198,7 @@ describe('registrar', () => {
     const key = { mnemonic: devnetMnemonic, account: 0 }
     const run = async (options: Partial<WalletOptions>): Promise<unknown> => {
       const wallet = await createWallet({ rpc: chain.rpc, chainId: 31_337, key, sentFolder, ...options })
-      return createNameTransactions({ wallet, addresses: chain.addresses }).renew('once', 1)
+      return new NameTransactions({ wallet, addresses: chain.addresses }).renew('once', 1)
     }
     await chain.rpc.call('evm_setAutomine', [false])
     const interrupted = expectFault(run({ receiptDeadlineMs: 1 }), 'chain/unreachable', /not mined/)
@@ -232,7 +232,7 @@ describe('registrar', () => {
       contracts: { ...contracts, NameRegistrar: { ...contracts.NameRegistrar, address } },
     })
     const wallet = await chain.wallet(0)
-    const nowhere = createNameTransactions({ wallet, addresses: moved(`0x${'01'.repeat(20)}`) })
+    const nowhere = new NameTransactions({ wallet, addresses: moved(`0x${'01'.repeat(20)}`) })
     await expectFault(nowhere.commitmentAgeMs(), 'chain/mismatch', /no contract at 0x0101/)
   })
 
@@ -251,7 +251,7 @@ describe('registrar', () => {
           return receipt
         },
       }
-      const registrar = createNameTransactions({ wallet: counting, addresses: chain.addresses })
+      const registrar = new NameTransactions({ wallet: counting, addresses: chain.addresses })
       await registrar.register(`gas-${carol.address.slice(2, 8)}`, { contenthash })
       const estimated = registrationGas(contenthash !== '0x')
       for (const [shown, took] of [

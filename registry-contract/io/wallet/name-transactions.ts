@@ -13,9 +13,9 @@ import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { firstRegistrarCalls, registrarCalls } from '../../deployment/contract-functions.ts'
-import { childNode, requireLabel } from '../../names/label.ts'
+import { requireLabel } from '../../names/label.ts'
 import type { NameRecord } from '../../proofs/storage-layout.ts'
-import { type CallView, createViewCaller } from '../contract-call.ts'
+import { createViewCaller } from '../contract-call.ts'
 import { readName } from '../read-name.ts'
 import { type Reader, revertOf } from './contract-reader.ts'
 import {
@@ -25,7 +25,7 @@ import {
   requireHash,
   requireYears,
 } from './encode-name-calls.ts'
-import { createPayment, type Payment } from './pay-with-permit.ts'
+import { createPayment, type Payment, type Spender } from './pay-with-permit.ts'
 import type { Receipt, Wallet } from './wallet.ts'
 
 export interface NameTransactionsOptions {
@@ -50,30 +50,6 @@ export interface Price {
 
 /** The current step of a registration; `waitMs` is the length of a pause. */
 export type Progress = (step: 'committing' | 'waiting' | 'registering', waitMs: number) => void
-
-type Sending = {
-  readonly [K in keyof NameCalls]: (...words: Parameters<NameCalls[K]>) => Promise<Receipt>
-}
-
-/**
- * Methods that send wait until the transaction is mined. Faults in addition to those of the calls: `chain/reverted`,
- * `chain/unreachable`, and `chain/mismatch` if another contract is at an address.
- */
-export interface NameTransactions extends Sending {
-  readonly address: string
-  readonly payment: Payment
-  readonly calls: NameCalls
-  record(label: string): Promise<NameRecord>
-  price(label: string, years: number): Promise<Price>
-  /** A commitment can be used from this age on. */
-  commitmentAgeMs(): Promise<number>
-  /** Throws `name/taken` for a name that cannot be registered now, even if the wallet owns it. */
-  requireFree(label: string): Promise<void>
-  /** Returns the result of `registrationGas` at today's prices. */
-  registrationGas(hasContent: boolean): Promise<{ commit: number; register: number }>
-  /** Commits, waits and registers, with the wallet as the owner. Also throws `name/taken`. */
-  register(label: string, options?: RegisterOptions): Promise<Receipt>
-}
 
 /** Clocks of chain and machine may differ, and a chain makes a block every 12 s. */
 const patienceMs = 120_000
@@ -105,112 +81,6 @@ function takenOr(error: unknown, label: string): unknown {
   return new Fault('name/taken', `${label} belongs to ${revert.values['owner']}.`, { cause: error })
 }
 
-interface Context extends NameTransactionsOptions {
-  readonly payment: Payment
-  readonly callView: CallView
-  /** Address and functions of the NameRegistrar. */
-  readonly registrar: { readonly address: string; readonly calls: Interface }
-}
-
-/** The arguments of `register`, and the hash to commit to. */
-async function registrationOf(
-  { wallet, addresses, registrar }: Context,
-  label: string,
-  options: RegisterOptions,
-): Promise<{ words: unknown[]; commitment: string }> {
-  const years = requireYears(options.years ?? 1)
-  const contenthash = requireHash(options.contenthash ?? '0x', 'a content hash')
-  const { sequence } = await readName(wallet, addresses, label)
-  const contract = `chain: ${wallet.chainId}\nregistrar: ${registrar.address}`
-  const name = `name: ${label}\nyears: ${years}\ncontent: ${contenthash}\nchange: ${sequence + 1}`
-  const secret = keccak_256(utf8(await wallet.sign(`INXT registration\n${contract}\n${name}`)))
-  const words = [label, wallet.address, years, `0x${toHex(secret)}`, contenthash]
-  const isFirst = addresses.format === 1
-  const types = ['string', 'address', 'uint256', 'bytes32', 'bytes']
-  const encoded = AbiCoder.defaultAbiCoder().encode(
-    isFirst ? types : ['uint256', 'address', ...types],
-    isFirst ? words : [wallet.chainId, registrar.address, ...words],
-  )
-  return { words, commitment: `0x${toHex(keccak_256(fromHex(encoded)!))}` }
-}
-
-/** Commits, unless the commitment exists; returns the time until it can be used. */
-async function commit(context: Context, commitment: string, progress: Progress): Promise<number> {
-  const { callView, wallet, registrar } = context
-  const read = async (name: string, ...values: unknown[]): Promise<bigint> =>
-    (await callView(registrar.address, registrar.calls, name, ...values))[0]
-  const [madeAt, ageMin, ageMax] = await Promise.all([
-    read('commitments', commitment),
-    read('commitmentAgeMin'),
-    read('commitmentAgeMax'),
-  ])
-  const age = BigInt(Math.floor(realClock.now() / 1000)) - madeAt
-  // The clocks may differ: a commitment that the chain considers too old is made again.
-  if (madeAt > 0n && age < ageMax && BigInt(await wallet.now()) < madeAt + ageMax) {
-    return Math.max(0, Math.min(Number(ageMin - age), Number(ageMin))) * 1000
-  }
-  progress('committing', 0)
-  const data = registrar.calls.encodeFunctionData('commit', [commitment])
-  await wallet.send({ to: registrar.address, data })
-  return Number(ageMin) * 1000
-}
-
-async function register(
-  context: Context,
-  label: string,
-  options: RegisterOptions,
-  progress: Progress,
-): Promise<Receipt> {
-  const { payment, callView, registrar, addresses } = context
-  const { words, commitment } = await registrationOf(context, requireLabel(label), options)
-  const price = async (): Promise<bigint> => {
-    const [rent, premium] = await callView(registrar.address, registrar.calls, 'price', label, words[2])
-    return rent + premium
-  }
-  // Before anything is spent: a name that is taken, or a lack of INXT, costs no gas.
-  await requireFree(context, label)
-  await payment.requireFunds(await price())
-  const waitMs = await commit(context, commitment, progress)
-  if (waitMs > 0) progress('waiting', waitMs)
-  await delay(waitMs)
-  progress('registering', 0)
-  const calls = [registrar.calls.encodeFunctionData('register', words)]
-  // Wallets and markets can show the name only if its label is stored.
-  if (addresses.format !== 1) calls.push(registrar.calls.encodeFunctionData('storeLabel', [label]))
-  const endsAt = realClock.now() + patienceMs
-  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, retryMsMax)) {
-    try {
-      // The premium falls every second, so the present price is enough for the next block.
-      return await payment.pay(registrar, calls, price)
-    } catch (error) {
-      if (revertOf(error)?.error !== 'CommitmentTooYoung' || realClock.now() > endsAt)
-        throw takenOr(error, label)
-      await delay(pauseMs)
-    }
-  }
-}
-
-async function requireFree(
-  { callView, registrar, wallet, addresses }: Context,
-  label: string,
-): Promise<void> {
-  const [isFree] = await callView(registrar.address, registrar.calls, 'available', label)
-  if (isFree) return
-  const { owner, expiresAt } = await readName(wallet, addresses, label)
-  const day = (at: number): string => new Date(at).toISOString().slice(0, 10)
-  const until = day(expiresAt)
-  const now = (await wallet.now()) * 1000
-  if (owner === wallet.address) {
-    const hint = `Extend its term with \`inxt name renew ${label}\`.`
-    const what =
-      now < expiresAt ? `is yours already, until ${until}` : `is yours, but its term ended on ${until}`
-    throw new Fault('name/taken', `${label} ${what}.`, { hint })
-  }
-  const what =
-    now < expiresAt ? ` until ${until}` : `, who can still renew it until ${day(expiresAt + graceMs)}`
-  throw new Fault('name/taken', `${label} belongs to ${owner}${what}.`)
-}
-
 /** Returns the price in INXT wei, and needs no account. Throws `name/invalid` or `chain/*`. */
 export async function readPrice(
   reader: Reader,
@@ -218,53 +88,176 @@ export async function readPrice(
   label: string,
   years: number,
 ): Promise<{ rent: bigint; premium: bigint }> {
-  const { address } = addresses.contracts.NameRegistrar
-  const calls = new Interface(addresses.format === 1 ? firstRegistrarCalls : registrarCalls)
+  const { address, calls } = registrarOf(addresses)
   const values = [requireLabel(label), requireYears(years)]
   const [rent, premium] = await createViewCaller(reader)(address, calls, 'price', ...values)
   return { rent, premium }
 }
 
-export function createNameTransactions(options: NameTransactionsOptions): NameTransactions {
-  const { wallet, addresses } = options
-  const { NameRegistrar, InxtToken } = addresses.contracts
-  const callView = createViewCaller(wallet)
-  const payment = createPayment({ wallet, token: InxtToken.address })
-  const registrar = {
-    address: NameRegistrar.address,
-    calls: new Interface(addresses.format === 1 ? firstRegistrarCalls : registrarCalls),
+/**
+ * Methods that send wait until the transaction is mined. Beside the Faults of the calls, they throw `chain/reverted`,
+ * `chain/unreachable`, and `chain/mismatch` if another contract is at an address.
+ */
+export class NameTransactions {
+  readonly address: string
+  readonly payment: Payment
+  readonly calls: NameCalls
+  readonly #wallet: Wallet
+  readonly #addresses: Addresses
+  readonly #registrar: Spender
+
+  constructor({ wallet, addresses }: NameTransactionsOptions) {
+    this.#wallet = wallet
+    this.#addresses = addresses
+    this.#registrar = registrarOf(addresses)
+    this.address = wallet.address
+    this.payment = createPayment({ wallet, token: addresses.contracts.InxtToken.address })
+    this.calls = createNameCalls(wallet, addresses, this.payment, this.#registrar)
   }
-  const context: Context = { ...options, payment, callView, registrar }
-  const calls = createNameCalls({
-    ...context,
-    node: label => childNode(addresses.suffixNode, requireLabel(label)),
-  })
-  return {
-    address: wallet.address,
-    payment,
-    calls,
-    record: async label => readName(wallet, addresses, label),
-    price: (label, years) => readPrice(wallet, addresses, label, years),
-    async commitmentAgeMs() {
-      const [ageMin] = await callView(registrar.address, registrar.calls, 'commitmentAgeMin')
-      return Number(ageMin) * 1000
-    },
-    requireFree: async label => requireFree(context, requireLabel(label)),
-    async registrationGas(hasContent) {
-      // Any commitment takes the same gas.
-      const commitment = `0x${toHex(crypto.getRandomValues(new Uint8Array(32)))}`
-      const data = registrar.calls.encodeFunctionData('commit', [commitment])
-      return registrationGas(hasContent, await wallet.estimate({ to: registrar.address, data }))
-    },
-    register: (label, given = {}) => register(context, label, given, given.progress ?? (() => {})),
-    async renew(label, years) {
-      const call = await calls.renew(label, years)
-      return wallet.send(call, renewalAttempt(call, label, years))
-    },
-    transfer: async (...words) => wallet.send(await calls.transfer(...words)),
-    setContenthash: async (...words) => wallet.send(await calls.setContenthash(...words)),
-    setZonehash: async (...words) => wallet.send(await calls.setZonehash(...words)),
-    setDelegate: async (...words) => wallet.send(await calls.setDelegate(...words)),
-    setZoneDelegate: async (...words) => wallet.send(await calls.setZoneDelegate(...words)),
+
+  async record(label: string): Promise<NameRecord> {
+    return readName(this.#wallet, this.#addresses, label)
   }
+
+  price(label: string, years: number): Promise<Price> {
+    return readPrice(this.#wallet, this.#addresses, label, years)
+  }
+
+  /** A commitment can be used from this age on. */
+  async commitmentAgeMs(): Promise<number> {
+    return Number(await this.#view('commitmentAgeMin')) * 1000
+  }
+
+  /** Throws `name/taken` for a name that cannot be registered now, even if the wallet owns it. */
+  async requireFree(label: string): Promise<void> {
+    if (await this.#view<boolean>('available', requireLabel(label))) return
+    const { owner, expiresAt } = await this.record(label)
+    const day = (at: number): string => new Date(at).toISOString().slice(0, 10)
+    const until = day(expiresAt)
+    const now = (await this.#wallet.now()) * 1000
+    if (owner === this.#wallet.address) {
+      const hint = `Extend its term with \`inxt name renew ${label}\`.`
+      const what =
+        now < expiresAt ? `is yours already, until ${until}` : `is yours, but its term ended on ${until}`
+      throw new Fault('name/taken', `${label} ${what}.`, { hint })
+    }
+    const what =
+      now < expiresAt ? ` until ${until}` : `, who can still renew it until ${day(expiresAt + graceMs)}`
+    throw new Fault('name/taken', `${label} belongs to ${owner}${what}.`)
+  }
+
+  /** Returns the result of `registrationGas` at today's prices. */
+  async registrationGas(hasContent: boolean): Promise<{ commit: number; register: number }> {
+    // Any commitment takes the same gas.
+    const commitment = `0x${toHex(crypto.getRandomValues(new Uint8Array(32)))}`
+    const data = this.#registrar.calls.encodeFunctionData('commit', [commitment])
+    return registrationGas(hasContent, await this.#wallet.estimate({ to: this.#registrar.address, data }))
+  }
+
+  /** Commits, waits and registers, with the wallet as the owner. Also throws `name/taken`. */
+  async register(label: string, options: RegisterOptions = {}): Promise<Receipt> {
+    const { progress = () => {}, years = 1 } = options
+    const { words, commitment } = await this.#registrationOf(requireLabel(label), options)
+    const price = async (): Promise<bigint> => {
+      const { rent, premium } = await this.price(label, years)
+      return rent + premium
+    }
+    // Before anything is spent: a name that is taken, or a lack of INXT, costs no gas.
+    await this.requireFree(label)
+    await this.payment.requireFunds(await price())
+    const waitMs = await this.#commit(commitment, progress)
+    if (waitMs > 0) progress('waiting', waitMs)
+    await delay(waitMs)
+    progress('registering', 0)
+    const calls = [this.#registrar.calls.encodeFunctionData('register', words)]
+    // Wallets and markets can show the name only if its label is stored.
+    if (this.#addresses.format !== 1)
+      calls.push(this.#registrar.calls.encodeFunctionData('storeLabel', [label]))
+    const endsAt = realClock.now() + patienceMs
+    for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, retryMsMax)) {
+      try {
+        // The premium falls every second, so the present price is enough for the next block.
+        return await this.payment.pay(this.#registrar, calls, price)
+      } catch (error) {
+        if (revertOf(error)?.error !== 'CommitmentTooYoung' || realClock.now() > endsAt)
+          throw takenOr(error, label)
+        await delay(pauseMs)
+      }
+    }
+  }
+
+  async renew(label: string, years: number): Promise<Receipt> {
+    const call = await this.calls.renew(label, years)
+    return this.#wallet.send(call, renewalAttempt(call, label, years))
+  }
+
+  async transfer(label: string, to: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.transfer(label, to))
+  }
+
+  async setContenthash(label: string, contenthash: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.setContenthash(label, contenthash))
+  }
+
+  async setZonehash(label: string, zonehash: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.setZonehash(label, zonehash))
+  }
+
+  async setDelegate(label: string, delegate: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.setDelegate(label, delegate))
+  }
+
+  async setZoneDelegate(label: string, delegate: string): Promise<Receipt> {
+    return this.#wallet.send(await this.calls.setZoneDelegate(label, delegate))
+  }
+
+  /** Returns the arguments of `register`, and the hash to commit to. */
+  async #registrationOf(
+    label: string,
+    options: RegisterOptions,
+  ): Promise<{ words: unknown[]; commitment: string }> {
+    const years = requireYears(options.years ?? 1)
+    const contenthash = requireHash(options.contenthash ?? '0x', 'a content hash')
+    const { sequence } = await this.record(label)
+    const contract = `chain: ${this.#wallet.chainId}\nregistrar: ${this.#registrar.address}`
+    const name = `name: ${label}\nyears: ${years}\ncontent: ${contenthash}\nchange: ${sequence + 1}`
+    const secret = keccak_256(utf8(await this.#wallet.sign(`INXT registration\n${contract}\n${name}`)))
+    const words = [label, this.#wallet.address, years, `0x${toHex(secret)}`, contenthash]
+    const isFirst = this.#addresses.format === 1
+    const types = ['string', 'address', 'uint256', 'bytes32', 'bytes']
+    const encoded = AbiCoder.defaultAbiCoder().encode(
+      isFirst ? types : ['uint256', 'address', ...types],
+      isFirst ? words : [this.#wallet.chainId, this.#registrar.address, ...words],
+    )
+    return { words, commitment: `0x${toHex(keccak_256(fromHex(encoded)!))}` }
+  }
+
+  /** Commits, unless the commitment exists. Returns the time until it can be used. */
+  async #commit(commitment: string, progress: Progress): Promise<number> {
+    const [madeAt, ageMin, ageMax] = await Promise.all([
+      this.#view('commitments', commitment),
+      this.#view('commitmentAgeMin'),
+      this.#view('commitmentAgeMax'),
+    ])
+    const age = BigInt(Math.floor(realClock.now() / 1000)) - madeAt
+    // The clocks may differ: a commitment that the chain considers too old is made again.
+    if (madeAt > 0n && age < ageMax && BigInt(await this.#wallet.now()) < madeAt + ageMax) {
+      return Math.max(0, Math.min(Number(ageMin - age), Number(ageMin))) * 1000
+    }
+    progress('committing', 0)
+    const data = this.#registrar.calls.encodeFunctionData('commit', [commitment])
+    await this.#wallet.send({ to: this.#registrar.address, data })
+    return Number(ageMin) * 1000
+  }
+
+  /** Returns the first value of a view of the registrar. */
+  async #view<Value = bigint>(name: string, ...values: unknown[]): Promise<Value> {
+    const { address, calls } = this.#registrar
+    return (await createViewCaller(this.#wallet)(address, calls, name, ...values))[0]
+  }
+}
+
+function registrarOf({ contracts, format }: Addresses): Spender {
+  const calls = new Interface(format === 1 ? firstRegistrarCalls : registrarCalls)
+  return { address: contracts.NameRegistrar.address, calls }
 }
