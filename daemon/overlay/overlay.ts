@@ -4,9 +4,11 @@
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { memoize } from '../../base/memoize.ts'
 import { type Coordinate, noLabel } from '../../overlay/coordinates/coordinate.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { openHost } from '../../overlay/io/libp2p-host.ts'
+import { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 import type { Member } from '../../overlay/membership/member.ts'
 import type { Address } from '../../overlay/peer-address.ts'
@@ -14,7 +16,9 @@ import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import type { ValidationOptions } from '../../overlay/records/validate-record.ts'
 import { createVerify, type Sign } from '../../overlay/signature.ts'
+import type { Registry } from '../../registry-contract/names/registry.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import { withPeer } from '../live-edges.ts'
 import { openGossip } from './gossip.ts'
 import { type Grid, openGrid } from './pgrid.ts'
 
@@ -41,6 +45,7 @@ export interface Overlay {
   /** Joins the network through these edges if no member is known yet. */
   join(addresses: readonly Address[]): void
   readonly records: Records
+  readonly channel: PeerChannel
   /**
    * Encrypts a message that only `to` can open, and only for the same `purpose`. Throws `bytes/malformed` for
    * an invalid peer id.
@@ -61,12 +66,15 @@ export async function openOverlay(
   context: EdgeContext,
   onChange: () => void,
   trust: Omit<ValidationOptions, 'verify'>,
+  registry: Pick<Registry, 'edges'> = { edges: () => [] },
 ): Promise<Overlay> {
   const { settings, folder, stack } = context
   const at = { host: settings['edge.address'], port: settings['overlay.port'] }
   const identity = await openIdentity(join(folder, 'identity.pem'))
   const verify = createVerify()
-  const host = await openHost({ identity, ...at, listenHost: overlayListenAddress(settings) })
+  const channel = createChannel(context, registry)
+  const listenHost = overlayListenAddress(settings)
+  const host = await openHost({ identity, ...at, listenHost, prepare: node => channel.attach(node) })
   stack.defer(() => host.close())
   let grid: Grid | undefined
   const gossip = await openGossip(context, at, identity, verify, () => {
@@ -101,6 +109,7 @@ export async function openOverlay(
     leave,
     join: joinThrough,
     records: grid.records,
+    channel,
     seal: (to, plaintext, purpose) => sealBox(plaintext, publicKeyOf(to), purpose),
     sign: identity.sign,
     openSealed: (box, purpose) => openSealedBox(box, identity.key, purpose),
@@ -117,4 +126,16 @@ export async function openOverlay(
       }
     },
   }
+}
+
+function createChannel({ log }: EdgeContext, registry: Pick<Registry, 'edges'>): PeerChannel {
+  const addresses = memoize(
+    () => registry.edges(),
+    edges =>
+      new Map(edges.map(edge => [withPeer(edge).peer, { host: edge.address, port: edge.overlayPort }])),
+  )
+  return new PeerChannel({
+    addressOf: peer => addresses().get(peer),
+    onBug: err => log.error({ err }, 'a request of another edge failed because of a bug'),
+  })
 }

@@ -27,6 +27,28 @@ export type HostOptions = Address & {
   connectionsMax?: number
   /** This limits inbound connections from one /24 or /56. The default is an eighth of all. */
   connectionsPerNetworkMax?: number
+  /** Runs before the host accepts connections, so that no peer finds a protocol missing. */
+  prepare?: (node: Libp2p) => Promise<void>
+}
+
+/** Limits what a paused stream buffers. libp2p resets a stream that buffers more than 4 MiB. */
+const streamWindowBytes = 2 * 1024 * 1024
+
+const transportOptions = (connectionsMax: number) =>
+  ({
+    transports: [tcp({ maxConnections: connectionsMax })],
+    connectionEncrypters: [components => inOnePiece(noise()(components))],
+    streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
+  }) satisfies Libp2pOptions
+
+/** A node with a new key that only opens connections. Commands use it. */
+export function openClientNode(): Promise<Libp2p> {
+  const connectionsMax = 10_000
+  return createLibp2p({
+    ...transportOptions(connectionsMax),
+    connectionManager: { maxConnections: connectionsMax, maxDialQueueLength: connectionsMax },
+    connectionMonitor: { enabled: false },
+  })
 }
 
 /** Port 0 selects any free port. Throws `net/port-taken`, or `config/invalid` for an unusable address. */
@@ -37,9 +59,7 @@ export async function openHost(options: HostOptions): Promise<Host> {
     privateKey: identity.privateKey,
     start: false,
     addresses: { listen: [`/ip4/${listenHost}/tcp/${port}`] },
-    transports: [tcp({ maxConnections: connectionsMax })],
-    connectionEncrypters: [components => inOnePiece(noise()(components))],
-    streamMuxers: [yamux()],
+    ...transportOptions(connectionsMax),
     connectionGater: limitByNetwork(connectionsPerNetworkMax),
     connectionManager: {
       maxConnections: connectionsMax,
@@ -53,6 +73,7 @@ export async function openHost(options: HostOptions): Promise<Host> {
     connectionMonitor: { pingInterval: 30_000 },
     services: { identify: identify(), ping: ping() },
   })
+  await options.prepare?.(node)
   try {
     await node.start()
   } catch (error) {

@@ -1,0 +1,77 @@
+// The messages of the channel between edges (peer-channel.ts).
+//
+//   message = length of the payload (4) | number of the request (4) | kind (1) | payload
+//
+// The payload of an error is JSON with the code and the text of a Fault.
+
+import type { Duplex } from 'node:stream'
+import { Fault, type FaultCode, faultCodes } from '../../base/fault.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+
+export interface ChannelMessage {
+  readonly id: number
+  readonly isError: boolean
+  readonly payload: Uint8Array
+}
+
+const headBytes = 9
+const errorTextMax = 500
+
+export function writeMessage(stream: Duplex, id: number, content: Uint8Array | Fault): void {
+  const isError = content instanceof Fault
+  const payload = isError
+    ? Buffer.from(JSON.stringify({ code: content.code, what: content.message.slice(0, errorTextMax) }))
+    : content
+  const head = Buffer.alloc(headBytes)
+  head.writeUInt32BE(payload.length)
+  head.writeUInt32BE(id, 4)
+  head[8] = Number(isError)
+  stream.write(Buffer.concat([head, payload]))
+}
+
+/** Reads one message and leaves later bytes in the stream. Rejects if the stream ends first, or the message is too large. */
+export async function readMessage(stream: Duplex, bytesMax: number): Promise<ChannelMessage> {
+  const head = await readExactly(stream, headBytes)
+  const length = head.readUInt32BE()
+  if (length > bytesMax) throw new Error(`a message has ${length} bytes, and the limit is ${bytesMax}`)
+  const payload = length === 0 ? new Uint8Array() : await readExactly(stream, length)
+  return { id: head.readUInt32BE(4), isError: head[8] !== 0, payload }
+}
+
+/** The error that a peer sent. Its text is not trusted. */
+export function faultIn({ payload }: ChannelMessage, host: string): Fault {
+  try {
+    const { code, what } = JSON.parse(Buffer.from(payload).toString())
+    if (Object.hasOwn(faultCodes, code))
+      return new Fault(code as FaultCode, `${host}: ${printableText(`${what}`.slice(0, errorTextMax))}`)
+  } catch {
+    // A malformed error is reported like an unknown one.
+  }
+  return new Fault('net/unreachable', `${host} answered with an unknown error`)
+}
+
+async function readExactly(stream: Duplex, bytes: number): Promise<Buffer> {
+  const parts: Buffer[] = []
+  for (let missing = bytes; missing > 0; ) {
+    const part: Buffer | null = stream.read(Math.min(missing, stream.readableLength) || undefined)
+    if (part === null) await nextEvent(stream)
+    else {
+      if (part.length > missing) stream.unshift(part.subarray(missing))
+      parts.push(part.subarray(0, missing))
+      missing -= part.length
+    }
+  }
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
+}
+
+function nextEvent(stream: Duplex): Promise<void> {
+  if (stream.readableEnded || stream.destroyed)
+    throw stream.errored ?? new Error('the peer closed the stream')
+  return new Promise(resolve => {
+    const wake = (): void => {
+      stream.off('readable', wake).off('end', wake).off('close', wake)
+      resolve()
+    }
+    stream.on('readable', wake).on('end', wake).on('close', wake)
+  })
+}

@@ -1,0 +1,98 @@
+// A libp2p stream as a stream of Node.js, so that HTTP clients and servers can use it like a socket.
+
+import { Duplex } from 'node:stream'
+import type { Libp2p } from 'libp2p'
+
+export type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
+
+export class ChannelStream extends Duplex {
+  readonly #stream: Libp2pStream
+  /** The peer has ended its side. Without this, the end of the data means that the connection broke. */
+  #isComplete = false
+  #isFull = false
+  #isResuming = false
+  #idleTimer: NodeJS.Timeout | undefined
+
+  constructor(stream: Libp2pStream) {
+    super()
+    this.#stream = stream
+    stream.addEventListener('message', ({ data }) => {
+      this.#idleTimer?.refresh()
+      this.#isFull = !this.push(data.subarray())
+      if (!this.#isResuming) this.#pauseIfFull()
+    })
+    stream.addEventListener('remoteCloseWrite', () => {
+      this.#isComplete = true
+    })
+    stream.addEventListener('end', () => {
+      if (this.#isComplete && stream.status !== 'aborted') this.push(null)
+    })
+    stream.addEventListener('close', ({ error }) => {
+      if (this.#isComplete && stream.status !== 'aborted') this.#resume()
+      else this.destroy(error ?? new Error('the connection to the peer was closed'))
+    })
+    // Readers and writers get errors from their own calls. An error without a listener would end the process.
+    this.on('error', () => {})
+  }
+
+  /** Emits `timeout` after `ms` without traffic, as a socket does. 0 turns that off. */
+  setTimeout(ms: number, onTimeout?: () => void): this {
+    clearTimeout(this.#idleTimer)
+    this.#idleTimer = ms > 0 ? setTimeout(() => this.emit('timeout'), ms).unref() : undefined
+    return onTimeout === undefined ? this : this.once('timeout', onTimeout)
+  }
+
+  override _read(): void {
+    this.#resume()
+  }
+
+  override _writev(chunks: { chunk: Uint8Array }[], done: (error?: Error) => void): void {
+    const stream = this.#stream
+    this.#idleTimer?.refresh()
+    try {
+      stream.send(chunks.length === 1 ? chunks[0]!.chunk : Buffer.concat(chunks.map(({ chunk }) => chunk)))
+    } catch (error) {
+      done(error as Error)
+      return
+    }
+    const finish = (): void => {
+      stream.removeEventListener('idle', finish)
+      stream.removeEventListener('close', finish)
+      // libp2p never sends data that is written while it reports `idle`.
+      process.nextTick(done, stream.status === 'open' ? undefined : new Error('the peer closed the stream'))
+    }
+    if (stream.writeBufferLength === 0) done()
+    else {
+      stream.addEventListener('idle', finish)
+      stream.addEventListener('close', finish)
+    }
+  }
+
+  override _final(done: (error?: Error) => void): void {
+    this.#stream.close().then(() => done(), done)
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    clearTimeout(this.#idleTimer)
+    this.#stream.abort(error ?? new Error('the stream is no longer needed'))
+    done(error)
+  }
+
+  /** libp2p delivers waiting data inside `resume`, and loses a `pause` that is called from there. */
+  #resume(): void {
+    if (this.#stream.readStatus !== 'paused') return
+    this.#isFull = false
+    this.#isResuming = true
+    try {
+      this.#stream.resume()
+    } catch (error) {
+      if (!this.#isComplete) this.destroy(error as Error)
+    }
+    this.#isResuming = false
+    this.#pauseIfFull()
+  }
+
+  #pauseIfFull(): void {
+    if (this.#isFull && this.#stream.readStatus === 'readable') this.#stream.pause()
+  }
+}

@@ -1,0 +1,179 @@
+// The encrypted, authenticated channel between edges: streams on their libp2p connections (Noise, Yamux).
+//
+// Noise proves the key of each side. An edge counts as one only if it also has a connection at its registered address:
+// a registry entry and gossip are the edge's own word, and a TCP connection is not. Every stream begins with a message
+// that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
+//
+// Whether a peer has the channel is negotiated inside Noise, so a third party cannot make an edge look older than it
+// is. See docs/decisions/0026-one-channel-between-edges.md.
+
+import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Libp2p } from 'libp2p'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { Address } from '../peer-address.ts'
+import type { PeerId } from '../peer-id.ts'
+import { faultIn, readMessage, writeMessage } from './channel-messages.ts'
+import { ChannelStream, type Libp2pStream } from './channel-stream.ts'
+
+/** The other side of a stream. */
+export interface Caller {
+  readonly peer: PeerId
+  /** The IP address from which the connection came. */
+  readonly address: string
+}
+
+export interface ChannelService {
+  /** Commands may use the service too. By default, only registered edges may. */
+  readonly isPublic?: boolean
+  /** Returns the function that takes over the stream, or throws a Fault to refuse it. */
+  accept(from: Caller, subject: string): (stream: ChannelStream) => void
+}
+
+export interface PeerChannelOptions {
+  /** The registered address of an edge; undefined for any other peer. */
+  readonly addressOf: (peer: PeerId) => Address | undefined
+  readonly onBug: (error: unknown) => void
+}
+
+/** The edge has proved its key and its address, and has said that it does not know the channel. */
+export class EarlierEdgeFault extends Fault {
+  constructor(host: string) {
+    super('net/unreachable', `${host} runs an earlier version, which has no encrypted channel`)
+  }
+}
+
+type Connection = Awaited<ReturnType<Libp2p['dial']>>
+
+const protocol = '/inxt/channel/1'
+/** Yamux allows 1,000 streams in each direction. Further streams get another connection. */
+const streamsMax = 900
+/** The limit for each connection of a peer that is no edge. */
+const publicStreamsMax = 16
+const openingBytesMax = 1024
+const openingMs = 5000
+/** A stream without traffic is closed after this time, unless its service sets another one. */
+const idleMs = 600_000
+
+export class PeerChannel {
+  readonly #options: PeerChannelOptions
+  readonly #services = new Map<string, ChannelService>()
+  readonly #dials = createSingleFlight<Connection>()
+  /** An edge that is upgraded starts again, and so gets a new connection. */
+  readonly #earlier = new WeakSet<Connection>()
+  readonly #broken = new WeakSet<Connection>()
+  #node: Libp2p | undefined
+
+  constructor(options: PeerChannelOptions) {
+    this.#options = options
+  }
+
+  /** Must be called before the node starts: a peer that finds the protocol missing takes this edge for an earlier one. */
+  async attach(node: Libp2p): Promise<void> {
+    this.#node = node
+    await node.handle(protocol, (stream, connection) => void this.#accept(stream, connection), {
+      maxInboundStreams: 2 * streamsMax,
+      maxOutboundStreams: 2 * streamsMax,
+    })
+  }
+
+  listen(name: string, service: ChannelService): void {
+    this.#services.set(name, service)
+  }
+
+  /** Opens a stream to a service of an edge. Faults: net/unreachable, and those with which the service refuses. */
+  connect(peer: PeerId, service: string, subject = '', timeoutMs = openingMs): Promise<ChannelStream> {
+    return this.#open(peer, utf8(`${service} ${subject}`), AbortSignal.timeout(timeoutMs))
+  }
+
+  async #open(peer: PeerId, opening: Uint8Array, signal: AbortSignal): Promise<ChannelStream> {
+    const connection = await this.#connectionTo(peer, signal)
+    const host = hostOf(connection)
+    if (this.#earlier.has(connection)) throw new EarlierEdgeFault(host)
+    let stream: ChannelStream | undefined
+    const abort = (): void => void stream?.destroy(signal.reason)
+    signal.addEventListener('abort', abort)
+    try {
+      stream = new ChannelStream(await connection.newStream(protocol, { signal }))
+      writeMessage(stream, 0, opening)
+      const reply = await readMessage(stream, 4 * openingBytesMax)
+      if (reply.isError) throw faultIn(reply, host)
+      return stream
+    } catch (cause) {
+      stream?.destroy()
+      if (isFault(cause)) throw cause
+      const { name } = cause as Error
+      if (name === 'ConnectionClosedError' && !signal.aborted) {
+        // The connection has just broken, and libp2p still lists it.
+        this.#broken.add(connection)
+        return this.#open(peer, opening, signal)
+      }
+      if (name !== 'UnsupportedProtocolError') throw unreachable(host, cause)
+      this.#earlier.add(connection)
+      throw new EarlierEdgeFault(host)
+    } finally {
+      signal.removeEventListener('abort', abort)
+    }
+  }
+
+  /** Resolves if `peer` is a registered edge whose key answers at its registered address. Fault net/unreachable. */
+  async verify(peer: PeerId): Promise<void> {
+    await this.#connectionTo(peer, AbortSignal.timeout(openingMs))
+  }
+
+  async #connectionTo(peer: PeerId, signal: AbortSignal): Promise<Connection> {
+    const node = this.#node!
+    const address = this.#options.addressOf(peer)
+    if (address === undefined)
+      throw new Fault('net/unreachable', `${peer.slice(-8)} is not a registered edge`)
+    const { host, port } = address
+    const isProved = (one: Connection): boolean => `${one.remotePeer}` === peer && hostOf(one) === host
+    const open = node
+      .getConnections(peerIdFromString(peer))
+      .filter(one => !this.#broken.has(one))
+      .find(one => isProved(one) && one.status === 'open' && one.streams.length < streamsMax)
+    if (open !== undefined) return open
+    try {
+      const target = multiaddr(`/ip4/${host}/tcp/${port}/p2p/${peer}`)
+      const dial = () => node.dial(target, { force: true, signal: AbortSignal.timeout(openingMs) })
+      const connection = await this.#dials.join(`${target}`, dial, signal)
+      if (isProved(connection)) return connection
+      throw new Error('the edge answered at another address')
+    } catch (cause) {
+      throw unreachable(host, cause)
+    }
+  }
+
+  async #accept(opened: Libp2pStream, connection: Connection): Promise<void> {
+    const stream = new ChannelStream(opened)
+    const from = { peer: `${connection.remotePeer}`, address: hostOf(connection) }
+    stream.setTimeout(openingMs, () => stream.destroy())
+    const isEdge = this.#options.addressOf(from.peer) !== undefined
+    const isAllowed = isEdge || connection.streams.length <= publicStreamsMax
+    const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))
+    if (!opening) return void stream.destroy()
+    try {
+      const [name = '', ...subject] = (fromUtf8(opening.payload) ?? '').split(' ')
+      const service = this.#services.get(name)
+      if (service === undefined) throw new Fault('net/unreachable', `this edge has no service "${name}"`)
+      if (!service.isPublic) await this.verify(from.peer)
+      const take = service.accept(from, subject.join(' '))
+      writeMessage(stream, 0, new Uint8Array())
+      take(stream.setTimeout(idleMs))
+    } catch (error) {
+      if (isFault(error)) writeMessage(stream, 0, error)
+      else this.#options.onBug(error)
+      stream.end().resume()
+    }
+  }
+}
+
+function hostOf({ remoteAddr }: Connection): string {
+  return remoteAddr.getComponents()[0]?.value ?? ''
+}
+
+function unreachable(host: string, cause: unknown): Fault {
+  return new Fault('net/unreachable', `${host}: ${(cause as Error).message}`, { cause })
+}

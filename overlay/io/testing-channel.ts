@@ -1,0 +1,44 @@
+// A test helper: edges on loopback that have the channel, or are of a version without it.
+
+import type { Address } from '../peer-address.ts'
+import type { PeerId } from '../peer-id.ts'
+import type { Identity } from './identity.ts'
+import { type Host, openHost } from './libp2p-host.ts'
+import { PeerChannel } from './peer-channel.ts'
+import { freshIdentity } from './testing-identity.ts'
+
+export interface TestEdge {
+  readonly peer: PeerId
+  readonly identity: Identity
+  readonly host: Host
+  readonly channel: PeerChannel
+}
+
+export class TestEdges implements AsyncDisposable {
+  /** The registry, which tests may falsify. */
+  readonly addresses = new Map<PeerId, Address>()
+  readonly #hosts: Host[] = []
+
+  async add({ isEarlier = false } = {}): Promise<TestEdge> {
+    const identity = await freshIdentity()
+    const channel = new PeerChannel({
+      addressOf: peer => this.addresses.get(peer),
+      onBug(error) {
+        throw error
+      },
+    })
+    const address = { host: `127.0.0.${this.#hosts.length + 2}`, port: 0 }
+    const host = await openHost({
+      identity,
+      ...address,
+      prepare: async node => (isEarlier ? undefined : channel.attach(node)),
+    })
+    this.#hosts.push(host)
+    this.addresses.set(identity.id, host.address)
+    return { peer: identity.id, identity, host, channel }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#hosts.map(host => host.close()))
+  }
+}
