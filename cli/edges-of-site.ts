@@ -3,6 +3,7 @@
 // Their keys come from the registry, and the admitted ones from the zone whose hash is on chain, so no edge can
 // make itself a recipient. Which of them are near, and in the countries of `_edges`, is known from the edges.
 
+import { isIPv4 } from 'node:net'
 import type { RegisteredEdge } from '../base/api/edge.ts'
 import { edgeApi } from '../base/api/edge.ts'
 import { isEdgeFailure } from '../base/api/response.ts'
@@ -13,7 +14,7 @@ import type { NetworkEdge } from '../client/network-profile.ts'
 import { listEdges } from '../client/registry-from-edges.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
-import { createEdgeAuthorization } from '../daemon/dns/edge-authorization.ts'
+import { admittedByZone } from '../daemon/dns/edge-authorization.ts'
 import { openValidated } from '../daemon/zones/zone-entry.ts'
 import {
   addressesFileName,
@@ -66,13 +67,8 @@ export function admissionOf(
     throw new Fault('config/invalid', `the zone of ${name} is not served: ${result.why}`)
   const zone = openValidated(result.zone, files, name)
   if (!result.zone.isSigned && canHaveAddresses(zone, zone.apex)) return undefined
-  const isNamed = createEdgeAuthorization(() => [zone])
-  return ({ addresses }) => {
-    const [address = '', ipv6 = ''] = [false, true].map(isV6 =>
-      addresses.find(one => one.includes(':') === isV6),
-    )
-    return isNamed(host, { address, ipv6 })
-  }
+  const isAdmitted = admittedByZone(zone, host)
+  return isAdmitted && (({ addresses }) => isAdmitted({ address: addresses.find(isIPv4) ?? '' }))
 }
 
 async function readZoneFiles(live: readonly NetworkEdge[], root: string): Promise<PublishedFiles> {

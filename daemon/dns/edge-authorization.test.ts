@@ -8,7 +8,12 @@ import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { createEdgeAuthorization, createKeyAuthorization, createPendingCheck } from './edge-authorization.ts'
+import {
+  createEdgeAuthorization,
+  createKeyAuthorization,
+  createPendingCheck,
+  createSiteAdmission,
+} from './edge-authorization.ts'
 
 const one = { address: '192.0.2.1', ipv6: '' }
 const two = { address: '192.0.2.2', ipv6: '2001:db8::2' }
@@ -25,28 +30,47 @@ function siteZone(domain: string): Zone {
   return createDomainZone({ domain, site: 'shop', names, hosts: [], ttlS: 60, ttls: defaultTtls })
 }
 
+/** Admits only 192.0.2.1, and always returns it. */
+function presignedZone(domain: string): Zone {
+  const data = [{ kind: 'address', bytes: Uint8Array.of(192, 0, 2, 1) } as const]
+  return withPresignedAddresses(zoneOf(domain, '@ 60 A 192.0.2.1\n@ 60 AAAA 2001:db8::2'), {
+    site: 'shop',
+    owners: [parseName(domain)],
+    sets: {
+      choose: (name, type) => (type === types.A ? { name, type, ttlS: 60, data, signatures: [] } : undefined),
+    },
+  })
+}
+
+test('values and secrets stay with the edges that the zone admits, and with none while that is unknown', () => {
+  type State = { zone?: Zone; isPending?: boolean; isExpired?: boolean }
+  const rows: [what: string, state: State, admitted: (typeof one)[]][] = [
+    ['no zone', {}, [one, two]],
+    ['presigned addresses', { zone: presignedZone('shop.inxt') }, [one]],
+    ['listed addresses', { zone: zoneOf('shop.inxt', '@ 60 A 192.0.2.2') }, [two]],
+    ['only an IPv6 address', { zone: zoneOf('shop.inxt', '@ 60 AAAA 2001:db8::2') }, []],
+    ['a custom domain with presigned addresses', { zone: presignedZone('shop.example') }, [one]],
+    ['a custom domain at another server', { zone: zoneOf('shop.example', '@ 60 A 203.0.113.1') }, [one, two]],
+    ['a zone that is not served yet', { isPending: true }, []],
+    ['an expired name, which has lost its zone', { isExpired: true }, []],
+  ]
+  for (const [what, { zone, isPending = false, isExpired }, admitted] of rows) {
+    const zones = { zoneOf: () => zone, isPending: () => isPending }
+    const admit = createSiteAdmission({ suffix: 'inxt', isRegistered: () => !isExpired, zones })
+    assert.deepEqual(admit('shop', [one, two]), admitted, what)
+  }
+})
+
 test('allows every edge if the owner left it open, otherwise listed and presigned addresses', () => {
   const listed = zoneOf(
     'own.example',
     '@ 60 A 192.0.2.2\nwww 60 CNAME own.example.\n*.w 60 A 192.0.2.1\nfar 60 CNAME else.test.\nmx 60 TXT x',
   )
-  const unsignedZone = zoneOf('signed.example', '@ 60 A 192.0.2.1\n@ 60 AAAA 2001:db8::2')
-  const apex = parseName('signed.example')
-  const presigned = withPresignedAddresses(unsignedZone, {
-    site: 'shop',
-    owners: [apex],
-    sets: {
-      // Admits only 192.0.2.1 and always returns it.
-      choose(name, type) {
-        const data = [{ kind: 'address', bytes: Uint8Array.of(192, 0, 2, 1) } as const]
-        return type === types.A ? { name, type, ttlS: 60, data, signatures: [] } : undefined
-      },
-    },
-  })
+  const presigned = presignedZone('signed.example')
   const isAllowed = createEdgeAuthorization(() => [siteZone('open.example'), listed, presigned])
   const rows: [host: string, edge: typeof one, allowed: boolean][] = [
     ['open.example', one, true],
-    ['www.open.example', six, true],
+    ['www.open.example', two, true],
     ['x.open.example', one, false],
     ['own.example', one, false],
     ['own.example', two, true],
@@ -58,9 +82,8 @@ test('allows every edge if the owner left it open, otherwise listed and presigne
     ['mx.own.example', one, false],
     ['none.own.example', one, false],
     ['signed.example', one, true],
-    // The AAAA records in the file are used, because no IPv6 addresses are presigned.
-    ['signed.example', { ...two, ipv6: '' }, false],
-    ['signed.example', two, true],
+    // The zone has the IPv6 address of this edge, but any edge can claim that address.
+    ['signed.example', two, false],
     ['signed.example', six, false],
     ['elsewhere.test', one, false],
     ['..', one, false],
@@ -90,7 +113,7 @@ test("an owner's unsigned zone with the site's addresses allows every edge", () 
   assert.equal(isAllowed('mail.mixed.example', one), false)
 })
 
-test('a TLS key goes only to edges that DNS allowed name, and to none while the zone of the owner is pending', () => {
+test('a TLS key goes only to edges that DNS may name, and to none while the zone of the owner is pending', () => {
   const isAllowed = createEdgeAuthorization(() => [siteZone('open.example')])
   const edges = [
     { ...one, peer: 'one' },

@@ -1,21 +1,21 @@
-// Whether this edge's DNS answers may name a given edge for a host. Only such an edge needs the host's TLS key.
+// Decides which edges the owner of a site admits. Only they get its TLS keys, values and secrets.
 //
-// The check uses the zones that answer queries, so the two cannot differ: addresses that the owner presigned or
-// listed, or every live edge if the owner left the choice open.
+// The check uses the zones that answer queries: addresses that the owner presigned or listed, or every edge if the
+// owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the edge's key
+// answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
 
 import { isFault } from '../../base/fault.ts'
-import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { parseIpv4 } from '../../base/ip-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { foldCase, type Name, parentOf, parseName, rootName } from '../../resolver/wire/name.ts'
+import { foldCase, type Name, nameText, parentOf, parseName, rootName } from '../../resolver/wire/name.ts'
 import { dataOctets, type RecordData } from '../../resolver/wire/rdata.ts'
 import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
 import type { Zone, ZoneNode } from '../../resolver/zone/zone.ts'
 
-/** Addresses as text; empty if there is none. */
 export interface EdgeAddress {
+  /** The IPv4 address as text; empty if there is none. */
   readonly address: string
-  readonly ipv6: string
 }
 
 /** Maximum number of aliases within our zones, for example from `www` to the apex. */
@@ -45,7 +45,7 @@ export function createEdgeAuthorization(
       if (apex === rootName) return undefined
     }
   }
-  return (host, { address, ipv6 }) => {
+  return (host, { address }) => {
     const name = nameOf(host)
     let node = nodeOf(name)
     if (isOpen(host) && !byApex.has(name)) return true
@@ -55,10 +55,7 @@ export function createEdgeAuthorization(
       if (target?.kind !== 'host') break
       node = nodeOf(foldCase(target.host))
     }
-    return (
-      node !== undefined &&
-      (hasAddress(node, types.A, parseIpv4(address)) || hasAddress(node, types.AAAA, parseIpv6(ipv6)))
-    )
+    return node !== undefined && hasAddress(node, parseIpv4(address))
   }
 }
 
@@ -71,6 +68,38 @@ export function createKeyAuthorization<Peer extends string>(
   isPending: (host: string) => boolean,
 ): (host: string, peer: Peer) => boolean {
   return (host, peer) => !isPending(host) && edgesOf(host).some(edge => edge.peer === peer)
+}
+
+/**
+ * The edges that the owner's zone admits to the values and secrets of a site; undefined if it admits all. A zone for a
+ * custom domain limits them only by presigned addresses, because its own A records may name any other server.
+ */
+export function admittedByZone(zone: Zone, siteHost: string): ((edge: EdgeAddress) => boolean) | undefined {
+  const isNamed = createEdgeAuthorization(() => [zone])
+  if (zone.apex === nameOf(siteHost)) return edge => isNamed(siteHost, edge)
+  const apex = nameText(zone.apex)
+  const hosts = [apex, `www.${apex}`].filter(host => {
+    const set = zone.node(nameOf(host), zone.apex)?.rrset(types.A)
+    return set !== undefined && 'signed' in set && set.signed !== undefined
+  })
+  return hosts.length === 0 ? undefined : edge => hosts.some(host => isNamed(host, edge))
+}
+
+export interface SiteAdmissionSources {
+  readonly suffix: string
+  /** Whether the name has an owner now. */
+  readonly isRegistered: (label: string) => boolean
+  readonly zones: { isPending(label: string): boolean; zoneOf(label: string): Zone | undefined }
+}
+
+/** Filters the edges that a site admits. While its name has expired or its zone is not served, it admits none. */
+export function createSiteAdmission({ suffix, isRegistered, zones }: SiteAdmissionSources) {
+  return <Edge extends EdgeAddress>(label: string, edges: readonly Edge[]): readonly Edge[] => {
+    if (!isRegistered(label) || zones.isPending(label)) return []
+    const zone = zones.zoneOf(label)
+    const isAdmitted = zone && admittedByZone(zone, `${label}.${suffix}`)
+    return isAdmitted === undefined ? edges : edges.filter(isAdmitted)
+  }
 }
 
 /** The label of a site, for a host directly below the suffix. */
@@ -91,8 +120,8 @@ export function createPendingCheck(
   }
 }
 
-function hasAddress(node: ZoneNode, type: number, bytes: Uint8Array | undefined): boolean {
-  const set = bytes === undefined ? undefined : node.rrset(type)
+function hasAddress(node: ZoneNode, bytes: Uint8Array | undefined): boolean {
+  const set = bytes === undefined ? undefined : node.rrset(types.A)
   if (set === undefined || ('kind' in set && set.kind === 'unavailable')) return false
   const wanted: RecordData = { kind: 'address', bytes: bytes! }
   const has = (data: readonly RecordData[] = []): boolean =>
@@ -101,7 +130,7 @@ function hasAddress(node: ZoneNode, type: number, bytes: Uint8Array | undefined)
   return set.signed === undefined || has(set.signed([wanted])?.data)
 }
 
-/** The root name, which has no zone here, for invalid text. */
+/** Returns the root name for invalid text. No zone here has that name. */
 function nameOf(host: string): Name {
   try {
     return foldCase(parseName(host))

@@ -147,6 +147,11 @@ export class OwnerZones {
     return this.#entries.get(label)?.served === undefined && this.#options.claimOf(label) !== undefined
   }
 
+  /** The version that is in use for `label`, even while its domain is not delegated. */
+  zoneOf(label: string): Zone | undefined {
+    return this.#entries.get(label)?.served?.zone
+  }
+
   /** Checks all zones again, because time passed or the result of `serves` changed. */
   reconcile(): void {
     this.#checkClock()
