@@ -128,6 +128,7 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
     },
     countryOf,
     scoreOf: peer => reputation.of(peer).score,
+    draws: reputation.draws,
     reportWrongData: peer => reputation.observe(peer, 'wrong-data'),
     sign: overlay.sign,
     verify(peer, bytes, signature) {

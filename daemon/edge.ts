@@ -48,6 +48,7 @@ import { openPayments } from './payments/payments.ts'
 import { observePorts } from './reachability/io/check-other-edges.ts'
 import { createBlockSigner, type SignBlock } from './reputation/block-signer.ts'
 import { createEvidenceFolder } from './reputation/io/evidence-folder.ts'
+import { followDraws } from './reputation/read-draw.ts'
 import { openReputation } from './reputation/reputation.ts'
 import { startAudits } from './reputation/schedule-audits.ts'
 import { openAdmission } from './selection/admitted-edges.ts'
@@ -142,9 +143,9 @@ async function joinNetwork(context: ServiceContext) {
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const proofs = createProofs(context, chain, await openHeaders(context, chain))
-  const overlay = await openOverlay(context, () => events.emit('network'), proofs)
+  const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   const network = createNetwork(events, chain.follower, overlay)
-  const reputation = openReputation(context, network)
+  const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
   await awaitNames(context, chain)
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))

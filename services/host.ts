@@ -14,6 +14,7 @@ import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts
 import type { Origin } from '../edge/proxy/origin-messages.ts'
 import type { CallerCheck } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
+import type { Draw } from '../overlay/daily-draw.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
@@ -129,6 +130,8 @@ export interface Peers {
   countryOf(peer: PeerId): string | undefined
   /** Returns the reputation, from 0 to 1. */
   scoreOf(peer: PeerId): number
+  /** Returns the daily draw, followed by the one before if it is known. */
+  draws(): readonly Draw[]
   /** Lowers the reputation of an edge that sent a wrong response. */
   reportWrongData(peer: PeerId): void
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */

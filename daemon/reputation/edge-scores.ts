@@ -1,12 +1,13 @@
-// What follows from the reports of all edges: scores, and which edges are excluded.
+// Computes scores and exclusions from the reports of all edges.
 
 import { realClock } from '../../base/io/clock.ts'
+import { type Draw, drawOrder } from '../../overlay/daily-draw.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { AuditRounds } from '../../overlay/reputation/audit-rounds.ts'
 import { type CombinedReport, combineReports, type Report } from '../../overlay/reputation/combine-reports.ts'
 import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 
-/** The edges that have been registered longest are vetted, beside this edge itself. */
+/** This share of the edges is vetted by the daily draw, in addition to this edge. */
 const vettedShare = 0.01
 const vettedMin = 3
 /** The score of an edge that nobody knows. */
@@ -16,13 +17,18 @@ const unknown: CombinedReport = { score: neutralScore, wrongReports: 0, unanswer
 export interface Assessment {
   update(edges: readonly PeerId[], reports: readonly Report[], now: number): void
   reportOf(edge: PeerId): CombinedReport
-  /** By its own evidence or that of others. */
+  /** Whether the evidence of this edge or the audits of others exclude `edge`. */
   isExcluded(edge: PeerId): boolean
   excluded(): ReadonlySet<PeerId>
   updatedAt(): number
 }
 
-export function createAssessment(self: PeerId, evidence: LocalEvidence, rounds: AuditRounds): Assessment {
+export function createAssessment(
+  self: PeerId,
+  evidence: LocalEvidence,
+  rounds: AuditRounds,
+  draw: () => Draw,
+): Assessment {
   let combined: ReadonlyMap<PeerId, CombinedReport> = new Map()
   let excluded: ReadonlySet<PeerId> = new Set()
   let updatedAt = 0
@@ -31,9 +37,10 @@ export function createAssessment(self: PeerId, evidence: LocalEvidence, rounds: 
   return {
     update(edges, reports, now) {
       rounds.update(reports, now)
-      const vetted = edges.filter(edge => !evidence.hasSentWrongData(edge, now))
+      const honest = edges.filter(edge => !evidence.hasSentWrongData(edge, now))
       const count = Math.max(vettedMin, Math.round(vettedShare * edges.length))
-      combined = combineReports(edges, [self, ...vetted.slice(0, count)], reports)
+      const vetted = drawOrder(draw(), 'vetted', honest, count).slice(0, count)
+      combined = combineReports(edges, [self, ...vetted], reports)
       excluded = new Set(edges.filter(edge => rounds.isExcluded(edge, edges)))
       updatedAt = now
     },

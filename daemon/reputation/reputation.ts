@@ -16,12 +16,13 @@ import type { Network } from '../live-network.ts'
 import { type Assessment, createAssessment } from './edge-scores.ts'
 import { createPublication } from './publish-audit-results.ts'
 import { createReports, type Reports } from './publish-reports.ts'
+import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
 
 export interface EdgeReputation {
   /** 0 to 1; 0.6 for an edge that nobody knows. */
   readonly score: number
-  /** Left out of DNS answers and of the providers of content. */
+  /** An excluded edge is left out of DNS answers and is not asked for content. */
   readonly excluded: boolean
   /**
    * What this edge experienced, and how many other edges report wrong data or missing answers. `at` is a time in
@@ -31,13 +32,14 @@ export interface EdgeReputation {
 }
 
 export interface Reputation {
-  /** Cheap: reads the last result. */
+  /** Returns the last computed result, so it is cheap. */
   of(edge: PeerId): EdgeReputation
   /** Adds the result of a request to another edge. */
   observe(edge: PeerId, kind: EvidenceKind): void
   /** A stream of this edge did not match the request, which proves nothing: the edge is audited. */
   suspect(edge: PeerId): void
   readonly reports: Reports
+  readonly draws: Draws
   /**
    * Edges that this one must audit now and has no proof against: suspects, and edges that others accuse of wrong data,
    * if this edge is one of their auditors.
@@ -47,7 +49,7 @@ export interface Reputation {
   acquit(edge: PeerId): void
 }
 
-/** By the result of a request for a block. */
+/** Maps the result of a request for a block to evidence. */
 export const evidenceOf = {
   delivered: 'verified-data',
   missing: 'refused',
@@ -56,17 +58,23 @@ export const evidenceOf = {
 } as const
 
 const updateMs = 4000
-/** While results of audits are awaited. */
+/** Reports are read more often while results of audits are awaited. */
 const auditUpdateMs = 1000
-export function openReputation({ log, meter, stack }: EdgeContext, network: Network): Reputation {
+
+export function openReputation(
+  { log, meter, stack }: EdgeContext,
+  network: Network,
+  draws: Draws,
+): Reputation {
   const { peer: self, records } = network.overlay
   const evidence = new LocalEvidence()
   const reports = createReports(records)
   const suspects = new Set<PeerId>()
   const readReports = createReportReader(records)
-  const rounds = new AuditRounds()
+  const draw = () => draws()[0]
+  const rounds = new AuditRounds(draw)
   const results = createOwnResults(self, rounds, realRandom)
-  const assessment = createAssessment(self, evidence, rounds)
+  const assessment = createAssessment(self, evidence, rounds, draw)
   const publication = createPublication(self, evidence, results, reports)
   const peersNow = (): PeerId[] => network.members().map(({ peer }) => peer)
   const applyExclusions = (): void => network.exclude('reputation', assessment.excluded())
@@ -106,11 +114,12 @@ export function openReputation({ log, meter, stack }: EdgeContext, network: Netw
     },
     suspect: edge => void suspects.add(edge),
     reports,
+    draws,
     accused() {
       const now = realClock.now()
       const edges = peersNow()
       const isDue = (edge: PeerId): boolean =>
-        rounds.isOpen(edge, now) && !results.has(edge) && auditorsOf(edge, edges).includes(self)
+        rounds.isOpen(edge, now) && !results.has(edge) && auditorsOf(edge, edges, draw()).includes(self)
       return edges.filter(
         edge => edge !== self && !evidence.hasSentWrongData(edge, now) && (suspects.has(edge) || isDue(edge)),
       )

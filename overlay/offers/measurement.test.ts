@@ -12,7 +12,7 @@ import {
 
 test('every edge is measured by others, who change each day', () => {
   const edges = Array.from({ length: 40 }, (_, i) => `edge-${i}`)
-  const days = [1, 2].map(day => measuringOrder(edges, day))
+  const days = [1, 2].map(day => measuringOrder(edges, { seed: `${day}`, entrants: new Set(edges) }))
   for (const order of days)
     for (const edge of edges) {
       assert.equal(measuredBy(edge, order).length, 8)

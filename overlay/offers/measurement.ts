@@ -2,13 +2,13 @@
 //
 //   version = 1 (1) | JSON with the fields of `Measurement` in their order
 //
-// Every edge measures the next ones in an order that changes each day. So a machine cannot choose who measures it, and
+// Every edge measures the next ones in the order of the daily draw. So a machine cannot choose who measures it, and
 // each one costs its neighbours the same in networks of every size.
 
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { type Draw, drawOrder } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { shortId } from './offer.ts'
 
@@ -44,8 +44,8 @@ export function decodeMeasurement(bytes: Uint8Array): Measurement {
   throw new Fault('bytes/malformed', 'the measurement of a machine is malformed')
 }
 
-export function measuringOrder(edges: readonly PeerId[], day: number): readonly PeerId[] {
-  return rendezvous(`measure/${day}`, edges, edges.length)
+export function measuringOrder(edges: readonly PeerId[], draw: Draw): readonly PeerId[] {
+  return drawOrder(draw, 'measure', edges, 2 * measuredPerEdge)
 }
 
 /** The machines that `edge` measures. */

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { noDraw } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { auditBytes } from '../records/value-formats.ts'
 import { type AuditReport, AuditRounds, auditorsOf, commitMs, commitmentOf, roundMs } from './audit-rounds.ts'
 
 const edges = Array.from({ length: 20 }, (_, i) => `peer-${i}` as PeerId)
 const about = edges[0]!
-const auditors = auditorsOf(about, edges)
+const auditors = auditorsOf(about, edges, noDraw)
 const others = edges.filter(edge => edge !== about && !auditors.includes(edge))
 const nonceOf = (publisher: PeerId): Uint8Array => new Uint8Array(auditBytes).fill(edges.indexOf(publisher))
 
@@ -20,7 +21,7 @@ const revealed = (publisher: PeerId, isWrong = true): AuditReport => {
 
 /** Whether the edge is excluded after these reports were read one after the other. */
 function isExcludedAfter(...readings: (readonly [at: number, reports: readonly AuditReport[]])[]): boolean {
-  const rounds = new AuditRounds()
+  const rounds = new AuditRounds(() => noDraw)
   for (const [at, reports] of readings) rounds.update(reports, at)
   return rounds.isExcluded(about, edges)
 }
@@ -75,7 +76,7 @@ test('an edge is excluded by most of its auditors, if their results were committ
 })
 
 test('a result may be shown when every auditor has committed one, or nobody can any more', () => {
-  const rounds = new AuditRounds()
+  const rounds = new AuditRounds(() => noDraw)
   rounds.update([committed(auditors[0]!)], 0)
   assert.ok(rounds.isOpen(about, commitMs - 1))
   assert.ok(!rounds.mayReveal(about, edges, commitMs))

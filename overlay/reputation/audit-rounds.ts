@@ -9,7 +9,7 @@
 
 import { hash } from 'node:crypto'
 import { toHex } from '../../base/bytes.ts'
-import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { type Draw, drawOrder } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { type AuditResult, auditBytes, type PeerReport } from '../records/value-formats.ts'
 
@@ -26,10 +26,11 @@ export interface AuditReport extends Pick<PeerReport, 'audit'> {
   readonly about: PeerId
 }
 
-/** The edges that check an accusation against `peer`. */
-export function auditorsOf(peer: PeerId, edges: readonly PeerId[]): readonly PeerId[] {
+/** The edges that check an accusation against `peer`. The key of an edge that is newer than the draw has no effect. */
+export function auditorsOf(peer: PeerId, edges: readonly PeerId[], draw: Draw): readonly PeerId[] {
   const others = edges.filter(edge => edge !== peer)
-  return rendezvous(`audit/${peer}`, others, auditorsMax)
+  const purpose = `audit/${draw.entrants.has(peer) ? peer : 'new'}`
+  return drawOrder(draw, purpose, others, auditorsMax).slice(0, auditorsMax)
 }
 
 /** Hides a result until its nonce is known. */
@@ -52,6 +53,11 @@ interface Round {
 
 export class AuditRounds {
   readonly #rounds = new Map<PeerId, Round>()
+  readonly #draw: () => Draw
+
+  constructor(draw: () => Draw) {
+    this.#draw = draw
+  }
 
   /** Reads the latest report of each edge about each other. */
   update(reports: readonly AuditReport[], now: number): void {
@@ -105,14 +111,14 @@ export class AuditRounds {
     if (round === undefined) return false
     const hasAnswered = (auditor: PeerId): boolean =>
       round.commitments.has(auditor) || round.results.has(auditor)
-    return now - round.openedAt >= revealMs || auditorsOf(peer, edges).every(hasAnswered)
+    return now - round.openedAt >= revealMs || auditorsOf(peer, edges, this.#draw()).every(hasAnswered)
   }
 
   /** A peer is excluded if most of its auditors received wrong data. */
   isExcluded(peer: PeerId, edges: readonly PeerId[]): boolean {
     const results = this.#rounds.get(peer)?.results
     if (results === undefined || results.size === 0) return false
-    const auditors = auditorsOf(peer, edges)
+    const auditors = auditorsOf(peer, edges, this.#draw())
     const agreeing = auditors.filter(auditor => results.get(auditor) === 'wrong').length
     return agreeing > auditors.length / 2
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
+import { noDraw } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { type AuditReport, AuditRounds, commitmentOf, roundMs } from './audit-rounds.ts'
 import { createOwnResults } from './own-audit-results.ts'
@@ -9,7 +10,7 @@ const [self, about, other] = ['self', 'about', 'other'] as [PeerId, PeerId, Peer
 const edges = [self, about, other]
 
 function open() {
-  const rounds = new AuditRounds()
+  const rounds = new AuditRounds(() => noDraw)
   const results = createOwnResults(self, rounds, seededRandom(1))
   /** What this edge publishes after it has read its own report and those of others. */
   const published = (wrong: number, now: number, others: readonly AuditReport[] = []) => {

@@ -18,6 +18,7 @@ import {
   summaryOf,
 } from '../../overlay/offers/measurement.ts'
 import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
+import type { Draw } from '../../overlay/daily-draw.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
 
@@ -98,16 +99,17 @@ export function startMeasuring(host: Host): (machine: PeerId) => Promise<Measure
   return createReader(host, orderOf)
 }
 
-/** Edges in the order of today, or of some days ago. */
-function createOrder({ peers, date }: Host): (daysAgo: number) => readonly PeerId[] {
-  const orders = new LRUCache<number, readonly PeerId[]>({ max: 2, ttl: orderMs })
+/** Orders the edges by the draw of today, or by an earlier one. */
+function createOrder({ peers }: Host): (daysAgo: number) => readonly PeerId[] {
+  const orders = new LRUCache<Draw, readonly PeerId[]>({ max: 2, ttl: orderMs })
   return daysAgo => {
-    const day = Math.floor(date() / dayMs) - daysAgo
-    const known = orders.get(day)
+    const draw = peers.draws()[daysAgo]
+    if (draw === undefined) return []
+    const known = orders.get(draw)
     if (known !== undefined) return known
     const ids = peers.members().map(({ peer }) => peer)
-    const order = measuringOrder(ids, day)
-    orders.set(day, order)
+    const order = measuringOrder(ids, draw)
+    orders.set(draw, order)
     return order
   }
 }

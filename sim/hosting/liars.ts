@@ -31,7 +31,7 @@ export function simulateLiars(options: {
     return { peer: `${i}`, bytesPerS, isLiar: random.next() < liars }
   })
   const byPeer = new Map(machines.map(machine => [machine.peer, machine]))
-  const order = measuringOrder([...byPeer.keys()], 1)
+  const order = measuringOrder([...byPeer.keys()], { seed: '1', entrants: new Set(byPeer.keys()) })
   const judged = machines.map(machine => {
     const declared = machine.bytesPerS * (machine.isLiar ? exaggeration : 1)
     const measurements = measurersOf(machine.peer, order).map(peer => {

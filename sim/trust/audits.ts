@@ -5,6 +5,7 @@
 // and shows its result at once, so that others can copy it.
 
 import { integerBelow, type Random, seededRandom, shuffle } from '../../base/random.ts'
+import { noDraw } from '../../overlay/daily-draw.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { type AuditResult, auditBytes, encodeReport } from '../../overlay/records/value-formats.ts'
 import {
@@ -18,7 +19,7 @@ import { createOwnResults, type OwnResults } from '../../overlay/reputation/own-
 const edgeCount = 20
 const edges = Array.from({ length: edgeCount }, (_, i) => `edge-${i}` as PeerId)
 const target = edges[0]!
-const auditors = auditorsOf(target, edges)
+const auditors = auditorsOf(target, edges, noDraw)
 const stepMs = 500
 const readMs = 4000
 const auditReadMs = 1000
@@ -108,7 +109,7 @@ export function simulateAudit(
 }
 
 function createEdge(id: PeerId, isLazy: boolean, random: Random): Edge {
-  const rounds = new AuditRounds()
+  const rounds = new AuditRounds(() => noDraw)
   const results = createOwnResults(id, rounds, random)
   return {
     id,
