@@ -14,7 +14,12 @@ import type { Host, HostedSites, Peers } from '../services/host.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
-import { createEdgeAuthorization, labelBelow } from './dns/edge-authorization.ts'
+import {
+  admittedByZone,
+  createSiteAdmission,
+  labelBelow,
+  type SiteAdmissionSources,
+} from './dns/edge-authorization.ts'
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import { createClientLimits } from './http/api-rate-limits.ts'
@@ -38,8 +43,7 @@ export interface HostParts {
   readonly labelOf: (host: string) => string | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
-  /** Whether the owner's zone for a host is not served yet. */
-  readonly isPending: (host: string) => boolean
+  readonly ownerZones: SiteAdmissionSources['zones']
   readonly admittedTo: AdmittedTo
   readonly countryOf: Peers['countryOf']
 }
@@ -67,9 +71,9 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
 
 function createSites(suffix: string, parts: HostParts): HostedSites {
   const { events, network, content, payments, zones } = parts
-  const isNamedInDns = createEdgeAuthorization(zones, () => true)
-  const edgesOf = (label: string) =>
-    network.liveEdges().filter(edge => isNamedInDns(`${label}.${suffix}`, edge))
+  const isRegistered = (label: string): boolean => network.name(label) !== undefined
+  const admit = createSiteAdmission({ suffix, isRegistered, zones: parts.ownerZones })
+  const edgesOf = (label: string) => admit(label, network.liveEdges())
   return {
     ownerOf: label => network.name(label)?.owner,
     publishersOf(label) {
@@ -87,7 +91,6 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     },
     edgesOf,
     trustedEdgesOf(label) {
-      if (parts.isPending(`${label}.${suffix}`)) return []
       const admitted = parts.admittedTo(label)
       return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
     },
@@ -96,13 +99,11 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     onChange: action => void events.on('chain', ({ labels }) => action(labels)),
     onZoneReplaced(action) {
       events.on('zone', (label, before) => {
-        const formerZones = before === undefined ? [] : [before]
-        const wasNamed = createEdgeAuthorization(
-          () => formerZones,
-          () => true,
+        const wasAdmitted = before && admittedByZone(before, `${label}.${suffix}`)
+        action(
+          label,
+          network.liveEdges().filter(edge => wasAdmitted?.(edge) ?? true),
         )
-        const formerEdges = network.liveEdges().filter(edge => wasNamed(`${label}.${suffix}`, edge))
-        action(label, formerEdges)
       })
     },
     zonesVersion: zones,
@@ -129,7 +130,7 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
     countryOf,
     scoreOf: peer => reputation.of(peer).score,
     draws: reputation.draws,
-    reportWrongData: peer => reputation.observe(peer, 'wrong-data'),
+    channel: overlay.channel,
     sign: overlay.sign,
     verify(peer, bytes, signature) {
       try {

@@ -15,6 +15,7 @@ import type { Origin } from '../edge/proxy/origin-messages.ts'
 import type { CallerCheck } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
 import type { Draw } from '../overlay/daily-draw.ts'
+import type { PeerChannel } from '../overlay/io/peer-channel.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
@@ -89,9 +90,9 @@ export interface HostedSites {
   labelOf(host: string): string | undefined
   /** Whether the owner of a name owes this edge too much. */
   isUnpaid(label: string): boolean
-  /** Returns the live edges that DNS may name for a site. */
+  /** Returns the live edges that the owner's zone admits. There are none while that zone or the owner is unknown. */
   edgesOf(label: string): readonly Peer[]
-  /** Returns the edges that may hold the secrets of a site. There are none until the owner's zone is known. */
+  /** Returns the edges that may hold the secrets of a site: those of `edgesOf` that also meet its `_edges` file. */
   trustedEdgesOf(label: string): readonly Peer[]
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
@@ -132,8 +133,8 @@ export interface Peers {
   scoreOf(peer: PeerId): number
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
-  /** Lowers the reputation of an edge that sent a wrong response. */
-  reportWrongData(peer: PeerId): void
+  /** The encrypted, authenticated channel for everything that edges send to each other. */
+  readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'>
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
   readonly sign: Sign
   /** Returns false also for a malformed peer id. It does not check that the peer is a member. */

@@ -3,6 +3,7 @@
 import { fromHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { type Draw, noDraw } from '../../overlay/daily-draw.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
@@ -10,7 +11,6 @@ import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import { type Chain, createEndpointQuorum } from '../../registry-contract/sync/endpoint-quorum.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { startInterval } from '../io/interval.ts'
 
 /** The present draw, followed by the one before if this edge knows it. */
 export type Draws = () => readonly [Draw, ...Draw[]]

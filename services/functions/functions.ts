@@ -3,11 +3,13 @@
 import { LRUCache } from 'lru-cache'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
 import type { Cache } from '../cache/cache.ts'
 import { answerMs } from '../cache/io/value-exchange.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
+import { acceptVisits, wayTo } from './io/forwarded-visits.ts'
 import { withResultCheck } from './io/repeat-at-other-edge.ts'
 import { runFunctions } from './io/run-functions.ts'
 import { followPublications } from './published-schedules.ts'
@@ -26,7 +28,8 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
   const othersOf = (label: string): readonly Peer[] =>
     sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
   const others = createOtherEdges({
-    edgesOf: label => peers.nearest(othersOf(label), edgesMax),
+    edgesOf: (label, request) =>
+      peers.nearest(othersOf(label), edgesMax).map(edge => wayTo(peers.channel, edge, request, answerMs)),
     now: date,
     connectMs: answerMs,
     headMs: settings['functions.answerMs'],
@@ -53,12 +56,22 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
     use: usage => host.usage.add({ service: 'functions', ...usage }),
     onLog: (label, line) => sites.logs.add(label, { at: date(), ...line }),
   })
+  let ingress: Handler | undefined
+  const pipeline = () => ingress
+  acceptVisits({
+    channel: peers.channel,
+    sites,
+    pipeline,
+    onBug: err => log.error({ err }, 'a forwarded request failed because of a bug'),
+  })
+  const checked = withResultCheck(host, functions, {
+    edgesOf: othersOf,
+    sentBy: label => sent.get(label) ?? 0,
+    pipeline,
+    requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, request, answerMs), request),
+  })
   return {
-    functions: withResultCheck(host, functions, {
-      edgesOf: othersOf,
-      sentBy: label => sent.get(label) ?? 0,
-      onWrong: ({ peer }) => peers.reportWrongData(peer),
-    }),
+    functions: { ...checked, connect: handler => checked.connect((ingress = handler)) },
     routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
   }
 }

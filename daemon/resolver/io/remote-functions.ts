@@ -96,5 +96,5 @@ function encryptedTo({ address, httpPort, httpsPort }: MeasuredEdge, host: strin
       socket.once('timeout', () => socket.destroy(new Error('no connection in time')))
       socket.once('error', reject)
     })
-  return { address, httpPort, connect: open }
+  return { address, httpPort, connect: open, pool: `${host} ${address}` }
 }

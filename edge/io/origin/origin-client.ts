@@ -29,7 +29,7 @@ export interface OriginOptions {
   /** A Unix socket where the origin listens, whatever `url` says. */
   readonly socketPath?: string
   /** Opens each connection, whatever `url` says. */
-  readonly connect?: () => Promise<Socket>
+  readonly connect?: () => Promise<Duplex>
 }
 
 /**
@@ -67,7 +67,7 @@ export function createOrigin(options: OriginOptions): Origin & { close(): Promis
             }
           : (_, done) =>
               void connect().then(
-                socket => done(null, socket),
+                socket => done(null, socket as Socket),
                 error => done(error, null),
               ),
     })

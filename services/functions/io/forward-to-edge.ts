@@ -12,27 +12,34 @@ import { type Field, fieldValue, withChanges } from '../../../edge/semantics/mes
 export interface OtherEdge {
   readonly address: string
   readonly httpPort: number
-  /** Opens connections, if not to that port. */
+  /** Opens the connections. By default, they go to `httpPort`. */
   readonly connect?: OriginOptions['connect']
+  /** Requests with the same pool share connections. By default, each edge has one pool. */
+  readonly pool?: string
 }
 
 export interface OtherEdgesOptions extends Omit<OriginOptions, 'url'> {
-  /** The other edges of a site, nearest first. */
-  readonly edgesOf: (site: string) => readonly OtherEdge[]
+  /** Returns the other edges of a site, nearest first. */
+  readonly edgesOf: (site: string, request: OriginRequest) => readonly OtherEdge[]
   readonly now: () => number
 }
 
-/** In requests: from another edge. In responses: the edge runs no functions. */
-export const passedField = 'inxt-functions'
+/** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
+const passedField = 'inxt-functions'
 const triesMax = 3
 const skippedMs = 60_000
 const edgesMax = 100
 
 export interface OtherEdges {
-  /** Undefined if no other edge answers, or if the request comes from one. */
+  /** Returns undefined if no other edge answers, or if the request comes from another edge. */
   request(site: string, request: OriginRequest): Promise<OriginAnswer | undefined>
+  /** Asks one edge. Returns undefined if it does not answer, or runs no functions. */
+  requestAt(edge: OtherEdge, request: OriginRequest): Promise<OriginAnswer | undefined>
   close(): void
 }
+
+const urlOf = ({ address, httpPort }: OtherEdge): string => `http://${address}:${httpPort}`
+const poolOf = (edge: OtherEdge): string => edge.pool ?? urlOf(edge)
 
 export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions): OtherEdges {
   const origins = new LRUCache<string, ReturnType<typeof createOrigin>>({
@@ -40,28 +47,31 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
     dispose: origin => void origin.close(),
   })
   const skippedUntil = new LRUCache<string, number>({ max: edgesMax })
+  const requestAt: OtherEdges['requestAt'] = async (edge, request) => {
+    const { connect } = edge
+    const origin =
+      origins.get(poolOf(edge)) ?? createOrigin({ ...client, url: urlOf(edge), ...(connect && { connect }) })
+    origins.set(poolOf(edge), origin)
+    const fields: Field[] = [...request.fields, [passedField, 'passed']]
+    const outcome = await origin.request(withChanges(request, { fields }))
+    if ('failure' in outcome) return undefined
+    if (fieldValue(outcome.fields, passedField) === undefined) return outcome
+    discard(outcome.body)
+    return undefined
+  }
   return {
     async request(site, request) {
       if (fieldValue(request.fields, passedField) !== undefined) return undefined
-      const edges = edgesOf(site).map(({ address, httpPort, connect }) => {
-        return { url: `http://${address}:${httpPort}`, ...(connect && { connect }) }
-      })
-      const usable = edges.filter(({ url }) => (skippedUntil.get(url) ?? 0) <= now())
+      const usable = edgesOf(site, request).filter(edge => (skippedUntil.get(poolOf(edge)) ?? 0) <= now())
       // A body can be sent once.
       for (const edge of usable.slice(0, request.body === undefined ? triesMax : 1)) {
-        const { url } = edge
-        // An encrypted connection belongs to one site.
-        const key = edge.connect === undefined ? url : `${site} ${url}`
-        const origin = origins.get(key) ?? createOrigin({ ...client, ...edge })
-        origins.set(key, origin)
-        const fields: Field[] = [...request.fields, [passedField, 'passed']]
-        const outcome = await origin.request(withChanges(request, { fields }))
-        if (!('failure' in outcome) && fieldValue(outcome.fields, passedField) === undefined) return outcome
-        skippedUntil.set(url, now() + skippedMs)
-        if (!('failure' in outcome)) discard(outcome.body)
+        const answer = await requestAt(edge, request)
+        if (answer !== undefined) return answer
+        skippedUntil.set(poolOf(edge), now() + skippedMs)
       }
       return undefined
     },
+    requestAt,
     close: () => origins.clear(),
   }
 }

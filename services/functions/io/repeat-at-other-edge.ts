@@ -1,39 +1,38 @@
 // Connects the check of responses (compare-responses.ts) to the functions of this edge and to other edges.
+//
+// A difference is reported in the log of the site and has no other effect. The code of a site can cause one, with a
+// variable for example, so it proves nothing about the edge.
 
 import { createHash } from 'node:crypto'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { createHttpClient } from '../../../base/io/http-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { integerBelow } from '../../../base/random.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
-import { collect, noBody } from '../../../edge/semantics/body.ts'
-import { fieldValue, type Handler } from '../../../edge/semantics/message.ts'
+import type { OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import { collect, discard, noBody } from '../../../edge/semantics/body.ts'
+import { fieldValue, type Handler, type IngressResponse } from '../../../edge/semantics/message.ts'
 import type { Host, Peer } from '../../host.ts'
 import { createResultCheck } from '../compare-responses.ts'
-import { passedField } from './forward-to-edge.ts'
 
 export interface ResultCheckSources {
-  /** The other edges of a site. */
+  /** Returns the other edges of a site. */
   readonly edgesOf: (label: string) => readonly Peer[]
   readonly sentBy: (label: string) => number
-  /** Another edge answered wrongly. */
-  readonly onWrong: (edge: Peer) => void
+  readonly pipeline: () => Handler | undefined
+  readonly requestAt: (edge: Peer, request: OriginRequest) => Promise<OriginAnswer | undefined>
 }
 
-/** One request in this many. Each costs the site three more. */
+/** One request in this many is checked. Each check costs the site three more requests. */
 const sampleOf = 100
 const bytesMax = 64 * 1024
 const answerMs = 10_000
 
 export function withResultCheck(
-  { settings, log, meter, stack }: Host,
+  { settings, log, meter, sites, date }: Host,
   functions: SiteFunctions,
-  { edgesOf, sentBy, onWrong }: ResultCheckSources,
+  { edgesOf, sentBy, pipeline, requestAt }: ResultCheckSources,
 ): SiteFunctions {
-  let handler: Handler | undefined
-  const client = createHttpClient({ connectionsMax: 1 })
-  stack.defer(async () => client.close())
   const hostOf = (label: string): string => `${label}.${settings['edge.suffix']}`
   const check = createResultCheck<Peer>({
     clock: realClock,
@@ -46,7 +45,7 @@ export function withResultCheck(
     },
     async runHere(label, path, client) {
       const signal = AbortSignal.timeout(answerMs)
-      const { status, fields, body } = await handler!({
+      const response = await pipeline()!({
         method: 'GET',
         target: path,
         version: '1.1',
@@ -57,35 +56,25 @@ export function withResultCheck(
         body: noBody,
         receivedAt: realClock.now(),
       })
-      try {
-        const bytes = body === undefined || body instanceof Uint8Array ? body : await collect(body, bytesMax)
-        return digestOf(status, fieldValue(fields, 'content-type'), bytes)
-      } catch (error) {
-        if (isFault(error)) return undefined
-        throw error
-      }
+      return digestOf(response)
     },
-    async runThere({ address, httpPort }, label, path) {
-      // An edge without functions must not query this one.
-      const headers = { Host: hostOf(label), [passedField]: 'passed' }
-      const limits = { bytesMax, totalMs: answerMs }
-      const url = `http://${address}:${httpPort}${path}`
-      const answer = await client.request(url, { headers, ...limits }).catch(() => undefined)
-      return answer && digestOf(answer.status, answer.headers['content-type'], answer.body)
+    async runThere(edge, label, path) {
+      const fields = [['Host', hostOf(label)]] as const
+      const signal = AbortSignal.timeout(answerMs)
+      const request = { method: 'GET', path, fields, body: undefined, upgrade: undefined, client: '', signal }
+      const answer = await requestAt(edge, request).catch(() => undefined)
+      return answer && digestOf(answer).catch(() => undefined)
     },
-    onDifference(edge, site, path) {
+    onDifference({ address }, site, path) {
       meter.count('functions.different')
-      log.warn({ edge: edge.address, site, path }, 'an edge answers a request for a function wrongly')
-      onWrong(edge)
+      const text = `The edge ${address} answers ${path} differently than two other edges. Either the function keeps state in memory, or that edge is faulty.`
+      sites.logs.add(site, { at: date(), level: 'warn', text })
     },
     onBug: error => log.error({ err: error }, 'checking a function failed because of a bug'),
   })
   return {
     find: functions.find,
-    connect(ingress) {
-      handler = ingress
-      functions.connect(ingress)
-    },
+    connect: functions.connect,
     request(site, route, request) {
       const done = check.begin(site.label, request)
       const answer = functions.request(site, route, request)
@@ -98,8 +87,13 @@ export function withResultCheck(
   }
 }
 
-/** Undefined for an error, which may have causes at one edge only. */
-function digestOf(status: number, type = '', body?: Uint8Array): string | undefined {
-  if (status !== 200 || body === undefined) return undefined
-  return createHash('sha256').update(`${type}\n`).update(body).digest('hex')
+/** Returns undefined for an error, which may have causes at one edge only, and for a large response. */
+async function digestOf(
+  response: Pick<IngressResponse, 'status' | 'fields' | 'body'>,
+): Promise<string | undefined> {
+  const { status, fields, body } = response
+  if (status !== 200 || body === undefined) return void discard(body)
+  const bytes = body instanceof Uint8Array ? body : await collect(body, bytesMax).catch(withoutFault)
+  const type = fieldValue(fields, 'content-type') ?? ''
+  return bytes && createHash('sha256').update(`${type}\n`).update(bytes).digest('hex')
 }

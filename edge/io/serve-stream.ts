@@ -1,0 +1,102 @@
+// Serves HTTP/1.1 on a stream that is no socket, such as one of the channel between edges.
+//
+// It uses the server of Node.js, which accepts any stream. The edge's own server needs the handles of sockets.
+
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { Fault } from '../../base/fault.ts'
+import { http } from '../../base/io/node-http.ts'
+import { noBody } from '../semantics/body.ts'
+import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
+
+/** The stream does not say who the client is, so the handler adds that. */
+export type StreamRequest = Omit<IngressRequest, 'client' | 'secure'>
+export type StreamHandler = (request: StreamRequest) => Answer
+
+const keepAliveMs = 60_000
+const idleMs = 600_000
+/** The limit is above that of `http.headBytesMax`, because the edge that forwards a request adds fields. */
+const headBytesMax = 256 * 1024
+
+export class StreamServer {
+  readonly #server = http.createServer({ keepAliveTimeout: keepAliveMs, maxHeaderSize: headBytesMax })
+  readonly #handlers = new WeakMap<Duplex, StreamHandler>()
+  readonly #onBug: (error: unknown) => void
+
+  constructor(onBug: (error: unknown) => void) {
+    this.#onBug = onBug
+    this.#server.timeout = idleMs
+    this.#server.on('request', (request, response) => void this.#respond(request, response))
+    this.#server.on('upgrade', (request, stream, head) => void this.#upgrade(request, stream, head))
+  }
+
+  serve(stream: Duplex, handler: StreamHandler): void {
+    this.#handlers.set(stream, handler)
+    this.#server.emit('connection', stream)
+  }
+
+  async #respond(request: IncomingMessage, out: ServerResponse): Promise<void> {
+    const body = request.iterator({ destroyOnReturn: false })
+    const response = await this.#answer(request, body, out)
+    if (response === undefined) return
+    try {
+      out.writeHead(response.status, fieldsOf(response).flat())
+      if (response.body === undefined || response.body instanceof Uint8Array) out.end(response.body)
+      else {
+        out.flushHeaders()
+        await pipeline(response.body, out)
+      }
+      request.resume()
+    } catch {
+      // The reader sees that the response is incomplete.
+      request.socket.destroy()
+    }
+  }
+
+  async #upgrade(request: IncomingMessage, stream: Duplex, head: Buffer): Promise<void> {
+    const response = await this.#answer(request, noBody, stream)
+    if (response === undefined) return
+    const { status, tunnel, body } = response
+    const fields = [...fieldsOf(response), ['Connection', tunnel === undefined ? 'close' : 'Upgrade']]
+    const lines = fields.map(([name, value]) => `${name}: ${value}\r\n`).join('')
+    stream.write(`HTTP/1.1 ${status} \r\n${lines}\r\n`, 'latin1')
+    if (head.length > 0) stream.unshift(head)
+    const rest = tunnel?.(stream.iterator({ destroyOnReturn: false })) ?? body ?? []
+    await pipeline(rest instanceof Uint8Array ? [rest] : rest, stream).catch(() => stream.destroy())
+  }
+
+  /** Returns undefined after a failure, which has closed the stream. */
+  async #answer(
+    request: IncomingMessage,
+    body: AsyncIterable<Uint8Array>,
+    out: ServerResponse | Duplex,
+  ): Promise<IngressResponse | undefined> {
+    const left = new AbortController()
+    out.once('close', () => {
+      if (!out.writableFinished) left.abort(new Fault('net/unreachable', 'the client has left'))
+    })
+    const { rawHeaders } = request
+    try {
+      return await this.#handlers.get(request.socket)!({
+        method: request.method!,
+        target: request.url!,
+        version: '1.1',
+        fields: rawHeaders.flatMap((name, i): Field[] => (i % 2 === 0 ? [[name, rawHeaders[i + 1]!]] : [])),
+        body,
+        receivedAt: Date.now(),
+        signal: left.signal,
+      })
+    } catch (error) {
+      if (!left.signal.aborted) this.#onBug(error)
+      request.socket.destroy()
+      return undefined
+    }
+  }
+}
+
+function fieldsOf({ fields, sizeBytes, status }: IngressResponse): Field[] {
+  const own = fields.filter(([name]) => !/^(content-length|connection)$/i.test(name))
+  const hasLength = sizeBytes !== undefined && status >= 200 && status !== 204 && status !== 304
+  return hasLength ? [...own, ['Content-Length', `${sizeBytes}`]] : own
+}

@@ -1,0 +1,71 @@
+// Carries requests for functions between edges, as HTTP/1.1 in the channel between edges.
+
+import { once } from 'node:events'
+import { connect, isIP, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import { StreamServer } from '../../../edge/io/serve-stream.ts'
+import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
+import { emptyResponse, fieldValue, type Handler } from '../../../edge/semantics/message.ts'
+import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
+import type { HostedSites, Peer, Peers } from '../../host.ts'
+import type { OtherEdge } from './forward-to-edge.ts'
+
+const service = 'visits'
+
+export interface VisitSources {
+  readonly channel: Peers['channel']
+  readonly sites: Pick<HostedSites, 'labelOf' | 'edgesOf'>
+  /** Returns the request pipeline of this edge, once it exists. */
+  readonly pipeline: () => Handler | undefined
+  readonly onBug: (error: unknown) => void
+}
+
+/** Answers forwarded requests. Only an edge that the site admits may say who the visitor is. */
+export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources): void {
+  const server = new StreamServer(onBug)
+  channel.listen(service, {
+    accept(from) {
+      const handler = pipeline()
+      if (handler === undefined) throw new Fault('net/unreachable', 'this edge is starting')
+      return stream =>
+        server.serve(stream, request => {
+          const { fields } = request
+          const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
+          if (label === undefined) return emptyResponse(421, [])
+          const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
+          const isBelieved =
+            isIP(visitor) !== 0 && sites.edgesOf(label).some(({ peer }) => peer === from.peer)
+          const secure = fieldValue(fields, 'x-forwarded-proto') === 'https'
+          return handler({ ...request, secure, client: isBelieved ? visitor : from.address })
+        })
+    },
+  })
+}
+
+/** An edge of an earlier version has no channel. It gets only requests that arrived without encryption. */
+export function wayTo(
+  channel: Peers['channel'],
+  { peer, address, httpPort }: Pick<Peer, 'peer' | 'address' | 'httpPort'>,
+  { fields }: Pick<OriginRequest, 'fields'>,
+  connectMs: number,
+): OtherEdge {
+  const wasPlain = fieldValue(fields, 'x-forwarded-proto') === 'http'
+  const open = (): Promise<Duplex> =>
+    channel.connect(peer, service, '', connectMs).catch(error => {
+      if (wasPlain && error instanceof EarlierEdgeFault) return connectPlain(address, httpPort, connectMs)
+      throw error
+    })
+  return { address, httpPort, connect: open, pool: `${peer} ${wasPlain}` }
+}
+
+async function connectPlain(host: string, port: number, connectMs: number): Promise<Socket> {
+  const socket = connect({ host, port, noDelay: true })
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(connectMs) })
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw error
+  }
+}
