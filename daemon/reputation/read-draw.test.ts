@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { fromHex } from '../../base/bytes.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import { encodeEvent } from '../../registry-contract/names/decode-events.ts'
-import type { Header, PlacedLog } from '../../registry-contract/sync/parse-answers.ts'
+import type { Header, MinedLog } from '../../registry-contract/sync/parse-answers.ts'
 import { readDraw, seedBlockAt } from './read-draw.ts'
 
 test('the seed changes once in 7,200 blocks, when its block is final', () => {
@@ -21,7 +21,7 @@ test('an edge that registered when the seed was known does not take part', async
       signedAt: 1,
       signature: `0x${'55'.repeat(64)}`,
       sequence: 1,
-    }) as PlacedLog
+    }) as MinedLog
   const chain = {
     block: async (number: number | 'latest') => ({ hash: `hash of ${number}` }) as Header,
     logsBetween: async (from: number, to: number) =>

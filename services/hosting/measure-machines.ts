@@ -8,6 +8,7 @@ import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { warmupBytes, warmupCid } from '../../content/fetch/connection-warmup.ts'
+import type { Draw } from '../../overlay/daily-draw.ts'
 import {
   decodeMeasurement,
   encodeMeasurement,
@@ -18,7 +19,6 @@ import {
   summaryOf,
 } from '../../overlay/offers/measurement.ts'
 import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
-import type { Draw } from '../../overlay/daily-draw.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
 
