@@ -16,7 +16,7 @@ export interface Draw {
 /** The state of an edge that has not read the chain yet. */
 export const noDraw: Draw = { seed: '', entrants: new Set() }
 
-/** The entrants among `edges` in a random order. Newer edges follow only if there are fewer than `countMin` entrants. */
+/** Shuffles the entrants among `edges`. Newer edges follow only if there are fewer than `countMin` entrants. */
 export function drawOrder(draw: Draw, purpose: string, edges: readonly PeerId[], countMin: number): PeerId[] {
   const shuffled = (isEntrant: boolean): PeerId[] => {
     const part = edges.filter(edge => draw.entrants.has(edge) === isEntrant)

@@ -1,8 +1,8 @@
 // Decides which edges the owner of a site admits. Only they get its TLS keys, values and secrets.
 //
 // The check uses the zones that answer queries: addresses that the owner presigned or listed, or every edge if the
-// owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the edge's key
-// answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
+// owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the key
+// of the edge answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
 
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'

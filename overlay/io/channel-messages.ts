@@ -29,7 +29,7 @@ export function writeMessage(stream: Duplex, id: number, content: Uint8Array | F
   stream.write(Buffer.concat([head, payload]))
 }
 
-/** Reads one message and leaves later bytes in the stream. Rejects if the stream ends first, or the message is too large. */
+/** Reads one message and leaves later bytes in the stream. Rejects if it is incomplete or too large. */
 export async function readMessage(stream: Duplex, bytesMax: number): Promise<ChannelMessage> {
   const head = await readExactly(stream, headBytes)
   const length = head.readUInt32BE()

@@ -70,7 +70,7 @@ export class PeerChannel {
     this.#options = options
   }
 
-  /** Must be called before the node starts: a peer that finds the protocol missing takes this edge for an earlier one. */
+  /** Call this before the node starts. A peer that finds the protocol missing takes this edge for an earlier one. */
   async attach(node: Libp2p): Promise<void> {
     this.#node = node
     await node.handle(protocol, (stream, connection) => void this.#accept(stream, connection), {

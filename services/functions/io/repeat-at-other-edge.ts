@@ -67,7 +67,9 @@ export function withResultCheck(
     },
     onDifference({ address }, site, path) {
       meter.count('functions.different')
-      const text = `The edge ${address} answers ${path} differently than two other edges. Either the function keeps state in memory, or that edge is faulty.`
+      const text =
+        `The edge ${address} answers ${path} differently than two other edges. ` +
+        'Either the function keeps state in memory, or that edge is faulty.'
       sites.logs.add(site, { at: date(), level: 'warn', text })
     },
     onBug: error => log.error({ err: error }, 'checking a function failed because of a bug'),
