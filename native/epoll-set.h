@@ -1,4 +1,4 @@
-// A set of file descriptors that an add-on watches in place of Node.js, on the thread of JavaScript (http.cc, redis.cc).
+// A set of file descriptors that an add-on watches in place of Node.js, on the thread of JavaScript (http.cc).
 //
 // libuv watches a single descriptor, that of epoll.
 

@@ -19,13 +19,10 @@ export class MemoryStore implements ValueStore {
   readonly #values = createSieve<StoredValue>({ bytesMax, bytesOf: sizeOf })
   /** Number of changes that began or ended: a value that was read meanwhile may be old. */
   #changes = 0
-  readonly #onChange: (site: string, key: string) => void
 
-  /** `onChange` is called when a change of a key begins, and when it ends. */
-  constructor(store: ValueStore, now: () => number, onChange: (site: string, key: string) => void) {
+  constructor(store: ValueStore, now: () => number) {
     this.#store = store
     this.#now = now
-    this.#onChange = onChange
   }
 
   /** The value if it is in memory. */
@@ -55,7 +52,6 @@ export class MemoryStore implements ValueStore {
   swap(site: string, key: string, expected: number, value: StoredValue): Eventual<boolean> {
     const changes = this.#forget(site, key)
     const remember = (isSwapped: boolean): boolean => {
-      this.#onChange(site, key)
       if (isSwapped && changes === this.#changes) this.#values.set(valueId(site, key), withOwnMemory(value))
       else this.#forget(site, key)
       return isSwapped
@@ -83,7 +79,6 @@ export class MemoryStore implements ValueStore {
   /** Returns the number of changes so far. */
   #forget(site: string, key: string): number {
     this.#values.delete(valueId(site, key))
-    this.#onChange(site, key)
     return ++this.#changes
   }
 }
@@ -93,5 +88,5 @@ function withOwnMemory(stored: StoredValue): StoredValue {
   const { value } = stored
   return value === undefined || value.buffer.byteLength === value.length
     ? stored
-    : { ...stored, value: Uint8Array.from(value) }
+    : { ...stored, value: new Uint8Array(value) }
 }

@@ -106,7 +106,7 @@ export function parseSetOptions(words: readonly string[], now: number): SetOptio
  */
 export function globOf(pattern: string): (text: string) => boolean {
   if (pattern.length > patternCharactersMax) throw new RedisError('ERR the pattern is too long')
-  const tokens = [...pattern.matchAll(/\\([\s\S])|\[(\^?)((?:\\.|[^\]])*)\]|([\s\S])/g)].map(
+  const tokens = [...pattern.matchAll(/\\([\s\S])|\[(\^?)((?:\\[\s\S]|[^\]\\])*)\]|([\s\S])/g)].map(
     ([, escaped, not, set, plain]): '*' | ((character: string) => boolean) => {
       if (set !== undefined) {
         const isIn = setOf(set)

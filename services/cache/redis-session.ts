@@ -3,6 +3,7 @@
 // Reads run at the same time, because each may query another edge. A write waits for all commands before it, and the
 // next commands wait for the write, so a pipeline means what it means in Redis.
 
+import { fromUtf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { commands } from './redis-commands.ts'
 import { RedisError, syntaxError } from './redis-options.ts'
@@ -12,17 +13,9 @@ import { type Command, type CommandContext, typeOf, valueBytesMax } from './redi
 export interface SessionOptions extends Omit<CommandContext, 'site'> {
   /** Returns whether the password is still valid, whenever it is called; undefined for a wrong one. */
   readonly authenticate: (user: string, password: string) => (() => boolean) | undefined
-  readonly onCommand: (site: string, count: number) => void
+  readonly onCommand: (site: string) => void
 }
 
-export interface ReadyAnswer {
-  readonly value: Uint8Array
-  /** How long the same answer may be given again, unless this edge changes the value. */
-  readonly keepMs: number
-}
-
-/** After this time, homes and passwords are checked again. */
-const keptMsMax = 1000
 const noAuthentication = 'NOAUTH Authentication required.'
 const serverVersion = '7.0.0'
 
@@ -88,25 +81,15 @@ export class RedisSession {
     return this.isAuthenticated ? this.#site!.name : undefined
   }
 
-  /** Counts commands that were answered without this session. */
-  countCommands(count: number): void {
-    if (this.#site !== undefined && count > 0) this.#options.onCommand(this.#site.name, count)
-  }
-
-  /**
-   * The answer to a GET whose value is in memory; undefined if `run` has to answer it. Call it only if all earlier
-   * commands are answered.
-   */
-  answerNow(key: string): ReadyAnswer | undefined {
+  /** Answers a GET without waiting, if its value is in memory. Call it only if all earlier commands are answered. */
+  valueInMemory(word: Buffer): Uint8Array | undefined {
     const { site } = this
-    if (site === undefined) return undefined
-    const { values, now } = this.#options
-    const found = values.peek(site, key)
+    const key = fromUtf8(word)
+    if (site === undefined || key === undefined) return undefined
+    const found = this.#options.values.peek(site, key)
     if (found?.value === undefined || typeOf(found) !== 'string') return undefined
-    this.countCommands(1)
-    // Copies of what other edges store may be old already.
-    const keepMs = values.placeOf(site) < 0 ? 0 : Math.min(keptMsMax, (found.expiresAt ?? Infinity) - now())
-    return { value: found.value, keepMs }
+    this.#options.onCommand(site)
+    return found.value
   }
 
   /** Never rejects for what a client can cause. Call it in the order of the commands, without waiting. */
@@ -125,7 +108,7 @@ export class RedisSession {
     if (arity > 0 ? words.length !== arity : words.length < -arity)
       return { error: `ERR wrong number of arguments for '${name}' command` }
     const site = this.#site!.name
-    this.countCommands(1)
+    this.#options.onCommand(site)
     return command.run({ ...this.#options, site }, rest)
   }
 

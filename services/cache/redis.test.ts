@@ -15,9 +15,9 @@ after(() => stack.disposeAsync())
 const clock = { now: Date.UTC(2026, 11, 1) }
 let isValid = true
 
-async function start(): Promise<number> {
+async function start(siteBytesMax = 5e6): Promise<number> {
   const file = { path: ':memory:', bytesMax: 1e8, onBroken: () => assert.fail('damaged') }
-  const store = await openSqliteStore({ ...file, siteBytesMax: 5e6, now: () => clock.now })
+  const store = await openSqliteStore({ ...file, siteBytesMax, now: () => clock.now })
   const values = new ReplicatedValues({
     store,
     self: 'this',
@@ -257,4 +257,40 @@ test('malformed input ends the connection with the error of Redis', async () => 
     assert.equal(await send(text, '\r\n'), `-ERR Protocol error: ${error}\r\n`)
     await closed
   }
+})
+
+test('large commands and replies have limits, and take little memory below them', async () => {
+  const port = await start(64e6)
+  const { socket, send } = await open(port)
+  const word = (text: string): string => `$${text.length}\r\n${text}\r\n`
+  const value = word('x'.repeat(1_000_000))
+  const mset = (count: number): string =>
+    `*${1 + 2 * count}\r\n${word('MSET')}${Array.from({ length: count }, (_, i) => word(`k${i}`) + value).join('')}`
+  await send(`*3\r\n${['AUTH', 'site', 'for site'].map(word).join('')}`, '+OK\r\n')
+  const before = process.resourceUsage().maxRSS
+  assert.equal(await send(mset(16), '\r\n'), '+OK\r\n')
+  assert.match(
+    await send(`MGET ${'k0 '.repeat(9999)}\r\n`, '\r\n'),
+    /^-ERR the reply would be larger than 67108864/,
+  )
+  // This client asks for 2 GB, and reads none of it until another client has been served.
+  const greedy = await open(port)
+  await greedy.send(`*3\r\n${['AUTH', 'site', 'for site'].map(word).join('')}`, '+OK\r\n')
+  greedy.socket.write(`MGET ${'k0 '.repeat(20)}\r\n`.repeat(100))
+  await once(greedy.socket, 'data')
+  greedy.socket.pause()
+  assert.equal(await send('STRLEN k15\r\n', '\r\n'), ':1000000\r\n')
+  greedy.socket.destroy()
+  assert.equal(
+    await send(mset(17), '\r\n'),
+    '-ERR Protocol error: argument 34 makes the command larger than 16777216 bytes\r\n',
+  )
+  socket.destroy()
+  const grownMb = (process.resourceUsage().maxRSS - before) / 1024
+  assert(grownMb < 300, `${grownMb} MB`)
+})
+
+test('a pattern with an unclosed set is read in linear time', () => {
+  const pattern = `[${'\\'.repeat(1000)}`
+  assert.equal(globOf(pattern)(`[${'\\'.repeat(500)}`), true)
 })

@@ -56,7 +56,6 @@ export class ReplicatedValues {
   readonly #store: MemoryStore
   readonly #former: FormerHomes
   readonly #copies: HotCopies
-  readonly #listeners: ((site: string, key: string) => void)[] = []
   /** Reads from other edges that are under way, so that many askers cost one question. */
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
   readonly #changes = new CombinedWrites()
@@ -70,9 +69,7 @@ export class ReplicatedValues {
 
   constructor(options: ReplicatedValuesOptions) {
     this.#options = options
-    this.#store = new MemoryStore(options.store, options.now, (site, key) => {
-      for (const listener of this.#listeners) listener(site, key)
-    })
+    this.#store = new MemoryStore(options.store, options.now)
     this.#former = new FormerHomes({
       ...options.formerHomes,
       store: this.#store,
@@ -81,11 +78,6 @@ export class ReplicatedValues {
       ask: (edge, question) => this.#ask(edge, question),
     })
     this.#copies = new HotCopies(options.now)
-  }
-
-  /** Calls `listener` when a value that this edge stores begins to change, and when it has changed. */
-  onChange(listener: (site: string, key: string) => void): void {
-    this.#listeners.push(listener)
   }
 
   /** The value if it is in the memory of this edge. */

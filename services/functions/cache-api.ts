@@ -21,11 +21,19 @@ export type ResponseCache = LRUCache<string, CachedResponse>
 const responseBytesMax = 4 * 1024 * 1024
 const sharedKeyBytesMax = 512
 const sharedFieldsBytesMax = 8192
-/** For keys, fields and the object itself. */
-const overheadBytes = 1000
+/** The memory of a response and of a field, beside their texts. */
+const overheadBytes = 500
+const fieldOverheadBytes = 100
 
 export function createResponseCache(bytesMax: number): ResponseCache {
-  return new LRUCache({ maxSize: bytesMax, sizeCalculation: ({ body }) => body.length + overheadBytes })
+  return new LRUCache({
+    maxSize: bytesMax,
+    sizeCalculation: ({ fields, body }, key) =>
+      fields.reduce((sum, [name, value]) => sum + name.length + value.length + fieldOverheadBytes, 0) +
+      key.length +
+      body.length +
+      overheadBytes,
+  })
 }
 
 /** `site` separates the sites, which may use the same URLs; `shared` belongs to the site. */

@@ -11,7 +11,7 @@ import { siteFiles } from '../site-files.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, wayTo } from './io/forwarded-visits.ts'
 import { withResultCheck } from './io/repeat-at-other-edge.ts'
-import { runFunctions } from './io/run-functions.ts'
+import { FunctionRunner } from './io/run-functions.ts'
 import { followPublications } from './published-schedules.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { createSecretRoutes, type SecretRouteOptions } from './secret-route.ts'
@@ -42,7 +42,7 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
   sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
   const sent = new LRUCache<string, number>({ max: sitesMax })
-  const functions = runFunctions({
+  const functions = new FunctionRunner({
     ...host,
     files,
     rootOf: sites.rootOf,

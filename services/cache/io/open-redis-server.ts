@@ -20,7 +20,7 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
           values,
           now: date,
           certificateFor: async name => certificates?.find(name),
-          onCommand: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
+          onCommand: site => usage.add({ service: 'cache', site, unit: 'requests', amount: 1 }),
           authenticate(site, password) {
             const found = decodePassword(site, password)
             const isValid = (): boolean =>

@@ -5,8 +5,8 @@ import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { ConnectionLimiter } from '../../../base/io/connection-limits.ts'
 import { type ListenAddress, type Listener, listenTcp } from '../../../base/io/listen.ts'
 import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts'
+import { FairShare } from '../../../base/limits/fair-share.ts'
 import { RedisSession, type SessionOptions } from '../redis-session.ts'
-import { ReadyValues } from './ready-values.ts'
 import { RedisConnection } from './redis-connection.ts'
 
 type Provided = Pick<SessionOptions, 'cursorOf' | 'afterOf' | 'random'>
@@ -18,6 +18,8 @@ export interface RedisServerOptions extends Omit<SessionOptions, keyof Provided>
 }
 
 const cursorsMax = 10_000
+/** Limit for the commands of all connections that are being read or wait for their replies. */
+const commandMemoryBytes = 256 * 1024 * 1024
 const handshakeMs = 10_000
 /** TLS 1.3 (RFC 8446 §5.1): the type of a record with a handshake. No command begins with it. */
 const handshakeRecord = 22
@@ -29,8 +31,7 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
   const limiter = new ConnectionLimiter(connections, { displaced() {}, refused() {} })
   const sockets = new Set<Socket>()
   const secure = createTls(options)
-  const ready = ReadyValues.open()
-  options.values.onChange((site, key) => ready?.remove(site, key))
+  const memory = new FairShare(commandMemoryBytes)
   const server: Server = createServer({ noDelay: true }, socket => {
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket)).on('error', () => {})
@@ -41,8 +42,8 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
       connection = new RedisConnection(
         stream,
         new RedisSession({ ...options, ...cursors, random: Math.random }),
+        memory,
         options.onBug,
-        stream === socket ? ready : undefined,
       )
     }
     socket.once('data', first => {
@@ -58,10 +59,7 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
     port,
     close: () =>
       new Promise(resolve => {
-        server.close(() => {
-          ready?.close()
-          resolve()
-        })
+        server.close(() => resolve())
         for (const socket of sockets) socket.destroy()
       }),
   }

@@ -13,7 +13,7 @@ import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
 import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
-import { type FunctionSources, runFunctions } from './run-functions.ts'
+import { FunctionRunner, type FunctionSources } from './run-functions.ts'
 import { readSecretFile } from './secret-file.ts'
 
 const self = 'this'
@@ -43,7 +43,7 @@ export async function openLocalFunctions(
     edgesOf: () => [self],
     ask: async () => ({}),
   })
-  return runFunctions({
+  return new FunctionRunner({
     ...context,
     files: siteFiles(async cid => {
       const block = await getBlock(cid)

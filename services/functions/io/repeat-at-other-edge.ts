@@ -75,7 +75,7 @@ export function withResultCheck(
     onBug: error => log.error({ err: error }, 'checking a function failed because of a bug'),
   })
   return {
-    find: functions.find,
+    find: (site, request) => functions.find(site, request),
     connect: functions.connect,
     request(site, route, request) {
       const done = check.begin(site.label, request)
