@@ -7,8 +7,10 @@
 // one fixed temporary name per file, which leaves nothing behind but mixes the content of two processes (two
 // deployments, tests that share compiled contracts).
 
+import { createReadStream } from 'node:fs'
 import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { fileText } from '../bytes.ts'
 import { Fault } from '../fault.ts'
 
@@ -119,13 +121,14 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** The text of a file that a person wrote. Fault `config/unreadable`. */
-export async function readTextFile(path: string): Promise<string> {
-  try {
-    return fileText(await readFile(path))
-  } catch (cause) {
+/** Reads a text file that a person wrote. Faults: `config/unreadable`, and `bytes/too-large` above `bytesMax`. */
+export async function readTextFile(path: string, bytesMax = 4 * 1024 * 1024): Promise<string> {
+  // A pipe or a device has no size, so the reading itself is limited. `end` is inclusive.
+  const bytes = await buffer(createReadStream(path, { end: bytesMax })).catch(cause => {
     throw unreadable(path, cause)
-  }
+  })
+  if (bytes.length > bytesMax) throw new Fault('bytes/too-large', `${path} is larger than ${bytesMax} bytes`)
+  return fileText(bytes)
 }
 
 /** Returns undefined if the file does not exist. Throws `state/broken` if it is not JSON, or `config/unreadable`. */

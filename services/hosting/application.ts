@@ -71,11 +71,16 @@ export const healthPattern = /^(\/[!-~]{0,200})?$/
 
 /** Fault bytes/malformed names the first field that is not valid. */
 export function parseApplication(text: string): Application {
+  const bytes = Buffer.byteLength(text)
+  if (bytes > applicationBytesMax)
+    throw malformed(
+      `it has ${bytes} bytes, and at most ${applicationBytesMax} are allowed: shorten the commands and the environment`,
+    )
   let value: Application
   try {
     value = JSON.parse(text)
   } catch {
-    throw malformed('it is no JSON')
+    throw malformed('it is not JSON')
   }
   let problem: string | undefined
   try {
@@ -106,7 +111,7 @@ function problemOf(value: Application): string | undefined {
   if (!Array.isArray(services) || services.length < 1 || services.length > servicesMax)
     return `there must be 1 to ${servicesMax} services`
   if (new Set(services.map(({ name }) => name)).size < services.length) return 'two services have one name'
-  if (volumes.length > volumesMax) return `there can be ${volumesMax} volumes`
+  if (volumes.length > volumesMax) return `there can be at most ${volumesMax} volumes`
   if (volumes.length > 0 && count > 1) return 'an application with volumes runs on one machine at a time'
   const keys = Object.values(value.volumeKeys ?? {})
   if (keys.length > machinesMax || !keys.every(key => /^[\w-]{1,400}$/.test(key)))
@@ -125,14 +130,16 @@ function serviceProblem(service: Service): string | undefined {
     return 'its volumes are not valid'
   if (!serviceNamePattern.test(name)) return 'its name is not valid'
   if (!imagePattern.test(image)) return 'its image is not part of the folder'
-  if (!isList(entrypoint, textsMax) || !isList(command, textsMax)) return 'its command is not valid'
+  if (!isList(entrypoint, textsMax) || !isList(command, textsMax))
+    return `its command must be a list of at most ${textsMax} words`
   const values = Object.entries(environment)
-  if (values.length > textsMax || !values.every(([key, text]) => /^\w{1,100}$/.test(key) && isText(text)))
-    return 'its environment is not valid'
+  if (values.length > textsMax) return `its environment has more than ${textsMax} variables`
+  const [invalid] = values.find(([key, text]) => !/^\w{1,100}$/.test(key) || !isText(text)) ?? []
+  if (invalid !== undefined) return `its variable ${JSON.stringify(invalid.slice(0, 100))} is not valid`
   if (!/^[\w.-]{0,40}(:[\w.-]{1,40})?$/.test(user)) return 'its user is not valid'
   if (workingFolder !== '' && !folderPattern.test(workingFolder)) return 'its working folder is not valid'
   if (!isList(temporary, 16) || !temporary.every(path => folderPattern.test(path)))
-    return 'its temporary folders are not valid'
+    return 'its temporary folders must be at most 16 absolute paths'
   if (!(service.processors >= processorsMin && service.processors <= 1024))
     return `it needs at least ${processorsMin} processors`
   return isWhole(service.memoryBytes, memoryBytesMin, 2 ** 50)

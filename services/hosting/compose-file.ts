@@ -3,7 +3,6 @@
 // What such a machine cannot give is refused, and all reasons are listed at once. What has no meaning there, such as
 // container names and networks, is ignored: all services share one network, in which each has its name.
 
-import { parse } from 'yaml'
 import { Fault } from '../../base/fault.ts'
 import {
   type Application,
@@ -26,6 +25,7 @@ import {
   sizeBytes,
   textOf,
 } from './compose-values.ts'
+import { parseComposeYaml } from './compose-yaml.ts'
 
 export interface ComposeApplication extends Omit<Application, 'build' | 'machines' | 'services'> {
   readonly services: readonly (Omit<Service, 'image'> & {
@@ -41,6 +41,7 @@ export interface ComposeApplication extends Omit<Application, 'build' | 'machine
   readonly architecture: string | undefined
 }
 
+const problemsMax = 50
 const defaults = { processors: 0.25, memoryBytes: 256 * 1024 ** 2 }
 
 /** Reasons for options that would reach the machine itself, or other programs on it. */
@@ -114,12 +115,7 @@ export function readCompose(
   text: string,
   variables: Readonly<Record<string, string | undefined>>,
 ): ComposeApplication {
-  let file: unknown
-  try {
-    file = parse(text, { maxAliasCount: 100, merge: true })
-  } catch (cause) {
-    throw new Fault('config/invalid', (cause as Error).message.split('\n')[0]!, { cause })
-  }
+  const file = parseComposeYaml(text)
   const problems: string[] = []
   const root = isObject(file) ? (expandVariables(file, variables, problems) as ComposeObject) : {}
   if (!isObject(root['services']) || Object.keys(root['services']).length === 0)
@@ -139,7 +135,7 @@ export function readCompose(
   )
     problems.push('x-inxt.count: an application with volumes runs on one machine at a time')
   const architecture = findArchitecture(Object.values(root['services']), problems)
-  if (problems.length > 0) throw new Fault('config/invalid', problems.join('\n'))
+  if (problems.length > 0) throw new Fault('config/invalid', listed(problems))
   const { count, priceMaxInxt, countries, bytesPerS } = options
   const hasVolumes = volumesOf({ services }).length > 0
   return {
@@ -153,6 +149,12 @@ export function readCompose(
     entrance,
     services: services.map(({ ports: _, ...service }) => service),
   }
+}
+
+function listed(problems: readonly string[]): string {
+  const more = problems.length - problemsMax
+  const lines = problems.slice(0, problemsMax).map(problem => problem.slice(0, 300))
+  return [...lines, ...(more > 0 ? [`and ${more} more errors`] : [])].join('\n')
 }
 
 type Report = (what: string) => void
@@ -208,9 +210,9 @@ function readSource(service: ComposeObject, report: Report): ReadService['source
 function wordsOf(value: unknown, report: () => void): string[] {
   if (value === undefined || value === null) return []
   if (typeof value === 'string') {
-    const words = value.match(/(?:[^\s"']+|"(?:\\.|[^"\\])*"|'[^']*')+/g) ?? []
+    const words = value.match(/(?:[^\s"']+|"(?:\\.|[^"\\])*"?|'[^']*'?)+/g) ?? []
     return words.map(word =>
-      word.replace(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, (_, double?: string, single?: string) =>
+      word.replace(/"((?:\\.|[^"\\])*)"?|'([^']*)'?/g, (_, double?: string, single?: string) =>
         double === undefined ? single! : double.replace(/\\(.)/g, '$1'),
       ),
     )
@@ -323,10 +325,10 @@ function findEntrance(
   { service: name, port, health }: Options,
   problems: string[],
 ): Application['entrance'] {
-  const all = services.flatMap(service => service.ports)
-  const double = all.find(
-    (one, i) => all.indexOf(one) !== i && services.filter(s => s.ports.includes(one)).length > 1,
-  )
+  const seen = new Set<number>()
+  const double = services
+    .flatMap(({ ports }) => [...new Set(ports)])
+    .find(one => seen.has(one) || !seen.add(one))
   if (double !== undefined)
     problems.push(`services: port ${double} is used twice, and all services share one network`)
   const candidates = name === undefined ? services : services.filter(service => service.name === name)

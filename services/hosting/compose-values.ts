@@ -55,9 +55,11 @@ export function expandVariables(
       Object.entries(value).map(([key, one]) => [key, expandVariables(one, variables, problems)]),
     )
   if (typeof value !== 'string') return value
-  const pattern = /\$(?:(\$)|(\w+)|\{(\w+)(?:(:?)([-?])([^}]*))?\})/g
-  return value.replace(pattern, (_, dollar, plain, braced, colon, kind, text = '') => {
+  // A brace that is never closed matches too, so that the text after it is searched once.
+  const pattern = /\$(?:(\$)|(\w+)|\{(\w+)(?:(:?)([-?])([^}]*))?(\}|$))/g
+  return value.replace(pattern, (all, dollar, plain, braced, colon, kind, text = '', end) => {
     if (dollar !== undefined) return '$'
+    if (end === '') return all
     const name: string = plain ?? braced
     const found = variables[name]
     const isMissing = found === undefined || (colon === ':' && found === '')

@@ -29,6 +29,7 @@ import {
   volumesOf,
 } from '../../../services/hosting/application.ts'
 import { readCompose } from '../../../services/hosting/compose-file.ts'
+import { composeBytesMax } from '../../../services/hosting/compose-yaml.ts'
 import { imageArchitecture, type Machine, misfit } from '../../../services/hosting/placement.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
@@ -45,15 +46,18 @@ const pollMs = 300
 const askMs = 3000
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
-  const text = await readTextFile(file)
+  const text = await readTextFile(file, composeBytesMax)
   const { priceMaxInxt, countries, bytesPerS, architecture, ...compose } = readCompose(text, process.env)
+  // Building the images takes long, so an application that edges would refuse is refused first.
+  const unbuilt = compose.services.map(({ source: _, ...service }) => ({ ...service, image: 'oci:images/x' }))
+  parseApplication(JSON.stringify({ ...compose, build: 'x', machines: [], services: unbuilt }))
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
   // Images of this machine run on machines of its kind.
   const attributes = { bytesPerS, architecture: architecture ?? imageArchitecture(process.arch) }
   const needs = {
-    ...needsOf({ services: compose.services as never }),
+    ...needsOf({ services: unbuilt }),
     priceMaxInxt,
     countries,
     ...attributes,
