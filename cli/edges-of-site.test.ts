@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { unsigned, version } from '../daemon/zones/testing-owner-zones.ts'
+import { unsigned, version } from '../resolver/owner-zones/testing-owner-zones.ts'
 import { admissionOf } from './edges-of-site.ts'
 
 const nowS = Math.floor(Date.now() / 1000)

@@ -15,13 +15,13 @@ import { listEdges } from '../client/registry-from-edges.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import { admittedByZone } from '../daemon/dns/edge-authorization.ts'
-import { openValidated } from '../daemon/zones/zone-entry.ts'
 import {
   addressesFileName,
   type PublishedFiles,
   validatePublication,
   zoneFileName,
 } from '../resolver/dnssec/validate-publication.ts'
+import { openValidated } from '../resolver/owner-zones/zone-entry.ts'
 import { canHaveAddresses } from '../resolver/zone/domain-zone.ts'
 import { siteFiles } from '../services/site-files.ts'
 

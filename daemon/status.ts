@@ -5,12 +5,12 @@ import { realClock } from '../base/io/clock.ts'
 import { programVersion } from '../base/io/version.ts'
 import { formatCid } from '../content/dag/cid.ts'
 import { siteBlocksMax } from '../content/replication/pinned-sites.ts'
+import { zoneProblem } from '../resolver/owner-zones/explain-zone-problem.ts'
+import type { ZoneStatus } from '../resolver/owner-zones/zone-entry.ts'
 import { withOldNames } from './admin/renamed-metrics.ts'
 import type { ContentPart } from './content/content.ts'
 import type { EdgeContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
-import { zoneProblem } from './zones/explain-zone-problem.ts'
-import type { ZoneStatus } from './zones/zone-entry.ts'
 
 export interface PartStatus {
   readonly closedPorts: () => readonly string[]

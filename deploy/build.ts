@@ -26,7 +26,7 @@ const entryPoints = [
   'cli/main.ts',
   'client/inxt.ts',
   'content/io/block-writer-thread.ts',
-  'daemon/zones/zone-reader-worker.ts',
+  'resolver/zone/io/zone-reader-worker.ts',
   'edge/io/workers/http-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',

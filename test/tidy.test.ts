@@ -107,7 +107,9 @@ describe('rules of the source', () => {
     const files = sources.filter(
       ({ path, isTest }) =>
         !isTest &&
-        /^resolver\/(wire|zone|authoritative)\/|^overlay\/(membership|coordinates|pgrid)\//.test(path),
+        /^resolver\/(wire|zone|authoritative)\/(?!io\/)|^overlay\/(membership|coordinates|pgrid)\//.test(
+          path,
+        ),
     )
     expectNone(linesMatching(/\basync\b|\bawait\b|\bPromise</, 'this path is synchronous', files))
   })

@@ -1,7 +1,7 @@
 // `inxt dashboard`: a page with the edges of a network, on this machine or as a site of the network.
 
+import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { addressesOf } from '../../client/network-profile.ts'
-import { parseListenAddress } from '../../daemon/io/listen-address.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../dashboard/start.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'

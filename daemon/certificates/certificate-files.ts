@@ -5,9 +5,9 @@
 
 import { isFault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { watchFiles } from '../../base/io/file-watcher.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
-import { watchFiles } from '../io/file-watcher.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
 
 /** Paths of PEM files. */

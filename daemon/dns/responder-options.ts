@@ -8,7 +8,7 @@ import type { Log } from '../../base/io/log.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ResponderOptions } from '../../resolver/authoritative/responder.ts'
 import type { LimitOptions } from '../../resolver/authoritative/response-rate-limit.ts'
-import { createLimitLog } from './rate-limit-log.ts'
+import { createLimitLog } from '../../resolver/io/rate-limit-log.ts'
 
 type Answering = Pick<
   ResponderOptions,

@@ -3,12 +3,12 @@
 import { Fault } from '../../base/fault.ts'
 import { memoize } from '../../base/memoize.ts'
 import { withDelegations } from '../../resolver/dnssec/child-delegations.ts'
+import { openOnlineSigning } from '../../resolver/dnssec/io/online-signing.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, parseName } from '../../resolver/wire/name.ts'
 import type { Servers } from '../../resolver/zone/edge-name-servers.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { openOnlineSigning } from '../zones/online-signing.ts'
 
 export interface OnlineSuffix {
   /** Returns the signed zone of the suffix. Those of `children` that lie below it become delegations. */

@@ -22,16 +22,16 @@ import {
   createClaimMonitor,
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
+import { problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
+import { withRefusedQueryHook } from '../../resolver/delegation/report-refused-names.ts'
 import { confirmedText, parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { problemOf } from './explain-domain-problem.ts'
-import { withRefusedQueryHook } from './report-refused-names.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
 export interface Domains

@@ -1,6 +1,7 @@
 // HTTP origins of sites: one shared cache, one address guard, and one client for each site and origin.
 
 import { realClock } from '../../base/io/clock.ts'
+import { throttleReport } from '../../base/io/log-throttle.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { createStore } from '../../edge/cache/response-store.ts'
@@ -15,7 +16,6 @@ import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationHost } from '../../edge/sites/redirects.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { throttleReport } from '../io/log-throttle.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
 const proxyName = 'inxt'

@@ -2,9 +2,9 @@
 
 import type { Clock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
+import { throttleReport } from '../../base/io/log-throttle.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { SettingName } from '../../config/all-settings.ts'
-import { throttleReport } from '../io/log-throttle.ts'
 
 /** Counters of refusals, with the setting that an operator would change. */
 const settingOf: ReadonlyMap<string, SettingName> = new Map([

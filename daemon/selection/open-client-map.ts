@@ -6,10 +6,10 @@ import { readFile, stat } from 'node:fs/promises'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
+import { watchFiles } from '../../base/io/file-watcher.ts'
 import { type MappedEdge, parseClientMap } from '../../resolver/selection/client-map.ts'
 import { PrefixMap } from '../../resolver/selection/prefix-map.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { watchFiles } from '../io/file-watcher.ts'
 
 export type ClientMap = PrefixMap<readonly MappedEdge[]>
 

@@ -5,16 +5,24 @@
 // files are loaded again when they change, and all files on SIGHUP.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { type ListenAddress, type Listener, listenAddressText } from '../../base/io/listen.ts'
+import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
+import { signWhileServing } from '../../resolver/dnssec/io/online-signing.ts'
+import { withQueryLog } from '../../resolver/io/query-log.ts'
 import { serveTcp } from '../../resolver/io/tcp.ts'
 import { serveTls, type TlsListener } from '../../resolver/io/tls.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
+import { openJournalFiles } from '../../resolver/transfer/io/ixfr-journal-files.ts'
+import { openTransfers, type Transfers } from '../../resolver/transfer/io/secondary-servers.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
+import { openZoneFiles, type ZoneFile, type ZoneFiles } from '../../resolver/zone/io/zone-files.ts'
+import { createZoneReader } from '../../resolver/zone/io/zone-reader.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import {
   type CertificateFiles,
@@ -22,17 +30,9 @@ import {
   readCertificate,
 } from '../certificates/certificate-files.ts'
 import { serveDoh } from '../dns/doh-server.ts'
-import { withQueryLog } from '../dns/query-log.ts'
 import { answeringFrom, workersFrom } from '../dns/responder-options.ts'
-import { type FileWatch, watchFiles } from '../io/file-watcher.ts'
-import { parseListenAddress } from '../io/listen-address.ts'
 import { onReloadSignal, shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
-import { openJournalFiles } from '../zones/ixfr-journal-files.ts'
-import { signWhileServing } from '../zones/online-signing.ts'
-import { openTransfers, type Transfers } from '../zones/secondary-servers.ts'
-import { openZoneFiles, type ZoneFile, type ZoneFiles } from '../zones/zone-files.ts'
-import { createZoneReader } from '../zones/zone-reader.ts'
 
 export interface StandaloneOptions {
   /** `example.com=FILE` */

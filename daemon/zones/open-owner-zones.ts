@@ -19,6 +19,8 @@ import {
   type PublishedFiles,
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
+import { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import type { SavedZone, ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -26,8 +28,6 @@ import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import type { Network } from '../live-network.ts'
-import { OwnerZones } from './owner-zones.ts'
-import type { SavedZone, ZoneClaim } from './zone-entry.ts'
 
 /** What zones need to know about custom domains. */
 export interface ZoneDomains {

@@ -8,11 +8,11 @@ import { readFile } from 'node:fs/promises'
 import { realClock } from '../../base/io/clock.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { OwnerZones } from '../../daemon/zones/owner-zones.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
 import { createZoneValidator } from '../../resolver/dnssec/io/validation-workers.ts'
 import { serveTcp } from '../../resolver/io/tcp.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
+import { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { placedEdges } from './lab-zones.ts'
 
 const [zoneFile, presignedFile, ...addresses] = process.argv.slice(2) as [string, string, ...string[]]

@@ -3,7 +3,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { parseListenAddress } from '../../../daemon/io/listen-address.ts'
+import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import type { ResolverStatus } from '../../../daemon/resolver/page-api.ts'
 import { resolverApi } from '../../../daemon/resolver/page-api.ts'
 import { listText } from '../../../daemon/resolver/status-page-handler.ts'

@@ -6,6 +6,7 @@ import { basename } from 'node:path'
 import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
+import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { type BlockedNames, createBlockedNames } from '../../../resolver/recursive/blocked-names.ts'
@@ -13,7 +14,6 @@ import { type ListCounts, readBlockList, readHosts } from '../../../resolver/rec
 import { foldCase, type Name, rootName } from '../../../resolver/wire/name.ts'
 import { readMaster } from '../../../resolver/zone/parse-zone-file.ts'
 import { type Rrset, setsByOwner } from '../../../resolver/zone/rrset.ts'
-import { watchFiles } from '../../io/file-watcher.ts'
 import { isUrl, openListDownloads } from './download-block-lists.ts'
 
 /** TTL of the user's own records that state none. */

@@ -11,8 +11,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { realClock } from '../../../base/io/clock.ts'
-import { createZoneReader } from '../../../daemon/zones/zone-reader.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
+import { createZoneReader } from '../../../resolver/zone/io/zone-reader.ts'
 
 const names = Number(process.argv.find(word => /^[0-9]+$/.test(word)) ?? 1_000_000)
 const restMs = 5000

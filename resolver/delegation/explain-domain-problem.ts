@@ -1,0 +1,80 @@
+// Describes problems of a custom domain, with the action that its owner or the operator can take.
+
+import { isWithin, nameText, parseName } from '../wire/name.ts'
+import type { ClaimStatus } from './claim-monitor.ts'
+import { type ClaimResult, hostWithoutGlue, type Security } from './evaluate-claims.ts'
+
+export interface DomainContext {
+  /** Label of the site that the claim names; undefined if the site is not registered. */
+  readonly label: string | undefined
+  readonly security: Security
+  /** Addresses of edges that serve now. */
+  readonly live: ReadonlySet<string>
+}
+
+/** Undefined if there is no problem. */
+export function problemOf(status: ClaimStatus, { label, security, live }: DomainContext): string | undefined {
+  const { domain, confirmed, result } = status
+  if (confirmed === undefined) {
+    return result?.kind === 'served'
+      ? 'is delegated here, but this edge has reached its limit of domains: raise domains.countMax'
+      : resultText(result)
+  }
+  if (result !== undefined && result.kind !== 'served') {
+    return `${resultText(result)}; the previous state is served until this is confirmed`
+  }
+  if (label === undefined)
+    return 'is claimed for a site that is not registered: register the site, or claim the domain for another one'
+  const unreachable = unreachableHost(domain, status, live)
+  return securityText(security) ?? unreachable
+}
+
+export function resultText(result: ClaimResult | undefined): string {
+  switch (result?.kind) {
+    case undefined:
+      return 'has not been looked up yet'
+    case 'served':
+      return `is delegated to the name servers of ${result.claim.owner}`
+    case 'contested':
+      return `has name servers of ${result.claims.map(({ owner }) => owner).join(' and ')}: keep those of one owner`
+    case 'elsewhere': {
+      const hosts = result.delegation.hosts.slice(0, 4).map(({ name }) => nameText(name))
+      return `is not delegated to a claimant (${hosts.join(', ')})`
+    }
+    case 'undelegated':
+      return 'has no name servers at its parent'
+    case 'unclear':
+      return `cannot be looked up: ${result.why}`
+  }
+}
+
+/** Undefined if no action is needed. */
+export function securityText(security: Security): string | undefined {
+  if (security === 'bogus') {
+    const what =
+      'has a DS record at its parent that matches no key of its zone, so validating resolvers reject it'
+    return `${what}: remove the DS record, or publish the signed zone`
+  }
+  if (security === 'island')
+    return 'is signed, but its parent has no DS record: add the one that `inxt zone keys` prints'
+  return undefined
+}
+
+/** A name server below the domain that resolvers cannot use. */
+function unreachableHost(
+  domain: string,
+  { confirmed }: ClaimStatus,
+  live: ReadonlySet<string>,
+): string | undefined {
+  const apex = parseName(domain)
+  const { delegation } = confirmed!
+  const withoutGlue = hostWithoutGlue(apex, delegation)
+  if (withoutGlue !== undefined)
+    return `${nameText(withoutGlue.name)} has no address at the parent: add the address of an edge`
+  const dead = delegation.hosts.find(
+    ({ name, addresses }) => isWithin(name, apex) && !addresses.some(address => live.has(address)),
+  )
+  return (
+    dead && `${nameText(dead.name)} has no address of an edge that serves now (${dead.addresses.join(', ')})`
+  )
+}

@@ -1,0 +1,384 @@
+// The zones that owners published, as this edge serves them. For each name with a zone hash on chain, the edge reads
+// the content, validates it, and replaces the previous version between two queries.
+//
+// The previous version stays while a new one is missing, broken, expired, early or older. The later serial wins (RFC
+// 1982); for equal serials, the version that the chain named later. A new owner's zone replaces the old one in any
+// case, and so does any valid version after signatures expired. The served versions are saved for the next start. A
+// name without a zone hash loses its zone at once, an expired name at the next `reconcile`.
+
+import { isFault } from '../../base/fault.ts'
+import type { Clock } from '../../base/io/clock.ts'
+import type { Log } from '../../base/io/log.ts'
+import type { Meter } from '../../base/meter.ts'
+import type { ValidateZone } from '../dnssec/io/validation-workers.ts'
+import { type PublishedFiles, publishedApex, type Refusal } from '../dnssec/validate-publication.ts'
+import { type Name, nameText } from '../wire/name.ts'
+import type { Zone } from '../zone/zone.ts'
+import { evictionsFor, NameCounts } from './owner-limits.ts'
+import { isBehind, pauseMs, refusalOf } from './rejected-versions.ts'
+import {
+  openValidated,
+  type SavedZone,
+  type ServedZone,
+  statusOf,
+  type ZoneClaim,
+  type ZoneEntry,
+  type ZoneStatus,
+} from './zone-entry.ts'
+import { freshnessOf, freshnessTexts } from './zone-freshness.ts'
+
+export interface OwnerZonesOptions {
+  /** The current entry on chain; undefined for a name that expired or has no zone. */
+  claimOf(label: string): ZoneClaim | undefined
+  /** All names with a zone. Called when there is room again for zones that were left out. */
+  labels(): Iterable<string>
+  /** Faults: content/*, bytes/*. */
+  read(root: string): Promise<PublishedFiles>
+  readonly validate: ValidateZone
+  /** Whether the owner of `label` may publish the zone `apex` (lower case). */
+  serves(apex: Name, label: string): boolean
+  /** Adds the addresses of the site to an unsigned zone. */
+  withSite(zone: Zone, label: string): Zone
+  /** Keeps the content of a served zone in the store. */
+  retain(root: string): void
+  /** Called when the result of `saved` has changed. */
+  save(): void
+  /** Called when a name has another zone of the same owner; `before` is undefined if it had none. */
+  replaced?(label: string, before: Zone | undefined): void
+  readonly clock: Clock
+  /** The system's clock in ms, which may jump, unlike `clock`. */
+  readonly wallNow: () => number
+  readonly zonesMax: number
+  /** Total size of all zones as published. */
+  readonly bytesMax: number
+  readonly log: Log
+  readonly meter: Meter
+}
+
+/**
+ * Zones that are read and validated concurrently, without those in the slow queue. Content that nobody has takes a
+ * minute, so one owner cannot have all of them.
+ */
+const loadsMax = 4
+const loadsPerOwnerMax = 2
+/** Smaller changes of the clock between two checks are ignored. */
+const jumpS = 60
+
+export class OwnerZones {
+  readonly #options: OwnerZonesOptions
+  readonly #entries = new Map<string, ZoneEntry>()
+  /** The versions served last, in this run or an earlier one. */
+  readonly #saved: Map<string, SavedZone>
+  readonly #loads = new Map<string, Promise<void>>()
+  /** The owners of the names in `#loads` whose zones are not in the slow queue. */
+  readonly #loading = new Map<string, string>()
+  #hasLeftOut = false
+  #isClosed = false
+  #zones: readonly Zone[] = []
+  /** Difference between the system's clock and the monotonic one. */
+  #drift: number
+
+  constructor(options: OwnerZonesOptions, saved: readonly SavedZone[]) {
+    this.#options = options
+    this.#saved = new Map(saved.map(zone => [zone.label, zone]))
+    this.#drift = options.wallNow() - options.clock.now()
+  }
+
+  /** All served zones. It is the same array until a zone is replaced. */
+  zones(): readonly Zone[] {
+    return this.#zones
+  }
+
+  /** Content of served versions and of versions that the chain names. Somebody must store it. */
+  roots(): ReadonlySet<string> {
+    const roots = new Set<string>()
+    for (const { claim, saved, served } of this.#entries.values()) {
+      for (const root of [claim.root, saved?.root, served?.root]) if (root !== undefined) roots.add(root)
+    }
+    return roots
+  }
+
+  /** Versions that the next start must know, including those not loaded yet. */
+  saved(): readonly SavedZone[] {
+    return [...this.#saved.values()].filter(({ label }) => this.#entries.has(label))
+  }
+
+  status(): readonly ZoneStatus[] {
+    return [...this.#entries.values()].map(entry => statusOf(entry, this.#nowS()))
+  }
+
+  /** Updates names; `areChanged` if they changed on chain a moment ago. */
+  refresh(labels: Iterable<string>, areChanged = false): void {
+    const { claimOf, zonesMax, meter } = this.#options
+    let counts: NameCounts | undefined
+    for (const label of labels) {
+      const entry = this.#entries.get(label)
+      const claim = entry === undefined ? claimOf(label) : undefined
+      if (entry !== undefined) this.#follow(entry)
+      else if (claim === undefined) continue
+      else if (this.#entries.size < zonesMax) this.#enter(label, claim, areChanged)
+      else {
+        counts ??= new NameCounts(Array.from(this.#entries.values(), ({ claim }) => claim.owner))
+        if (this.#displace(claim.owner, counts)) this.#enter(label, claim, false)
+        this.#hasLeftOut = true
+        meter.count('zones.refused.too-many')
+      }
+    }
+    this.#advance()
+  }
+
+  /** Removes the latest name of the owner with the most names, if that is not `owner`. */
+  #displace(owner: string, counts: NameCounts): boolean {
+    const largest = counts.displacedBy(owner)
+    const last = [...this.#entries.values()].findLast(({ claim }) => claim.owner === largest)
+    if (last === undefined) return false
+    this.#entries.delete(last.label)
+    counts.add(last.claim.owner, -1)
+    counts.add(owner, 1)
+    return true
+  }
+
+  /** Whether the chain names a zone for `label` of which no version is served. */
+  isPending(label: string): boolean {
+    return this.#entries.get(label)?.served === undefined && this.#options.claimOf(label) !== undefined
+  }
+
+  /** The version that is in use for `label`, even while its domain is not delegated. */
+  zoneOf(label: string): Zone | undefined {
+    return this.#entries.get(label)?.served?.zone
+  }
+
+  /** Checks all zones again, because time passed or the result of `serves` changed. */
+  reconcile(): void {
+    this.#checkClock()
+    for (const entry of this.#entries.values()) {
+      this.#follow(entry)
+      this.#logFreshness(entry)
+    }
+    if (this.#hasLeftOut && this.#entries.size < this.#options.zonesMax) {
+      this.#hasLeftOut = false
+      this.refresh(this.#options.labels())
+    }
+    this.#advance()
+  }
+
+  /** Resolves when no zone is being read or validated. */
+  async idle(): Promise<void> {
+    while (this.#loads.size > 0) await Promise.all(this.#loads.values())
+  }
+
+  /** Starts no further loads and does not log those that end early. */
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.idle()
+  }
+
+  #nowS(): number {
+    return Math.floor(this.#options.wallNow() / 1000)
+  }
+
+  #enter(label: string, claim: ZoneClaim, isChanged: boolean): void {
+    const saved = this.#saved.get(label)
+    const isOld = saved !== undefined && saved.root !== claim.root && saved.owner === claim.owner
+    // Zones that were left out are not new.
+    const isFirst = isChanged && saved === undefined && !this.#hasLeftOut
+    const state = {
+      isFirst,
+      served: undefined,
+      refused: undefined,
+      failures: 0,
+      isSlow: false,
+      freshness: 'fresh',
+    } as const
+    this.#entries.set(label, { label, claim, saved: isOld ? saved : undefined, ...state })
+  }
+
+  /** Starts loads that are due while there is capacity, then updates the served zones. */
+  #advance(): void {
+    if (this.#isClosed) return
+    for (const entry of this.#entries.values()) {
+      if (this.#loading.size >= loadsMax) break
+      if (this.#loads.has(entry.label) || !this.#isDue(entry)) continue
+      const owners = [...this.#loading.values()].filter(owner => owner === entry.claim.owner)
+      if (owners.length < loadsPerOwnerMax) this.#begin(entry)
+    }
+    this.#refresh()
+  }
+
+  #checkClock(): void {
+    const { clock, wallNow, log, meter } = this.#options
+    const drift = wallNow() - clock.now()
+    const seconds = Math.round((drift - this.#drift) / 1000)
+    this.#drift = drift
+    if (Math.abs(seconds) < jumpS) return
+    log.warn({ seconds }, 'the clock jumped; validating zones again')
+    meter.count('zones.clock-jumped')
+    for (const { refused } of this.#entries.values()) {
+      if (refused?.refusal === 'early' || refused?.refusal === 'expired') refused.retryAt = 0
+    }
+  }
+
+  #follow(entry: ZoneEntry): void {
+    const claim = this.#options.claimOf(entry.label)
+    if (claim === undefined) {
+      this.#entries.delete(entry.label)
+      if (this.#saved.delete(entry.label)) this.#options.save()
+      if (entry.served)
+        this.#options.log.info(
+          { label: entry.label },
+          'a zone is no longer served, because its name has none',
+        )
+      return
+    }
+    if (claim.root !== entry.claim.root) entry.failures = 0
+    entry.claim = claim
+    if (entry.served?.root === claim.root) entry.refused = undefined
+  }
+
+  #isDue({ label, claim, served, refused, saved }: ZoneEntry): boolean {
+    if (saved !== undefined) return true
+    if (served?.root === claim.root) return false
+    if (refused?.root !== claim.root) return true
+    const { apex, retryAt } = refused
+    return apex === undefined ? this.#options.clock.now() >= retryAt : this.#options.serves(apex, label)
+  }
+
+  #begin(entry: ZoneEntry): void {
+    const claim = entry.saved ?? entry.claim
+    this.#loading.set(entry.label, entry.claim.owner)
+    const done = this.#load(entry, claim)
+      .catch(error => {
+        if (!isFault(error))
+          this.#options.log.error({ err: error, label: entry.label }, 'loading a zone failed unexpectedly')
+        this.#refuse(entry, claim.root, isFault(error) ? refusalOf(error) : 'broken', String(error.message))
+      })
+      .finally(() => {
+        // One attempt only: if the saved version is unavailable, the version on chain is loaded.
+        entry.saved = undefined
+        this.#loads.delete(entry.label)
+        this.#loading.delete(entry.label)
+        // Moves the zone to the end of the queue, so that frequent changes of one zone do not delay others.
+        if (this.#entries.get(entry.label) === entry) {
+          this.#entries.delete(entry.label)
+          this.#entries.set(entry.label, entry)
+        }
+        this.#advance()
+      })
+    this.#loads.set(entry.label, done)
+  }
+
+  async #load(entry: ZoneEntry, claim: ZoneClaim): Promise<void> {
+    const { label } = entry
+    const { read, serves, validate, bytesMax, withSite } = this.#options
+    const refuse = (refusal: Refusal, why: string, apex?: Name): void =>
+      this.#refuse(entry, claim.root, refusal, why, apex)
+    const files = await read(claim.root)
+    const apex = publishedApex(files.zone)
+    if (!serves(apex, label)) return refuse('foreign', `${nameText(apex)} does not belong to ${label}`, apex)
+    const bytes = files.zone.length + (files.addresses?.length ?? 0)
+    const noRoom = `${bytes} octets, and no other owner uses more of the ${bytesMax} of zones.totalBytesMax`
+    if (this.#evictions(entry, claim.owner, bytes) === undefined) return refuse('too large', noRoom)
+    const { isSlow } = entry
+    const result = await validate(files, this.#nowS(), { isSlow, onSlow: () => this.#useSlowQueue(entry) })
+    if ('refusal' in result) return refuse(result.refusal, result.why)
+    const { zone: validated } = result
+    const why = isBehind(validated, claim, entry.served, this.#nowS())
+    if (why !== undefined) return refuse('older', why)
+    const bare = openValidated(validated, files, label)
+    const zone = validated.isSigned ? bare : withSite(bare, label)
+    // The name may have lost its zone in the meantime, and other zones may have taken the room.
+    if (this.#entries.get(label) !== entry) return
+    const evicted = this.#evictions(entry, claim.owner, bytes)
+    if (evicted === undefined) return refuse('too large', noRoom)
+    for (const other of evicted) this.#evict(other)
+    this.#install(entry, { ...claim, validated, bytes, zone })
+  }
+
+  /** Frees capacity for other zones. */
+  #useSlowQueue(entry: ZoneEntry): void {
+    entry.isSlow = true
+    this.#loading.delete(entry.label)
+    this.#advance()
+  }
+
+  /** The zones that make room for a version of `entry`; undefined if it must not displace any. */
+  #evictions(entry: ZoneEntry, owner: string, bytes: number): readonly ZoneEntry[] | undefined {
+    const held = [...this.#entries.values()].flatMap(other =>
+      other === entry || other.served === undefined
+        ? []
+        : [{ entry: other, owner: other.served.owner, size: other.served.bytes }],
+    )
+    return evictionsFor(held, { owner, size: bytes }, this.#options.bytesMax)?.map(({ entry }) => entry)
+  }
+
+  #evict(entry: ZoneEntry): void {
+    entry.served = undefined
+    this.#options.meter.count('zones.evicted')
+    this.#refuse(entry, entry.claim.root, 'too large', 'it made room for an owner who uses less')
+  }
+
+  #install(entry: ZoneEntry, served: ServedZone): void {
+    const { log, meter, retain, save } = this.#options
+    const { label } = entry
+    const { validated, zone, sequence, root, owner } = served
+    const before = entry.served
+    const from = before?.validated.serial
+    const isReplaced = before === undefined ? entry.isFirst : before.owner === owner
+    Object.assign(entry, { served, isFirst: false, refused: undefined, failures: 0, freshness: 'fresh' })
+    this.#refresh()
+    if (isReplaced) this.#options.replaced?.(label, before?.zone)
+    meter.count('zones.replaced')
+    const { serial: to, records } = validated
+    log.info(
+      { zone: nameText(zone.apex), label, from, to, sequence, records },
+      'serving a new version of a zone',
+    )
+    retain(root)
+    this.#logFreshness(entry)
+    this.#saved.set(label, { label, root, sequence, owner })
+    save()
+  }
+
+  #refuse(entry: ZoneEntry, root: string, refusal: Refusal, why: string, apex?: Name): void {
+    if (this.#isClosed) return
+    const { clock, log, meter } = this.#options
+    const { label, served, refused: known } = entry
+    const retryAt = clock.now() + pauseMs(refusal, entry.failures++)
+    entry.refused = { root, refusal, why, retryAt, ...(apex && { apex }) }
+    if (known?.root === root && known.refusal === refusal) return
+    meter.count(`zones.refused.${refusal.replace(' ', '-')}`)
+    log.warn(
+      { label, root, refusal, why, serving: served?.validated.serial },
+      'a version of a zone was refused',
+    )
+  }
+
+  #refresh(): void {
+    const now = new Map<Name, Zone>()
+    for (const { served, label } of this.#entries.values()) {
+      if (served === undefined || now.has(served.zone.apex)) continue
+      if (this.#options.serves(served.zone.apex, label)) now.set(served.zone.apex, served.zone)
+    }
+    const next = [...now.values()]
+    const isSame = next.length === this.#zones.length && next.every((zone, i) => zone === this.#zones[i])
+    if (!isSame) this.#zones = next
+  }
+
+  #logFreshness(entry: ZoneEntry): void {
+    const { served, label } = entry
+    if (served === undefined) return
+    const { freshness, endsAt } = freshnessOf(served.validated.spans, this.#nowS())
+    if (freshness === entry.freshness) return
+    entry.freshness = freshness
+    if (freshness === 'fresh') return
+    // A valid older version is better than an expired one.
+    if (freshness === 'expired' && entry.refused?.refusal === 'older') entry.refused.retryAt = 0
+    this.#options.meter.count(`zones.${freshness}`)
+    const level = freshness === 'warning' ? 'warn' : 'error'
+    const zone = nameText(served.zone.apex)
+    this.#options.log[level](
+      { zone, label, endsAt: new Date(endsAt ?? 0).toISOString() },
+      freshnessTexts[freshness],
+    )
+  }
+}
