@@ -13,7 +13,7 @@ export const contentSettings = {
       'Set it to the free space of the disk. The default holds 40,000 blocks, whose index takes a few MB of memory.',
   },
   'store.memoryBytesMax': {
-    default: 64 * mib,
+    default: 96 * mib,
     unit: 'bytes',
     min: mib,
     max: 64 * gib,

@@ -43,6 +43,8 @@ export interface Content {
     signal: AbortSignal,
     onSource?: (source: Source) => void,
   ): AsyncIterable<Uint8Array>
+  /** Returns a whole file if memory has it in one piece. Callers must not change the bytes. */
+  inMemory?(cid: string): Uint8Array | undefined
   /** As `read`, for a reader that can send files. */
   readonly readParts?: (...args: Parameters<Content['read']>) => AsyncIterable<BodyPart>
   /**

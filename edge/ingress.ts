@@ -1,18 +1,18 @@
 // The HTTP request pipeline: every step in order. It knows no sockets; io/server.ts calls it.
 //
-//   countRequests ─ oneSecondCache ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
-//   ┌──────────────────────────────────────────────────────────────────────────────────────────────────┘
+//   countRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
+//   ┌─────────────────────────────────────────────────────────────────────────────────┘
 //   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages
 //   ├─ tunnelledService: a machine behind a router
 //   └─ cidHosts/findSite ─ rulesAndSecurityHeaders ─ functions ─ originForOtherMethods ─ allowedMethods ─┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ fileOrRedirect ─┬─ chooseCompression ─ fileHeaders ─ preconditions ─ serveRange ─ fileBody
+//   └─ fileOrRedirect ─┬─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
 //                      └─ proxyCache ─ forwardToOrigin: the HTTP origin of a site
 //
-// Each step sees the responses of all steps below it: `fileHeaders` also handles 304 and 206, `finishResponse` and
-// `handleFaults` handle every response. The coding is chosen before its ETag is compared, and preconditions are
-// evaluated before ranges (RFC 9110 §13.2.2).
+// Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
+// The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
+// Every request takes these steps. What they compute from a version of a site is kept (sites/site-versions.ts).
 
 import type { Meter } from '../base/meter.ts'
 import { joinSteps } from '../base/pipeline.ts'
@@ -27,18 +27,16 @@ import { countRequests } from './pipeline/count-requests.ts'
 import { edgeHomepage } from './pipeline/edge-homepage.ts'
 import { edgeHost, type Hosts } from './pipeline/edge-host.ts'
 import { edgeRoutes } from './pipeline/edge-routes.ts'
-import { fileBody, readPart } from './pipeline/file-body.ts'
-import { fileHeaders } from './pipeline/file-headers.ts'
 import { fileOrRedirect } from './pipeline/file-or-redirect.ts'
 import { findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
 import { functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
-import { oneSecondCache } from './pipeline/one-second-cache.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
-import { rulesAndSecurityHeaders } from './pipeline/rules-and-security-headers.ts'
+import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
+import { readPart, sendFile } from './pipeline/send-file.ts'
 import { serveRange } from './pipeline/serve-range.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { validateRequest } from './pipeline/validate-request.ts'
@@ -48,6 +46,7 @@ import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
 import { createRuleCache } from './sites/rule-files.ts'
+import { SiteVersions } from './sites/site-versions.ts'
 
 export interface IngressOptions {
   /** Domain suffixes whose labels are sites, such as 'inxt'; at least one. */
@@ -56,6 +55,8 @@ export interface IngressOptions {
   readonly ownHosts: readonly string[] | 'others'
   readonly sites: Sites
   readonly content: Content
+  /** A caller that refuses content later passes its own, and clears it then. */
+  readonly versions?: SiteVersions
   readonly routes: Routes
   readonly gateway?: GatewayOptions
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
@@ -84,6 +85,7 @@ export function createIngress(options: IngressOptions): Handler {
   // Load balancers and monitors use an address that the edge may not know. Names could be rebound, addresses cannot.
   const hasAddresses = options.ownHosts.length > 0
   const read = readPart(content)
+  const securityFields = securityFieldsWith(options.hstsS ?? 0)
   const ruleCache = createRuleCache(content, () => meter.count('http.rulesIgnored'))
   const isByHash = (host: string): boolean => labelIn(host, suffixes) !== undefined
   const pull = pullByName(options.pull, isByHash)
@@ -94,7 +96,6 @@ export function createIngress(options: IngressOptions): Handler {
   const run = joinSteps<RequestContext, Answer>(
     [
       countRequests(meter),
-      oneSecondCache(meter, sites, suffixes),
       finishResponse(options.edgeName),
       handleFaults(),
       validateRequest(),
@@ -103,17 +104,16 @@ export function createIngress(options: IngressOptions): Handler {
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       tunnelledService(options.findTunnelled),
       cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes)),
-      rulesAndSecurityHeaders(content, ruleCache, options.hstsS ?? 0),
+      rulesAndSecurityHeaders(content, ruleCache, securityFields),
       functions(options.functions, isByHash),
       originForOtherMethods(pull),
       allowedMethods(),
-      fileOrRedirect(content, pull),
+      fileOrRedirect(options.versions ?? new SiteVersions(content), securityFields, pull),
       chooseCompression(content, options.variants),
-      fileHeaders(),
       preconditions(),
       serveRange(read),
     ],
-    fileBody(read),
+    sendFile(read),
   )
   const ingress: Handler = request => run({ request })
   options.functions?.connect(ingress)

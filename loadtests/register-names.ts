@@ -37,6 +37,8 @@ export async function registerNames(folder: string, port: number, names: readonl
     await callAll(port, calls)
     await call('evm_mine')
   }
+  // Edges prove names against a block that is final.
+  await call('anvil_mine', '0x64', '0x0')
   await call('evm_setAutomine', true)
 }
 

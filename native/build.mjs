@@ -1,8 +1,8 @@
 // Compiles the add-ons for this machine: each `.cc` file of this folder becomes a `.node` file. npm runs it at every
 // installation, so it is plain JavaScript for any Node.js.
 //
-// Without Linux, a C++ compiler or the headers of Node.js nothing is built and nothing is said: servers then use
-// `node:dgram` and read the files that they send, which is slower (resolver/io/native-udp.ts, edge/io/file-sender.ts).
+// Without Linux, a C++ compiler or the headers of Node.js nothing is built: servers then use `node:dgram` and read the
+// files that they send, which is slower. The errors of a compiler are shown, and the installation goes on.
 //
 //   node native/build.mjs [--sanitize] [FOLDER/udp.node]
 
@@ -53,7 +53,9 @@ function build(file) {
     if (!compiler) continue
     const source = `-DSOURCE_HASH="${hashOf(file)}"`
     const all = [...words, ...checks, source, `-I${headers}`, sourceOf(file), '-Wl,--as-needed', '-o', file]
-    if (spawnSync(compiler, all, { stdio: isSanitized ? 'inherit' : 'ignore' }).status === 0) return
+    const { status, error } = spawnSync(compiler, all, { stdio: 'inherit' })
+    if (status === 0) return
+    if (error?.code !== 'ENOENT') console.error(`${compiler} could not compile ${sourceOf(file)}.`)
   }
 }
 

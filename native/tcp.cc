@@ -1,5 +1,4 @@
-// Sends over TCP without the streams of Node.js: short responses by one system call, and stored files without copying
-// them through this process (sendfile(2)).
+// Sends stored files over TCP without copying them through this process (sendfile(2)), and reads several at once.
 //
 // Files are sent on a thread of libuv's pool, because they may have to come from the disk. The work ends when they are
 // sent or the client has not read for `waitMs`; edge/io/file-sender.ts then continues by ordinary means. A file is sent
@@ -250,26 +249,8 @@ napi_value ReadFiles(napi_env env, napi_callback_info info) {
   return Start(env, transfer);
 }
 
-/** send(socket, buffer, bytes) returns how many of the first `bytes` the system took; 0 also after an error. */
-napi_value Send(napi_env env, napi_callback_info info) {
-  size_t count = 3;
-  napi_value arguments[3], result;
-  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
-  int32_t socket = -1;
-  uint32_t bytes = 0;
-  void* data = nullptr;
-  size_t length = 0;
-  napi_get_value_int32(env, arguments[0], &socket);
-  napi_get_value_uint32(env, arguments[2], &bytes);
-  napi_get_typedarray_info(env, arguments[1], nullptr, &length, &data, nullptr, nullptr);
-  ssize_t sent = 0;
-  if (data != nullptr && bytes <= length) sent = send(socket, data, bytes, MSG_DONTWAIT | MSG_NOSIGNAL);
-  napi_create_uint32(env, sent < 0 ? 0 : static_cast<uint32_t>(sent), &result);
-  return result;
-}
-
 }  // namespace
 
 NAPI_MODULE_INIT() {
-  return Export(env, exports, {{"send", Send}, {"sendFiles", SendFiles}, {"readFiles", ReadFiles}});
+  return Export(env, exports, {{"sendFiles", SendFiles}, {"readFiles", ReadFiles}});
 }

@@ -43,11 +43,6 @@ export class RateLimiter {
     return bucket.take(now)
   }
 
-  /** Gives back what `client` took and did not use. */
-  refund(client: string, times: number): void {
-    this.#buckets.get(client)?.refund(times)
-  }
-
   /** Counts the last event of `client` `times` more. */
   charge(client: string, times: number): void {
     this.#buckets.get(client)?.charge(times)

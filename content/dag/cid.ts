@@ -166,3 +166,8 @@ export function decodeContenthash(bytes: Uint8Array): CID {
 export function sha256(bytes: Uint8Array): Uint8Array {
   return hash('sha256', bytes, 'buffer')
 }
+
+/** Whether a CID as `formatCid` writes it names a raw block, whose bytes are a whole file. */
+export function isRawCid(text: string): boolean {
+  return text.startsWith('bafk')
+}

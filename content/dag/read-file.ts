@@ -73,6 +73,13 @@ export async function* readParts(options: PartOptions): AsyncGenerator<BodyPart,
   const { fileOf } = options
   let start = options.start ?? 0
   const end = options.end ?? Number.POSITIVE_INFINITY
+  // Most files are one raw block, which needs no tree and no window.
+  if (options.cid.code === rawCodec && options.signal !== undefined && start < end) {
+    options.signal.throwIfAborted()
+    const slice = (await options.get(options.cid, options.signal)).subarray(start, end)
+    if (slice.length > 0) yield slice
+    return
+  }
   const window = createWindow(Math.max(1, options.windowBlocks ?? windowDefault), options.now)
   const leave = new AbortController()
   const signal = options.signal ? AbortSignal.any([leave.signal, options.signal]) : leave.signal

@@ -11,22 +11,22 @@
 // that serves damaged blocks loses its reputation. An embedded database was rejected: lmdb doubles small values,
 // classic-level rewrites large ones.
 
-import { closeSync, type Dirent, fstatSync, open as openFile, read as readBytes } from 'node:fs'
+import type { Dirent } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { syncFolder, unwritten } from '../../base/io/file.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
-import { formatCid, parseCid, verifies } from '../dag/cid.ts'
+import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { createEvictionPolicy, type EvictionPolicy } from '../store/eviction.ts'
 import { createBlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
-import { isSameVersion, openVerifiedFiles, type VerifiedFiles, versionOf } from './verified-files.ts'
+import { BlockFileReader } from './read-block-file.ts'
+import { openVerifiedFiles, type VerifiedFiles, versionOf } from './verified-files.ts'
 
 export type DiskStoreOptions = {
   readonly folder: string
@@ -87,10 +87,11 @@ function createStore(
         meter.count('store.deletions.failed'),
       )
     })
+  const files = new BlockFileReader(verified)
   const put = createPut(options, { eviction, verified, erase })
 
   const read = async (cid: CID, key: string): Promise<Uint8Array | undefined> => {
-    const bytes = await readWhole(pathOf(folder, key), { key, cid, verified })
+    const bytes = await files.read(pathOf(folder, key), cid, eviction.sizeBytes(key) ?? blockBytesMax)
     if (typeof bytes !== 'string') return bytes
     // It was evicted while it was being read.
     if (!eviction.has(key)) return undefined
@@ -205,57 +206,6 @@ function createDiskLimit(options: DiskStoreOptions, eviction: EvictionPolicy) {
     // Other programs use the disk as well: measure again when half of the space is used.
     uncheckedBytes = Math.min(measuredBytesMax, spare / 2)
   }
-}
-
-const openAsync = promisify(openFile)
-const readAsync = promisify(readBytes)
-
-interface Verification {
-  readonly key: string
-  readonly cid: CID
-  readonly verified: VerifiedFiles
-}
-
-/** 'lost': the file is missing, unreadable, or does not have the hash of its name. */
-async function readWhole(
-  path: string,
-  { key, cid, verified }: Verification,
-): Promise<Uint8Array | 'lost' | 'unread'> {
-  try {
-    const readAt = Date.now()
-    const file = await openAsync(path, 'r')
-    try {
-      const stats = fstatSync(file)
-      if (!stats.isFile() || stats.size > blockBytesMax) return 'lost'
-      const version = versionOf(stats)
-      const bytes = await readAll(file, version.sizeBytes)
-      if (isSameVersion(version, verified.get(key)) && isSameVersion(version, versionOf(fstatSync(file))))
-        return bytes
-      verified.delete(key)
-      if (!verifies(cid, bytes)) return 'lost'
-      verified.add(key, version, readAt)
-      return bytes
-    } finally {
-      closeSync(file)
-    }
-  } catch (cause) {
-    // Without free file descriptors or memory, the block is unreadable only now, and must not be deleted.
-    return ['ENOENT', 'EIO', 'EISDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')
-      ? 'lost'
-      : 'unread'
-  }
-}
-
-/** Fewer bytes if the file has become shorter. */
-async function readAll(file: number, sizeBytes: number): Promise<Uint8Array> {
-  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer)
-  let filled = 0
-  while (filled < sizeBytes) {
-    const { bytesRead } = await readAsync(file, bytes, filled, sizeBytes - filled, filled)
-    if (bytesRead === 0) break
-    filled += bytesRead
-  }
-  return bytes.subarray(0, filled)
 }
 
 /** A block is written by one task at a time, so its draft in half/ is unique. */

@@ -65,6 +65,8 @@ export type Blocks = {
   findProviders(root: CID): Promise<void>
   /** The file of a verified block on this machine; undefined for small blocks, and for those that `get` has to hash. */
   file(cid: CID): StoredFile | undefined
+  /** Returns a block that is in memory. `cid` is written as by `formatCid`. */
+  inMemory(cid: string): Uint8Array | undefined
   /** Without a fetch. Also returns the warm-up block, which every edge has. */
   local(cid: CID): Promise<Uint8Array | undefined>
   /** Verifies and stores a block. Throws as `Store.put`. */
@@ -142,6 +144,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
       if (file !== undefined) meter.count('blocks.disk')
       return file
     },
+    inMemory: here.inMemory,
     local: async cid => (await here.find(cid))?.bytes ?? warmupBlock(cid),
     put: here.put,
     usage: () => ({ ...here.usage(), fetching: fetches.size() }),
@@ -213,6 +216,7 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
   }
   return {
     hot,
+    inMemory: memory.get,
     async find(cid: CID): Promise<Found | undefined> {
       const cached = hot(cid)
       if (cached !== undefined) return { bytes: cached, source: fromMemory }

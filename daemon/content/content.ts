@@ -7,7 +7,7 @@ import { listedMax } from '../../base/api/peers.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
 import { readParts } from '../../content/dag/read-file.ts'
 import { type GetOnPath, resolvePath } from '../../content/dag/resolve-path.ts'
@@ -345,6 +345,7 @@ export function contentFor(
           return { kind: 'missing' } // symlinks are not followed
       }
     },
+    inMemory: cid => (isRawCid(cid) ? blocks.inMemory(cid) : undefined),
     read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,
     readParts: (...request) => readFrom(request, blocks.file),
     async block(cid, site, asker) {

@@ -131,7 +131,13 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   })
   countStorage(context, network, content.pinnedSites)
   const onResponse = await openTrafficCount(context, sites, host => services.tunnels?.siteOf(host))
-  const common = { ingress, log, meter: withLimitLog(meter, log), onResponse }
+  const common = {
+    ingress,
+    log,
+    meter: withLimitLog(meter, log),
+    onResponse,
+    edgeName: settings['edge.address'],
+  }
   const { serve, changed } = httpThreads(settings, common)
   network.onChange(changed)
   sources.onDomainsChange(changed)

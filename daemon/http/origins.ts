@@ -10,6 +10,7 @@ import { createBodyFiles } from '../../edge/io/body-files.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
+import { originParts } from '../../edge/proxy/origin-messages.ts'
 import { createOriginPull, type OriginPull } from '../../edge/proxy/origin-pull.ts'
 import { queueSlots, withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
@@ -94,7 +95,7 @@ export function openOrigins(
 
 /** The application that a rule such as `/api/* app:myapp` names. */
 function applicationIn(url: string): string | undefined {
-  const { hostname } = new URL(url)
+  const { hostname } = originParts(url)
   return hostname.endsWith(applicationHost) ? hostname.slice(0, -applicationHost.length) : undefined
 }
 

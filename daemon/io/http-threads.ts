@@ -9,7 +9,7 @@ import {
   type HttpWorkersOptions,
 } from '../../edge/io/workers/http-workers.ts'
 
-/** More would wait for the main thread, which answers what is not repeated. */
+/** More would wait for the main thread, which answers all but known files. */
 const workersMax = 8
 
 /** The number of threads that the settings mean, on a machine with `cores`. The main thread needs one for itself. */
@@ -31,9 +31,5 @@ export function httpThreads(
 ): Pick<HttpWorkers, 'serve' | 'changed'> {
   const count = httpThreadsFrom(settings)
   if (count > 1) return createHttpWorkers(count, options)
-  const version = new Int32Array(1)
-  return {
-    serve: at => serveHttp({ ...options, ...at, version }),
-    changed: () => void version[0]!++,
-  }
+  return { serve: at => serveHttp({ ...options, ...at }), changed() {} }
 }

@@ -72,7 +72,7 @@ export function withLiveReload(
 }
 
 function withScript(response: IngressResponse): IngressResponse {
-  const { status, fields, body, sizeBytes, isReusable: _, ...rest } = response
+  const { status, fields, body, sizeBytes, representation: _, ...rest } = response
   const isPage = /^text\/html\b/i.test(fieldValue(fields, 'content-type') ?? '')
   if (!isPage || status === 206) return response
   const longer = ([name, value]: Field): Field =>

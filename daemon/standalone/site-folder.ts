@@ -14,7 +14,7 @@ import type { Log } from '../../base/io/log.ts'
 import type { Meter } from '../../base/meter.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { readFile, readParts } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
@@ -103,18 +103,16 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     sourcesElsewhere = scan.sourcesElsewhere
     return (await importFolder({ scan, sink: store.put })).cid
   }
-  let root = await read()
-  let sequence = 1
+  let site = { root: formatCid(await read()), sequence: 1 }
   const reload = async (): Promise<void> => {
-    root = await read()
-    sequence++
+    site = { root: formatCid(await read()), sequence: site.sequence + 1 }
   }
   const content = contentOver(store, settings['store.memoryBytesMax'])
   const handler = createIngress({
-    functions: await openLocalFunctions({ ...options, label, root: () => formatCid(root) }, store.get),
+    functions: await openLocalFunctions({ ...options, label, root: () => site.root }, store.get),
     suffixes: ['invalid'],
     ownHosts: [],
-    sites: { find: () => ({ root: formatCid(root), sequence }), labelOfDomain: () => label },
+    sites: { find: () => site, labelOfDomain: () => label },
     pull: openOrigins(
       options,
       createOriginRules(
@@ -133,7 +131,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     const own = Array.from(files, ([path, { stamp }]) => `${path} ${stamp}`)
     return hash('sha256', [...own, ...sourcesElsewhere.map(fileStamp)].join('\n'))
   }
-  return { handler, root: () => formatCid(root), reload, version }
+  return { handler, root: () => site.root, reload, version }
 }
 
 /** Content of a store that has all blocks. */
@@ -152,6 +150,7 @@ export function contentOver(store: Pick<BlockStore, 'get' | 'file'>, memoryBytes
       if (found.kind === 'file') return { ...found, cid: formatCid(found.cid) }
       return found.kind === 'directory' ? { ...found, cid: formatCid(found.cid) } : { kind: 'missing' }
     },
+    inMemory: cid => (isRawCid(cid) ? memory.get(cid) : undefined),
     read: (_root, cid, { start, end }, signal) =>
       readFile({ get, now: realClock.now, cid: parseCid(cid), start, end, signal }),
     readParts: (_root, cid, { start, end }, signal) =>

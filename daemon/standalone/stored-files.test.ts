@@ -22,7 +22,7 @@ import { noise } from '../../content/dag/testing-dags.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
 import { createIngress } from '../../edge/ingress.ts'
-import { nativeTcp } from '../../edge/io/native/tcp.ts'
+import { nativeTcp } from '../../edge/io/native-tcp.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { contentOver } from './site-folder.ts'
 

@@ -3,6 +3,7 @@
 // Two requests match if the fields named by Vary are equivalent: lists are compared without spaces, and Accept fields
 // by preference. This saves memory and requests to the origin.
 
+import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue } from '../semantics/message.ts'
 
 /** Lower case and sorted; '*' if no other request ever matches. */
@@ -45,11 +46,17 @@ function hasPreferredLanguage(response: readonly Field[], request: readonly Fiel
 
 function normalised(name: string, value: string | undefined): string {
   if (value === undefined) return '-'
-  if (!/^accept(-language|-encoding|-charset)?$/.test(name)) return `=${members(value).join(',')}`
-  return `=${preferences(value)
-    .map(({ what, quality }) => `${what};q=${quality}`)
-    .join(',')}`
+  return /^accept(-language|-encoding|-charset)?$/.test(name)
+    ? byPreference(value)
+    : `=${members(value).join(',')}`
 }
+
+const byPreference = memoized(
+  value =>
+    `=${preferences(value)
+      .map(({ what, quality }) => `${what};q=${quality}`)
+      .join(',')}`,
+)
 
 interface Preference {
   readonly what: string

@@ -3,6 +3,8 @@
 // Names are case-insensitive and arguments may be tokens or strings. A directive with an unreadable argument still
 // counts with an invalid argument, so an error can only shorten the freshness of a response (§4.2.1).
 
+import { memoized } from '../semantics/memoized.ts'
+
 /** Lower-case names; undefined for a directive without argument. */
 export type Directives = ReadonlyMap<string, string | undefined>
 
@@ -20,8 +22,11 @@ const rest = /(?:[^",]|"(?:[^"\\]|\\.)*"?)*/y
  * than `no-cache="a"`. Never throws.
  */
 export function parseDirectives(lines: readonly string[]): Directives {
+  return parseList(lines.length === 1 ? lines[0]! : lines.join(','))
+}
+
+const parseList = memoized((text): Directives => {
   const directives = new Map<string, string | undefined>()
-  const text = lines.join(',')
   for (let at = 0; at <= text.length; at++) {
     element.lastIndex = at
     const whole = element.exec(text)
@@ -38,7 +43,7 @@ export function parseDirectives(lines: readonly string[]): Directives {
     at = rest.lastIndex
   }
   return directives
-}
+})
 
 function add(directives: Map<string, string | undefined>, name: string, argument: string | undefined): void {
   const key = name.toLowerCase()

@@ -8,15 +8,17 @@
 
 import type { Clock } from '../../base/io/clock.ts'
 import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
-import { chunksOf, discard } from '../semantics/body.ts'
+import { discard, noBody } from '../semantics/body.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
+import { isNamed } from '../semantics/message.ts'
+import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
 import { wholeBytesOf } from './partial-responses.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
 import { matches, type Stored, variantNames } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
-import { isCookie, storable } from './storable.ts'
+import { forbidsStoring, isCookie, storable } from './storable.ts'
 import { type StorageOptions, storeArriving } from './store-arriving.ts'
 
 export interface CoalescerOptions extends StorageOptions {
@@ -260,11 +262,11 @@ function startFlight(
   const conditions = old === undefined ? undefined : conditionsFor(old.fields)
   const abort = new AbortController()
   const requestedAt = now()
-  const kept = withoutConditions(request.fields).filter(([name]) => name.toLowerCase() !== 'range')
+  const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
   // The body of a GET is not part of the key, so it is not forwarded.
   const pending = fetchOrigin({
     fields: [...kept, ...(conditions ?? [])],
-    body: chunksOf(undefined),
+    body: noBody,
     signal: abort.signal,
   })
   const outcome = pending.then(response =>
@@ -316,8 +318,10 @@ function evaluate(
     meter.count('cache.staleOnError')
     return { kind: 'stored', stored: old, status, cookies: [] }
   }
-  // Bodies in memory are error pages of this edge.
-  if (response.body instanceof Uint8Array) return { kind: 'passed', response, isTemporary: true }
+  // This is an error page of the edge.
+  if (response.body instanceof Uint8Array && response.source === undefined)
+    return { kind: 'passed', response, isTemporary: true }
+  if (forbidsStoring(controlOf(fields))) return { kind: 'passed', response, isTemporary: false }
   const freshness = freshnessOf({ status, fields }, times, heuristic)
   if (!storable({ request, response, freshness, sharesCookies }))
     return { kind: 'passed', response, isTemporary: false }

@@ -9,13 +9,13 @@ import {
   fieldLines,
   type IngressRequest,
   type IngressResponse,
+  isNamed,
 } from '../semantics/message.ts'
 import { byteranges } from '../semantics/multipart-ranges.ts'
 import { type ByteRange, contentRange, parseRange, unsatisfiable } from '../semantics/parse-range.ts'
 import { ageMs, freshForMs } from './response-age.ts'
 import type { Stored } from './response-store.ts'
 import { notModifiedFields, rangeApplies, unmodified } from './revalidation.ts'
-import { hasStatedLifetime } from './storable.ts'
 
 /** How the response came about, for Cache-Status (RFC 9211 §2). */
 export type CacheOutcome =
@@ -75,13 +75,7 @@ export function responseFromStored(
     body: status === 204 ? undefined : (body.singleChunk() ?? body.read(undefined, request.acceptsFiles)),
     sizeBytes,
     source,
-    ...('hit' in how && ttlMs > 0 && isForAll(stored) && { sharedUntil: now + ttlMs }),
   }
-}
-
-/** Also for visitors with a cookie (see `matches`). */
-function isForAll({ names, freshness }: Stored): boolean {
-  return hasStatedLifetime(freshness) && names.every(name => name === 'accept-encoding')
 }
 
 /** §5.1: Age is sent if the origin did not generate the response for this request. */
@@ -90,7 +84,7 @@ function isFromOrigin(how: CacheOutcome): boolean {
 }
 
 function withAge({ fields, freshness }: Stored, now: number): Field[] {
-  const others = fields.filter(([key]) => key.toLowerCase() !== 'age')
+  const others = fields.filter(field => !isNamed(field[0], 'age'))
   return [...others, ['Age', String(Math.floor(ageMs(freshness, now) / 1000))]]
 }
 

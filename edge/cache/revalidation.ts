@@ -4,7 +4,7 @@
 // the origin contain all stored validators. A 304 or a response to HEAD updates the stored fields.
 
 import { parseTags } from '../semantics/entity-tag.ts'
-import { type Field, fieldLines, fieldValue } from '../semantics/message.ts'
+import { type Field, fieldLines, fieldValue, hasField, isNamed } from '../semantics/message.ts'
 import { dateOf } from './response-age.ts'
 
 interface Head {
@@ -15,12 +15,12 @@ interface Head {
 const conditions = ['if-match', 'if-none-match', 'if-modified-since', 'if-unmodified-since', 'if-range']
 
 export function withoutConditions(fields: readonly Field[]): Field[] {
-  return fields.filter(([name]) => !conditions.includes(name.toLowerCase()))
+  return fields.filter(field => !conditions.some(name => isNamed(field[0], name)))
 }
 
 /** §4.3.2: only the origin knows the current state that these conditions refer to. */
 export function requiresOrigin(request: readonly Field[]): boolean {
-  return request.some(([name]) => /^if-(match|unmodified-since)$/i.test(name))
+  return hasField(request, 'if-match') || hasField(request, 'if-unmodified-since')
 }
 
 /** Whether to respond with 304 (§4.3.2): by tags if present, else by dates. */
@@ -85,7 +85,7 @@ export function updatedFields(stored: readonly Field[], update: readonly Field[]
 
 /** RFC 9110 §6.6.1: a cache adds a missing Date. */
 export function withDate(fields: readonly Field[], receivedAt: number): readonly Field[] {
-  if (fields.some(([name]) => name.toLowerCase() === 'date')) return fields
+  if (hasField(fields, 'date')) return fields
   return [...fields, ['Date', new Date(receivedAt).toUTCString()]]
 }
 

@@ -7,7 +7,8 @@
 // Only useful responses are stored: those that are fresh for some time, have a validator, or may be served stale. A
 // response without any caching information is not stored.
 
-import { type Field, fieldLines } from '../semantics/message.ts'
+import { type Field, fieldLines, hasField } from '../semantics/message.ts'
+import type { Control } from './cdn-cache-control.ts'
 import { varyNames } from './match-vary.ts'
 import { parseDirectives } from './parse-cache-control.ts'
 import type { Freshness } from './response-age.ts'
@@ -26,22 +27,25 @@ interface Exchange {
   readonly sharesCookies: boolean
 }
 
+/** Whether the origin forbids shared caches to store the response. Most personal responses say so. */
+export function forbidsStoring({ directives }: Control): boolean {
+  // §5.2.2.3: `must-understand` overrides `no-store` for caches that understand the status.
+  return directives.has('private') || (directives.has('no-store') && !directives.has('must-understand'))
+}
+
 export function storable({ request, response, freshness, sharesCookies }: Exchange): boolean {
   const { directives } = freshness
   const { status, fields } = response
   // Partial responses are not stored; ranges are cut from complete ones.
   if (request.method !== 'GET' || status < 200 || status === 206 || status === 304) return false
   if (parseDirectives(fieldLines(request.fields, 'cache-control')).has('no-store')) return false
-  const mustUnderstand = directives.has('must-understand')
-  if (mustUnderstand && !understood.has(status)) return false
-  // §5.2.2.3: `must-understand` overrides `no-store` for caches that understand the status.
-  if (directives.has('no-store') && !mustUnderstand) return false
-  if (directives.has('private') || varyNames(fields) === '*') return false
+  if (directives.has('must-understand') && !understood.has(status)) return false
+  if (forbidsStoring(freshness) || varyNames(fields) === '*') return false
   if (fieldLines(request.fields, 'authorization').length > 0 && !allowsAuthorized(freshness)) return false
   const mayBePersonal = !hasStatedLifetime(freshness)
   if (fields.some(isCookie) && (mayBePersonal || !sharesCookies)) return false
   if (hasCredentials(request.fields) && mayBePersonal) return false
-  return isReusable(new Set(fields.map(([name]) => name.toLowerCase())), freshness)
+  return isUseful(new Set(fields.map(([name]) => name.toLowerCase())), freshness)
 }
 
 /** §3.5: responses to requests with credentials are private unless the origin says otherwise. */
@@ -55,7 +59,7 @@ export function isCookie([name]: Field): boolean {
 
 /** Whether the request identifies its user, so that the response may be personal. */
 export function hasCredentials(fields: readonly Field[]): boolean {
-  return fields.some(([name]) => /^(cookie|authorization)$/i.test(name))
+  return hasField(fields, 'cookie') || hasField(fields, 'authorization')
 }
 
 /** Whether the origin states that shared caches may use the response for some time. */
@@ -63,7 +67,7 @@ export function hasStatedLifetime({ explicit, lifetimeMs }: Freshness): boolean 
   return explicit && lifetimeMs > 0
 }
 
-function isReusable(present: ReadonlySet<string>, freshness: Freshness): boolean {
+function isUseful(present: ReadonlySet<string>, freshness: Freshness): boolean {
   const { directives, lifetimeMs, explicit, allowsHeuristic: mayGuess } = freshness
   if ((present.has('etag') || present.has('last-modified')) && (explicit || mayGuess)) return true
   if (directives.has('no-cache')) return false

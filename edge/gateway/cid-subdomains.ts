@@ -10,6 +10,7 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
+import { memoized } from '../semantics/memoized.ts'
 import { emptyResponse, type Field, type IngressResponse } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { canonicalCid, labelOf } from './cid-host-names.ts'
@@ -17,6 +18,7 @@ import { type GatewayOptions, immutableForever } from './dags.ts'
 import { cidTooLong, invalidCid } from './errors.ts'
 
 const namespace = 'ipfs'
+const endOf = memoized(suffix => `.${namespace}.${suffix}`)
 
 /** The label before `.ipfs.<suffix>`; undefined for other hosts. */
 export function labelIn(
@@ -24,7 +26,7 @@ export function labelIn(
   suffixes: readonly string[],
 ): { label: string; suffix: string } | undefined {
   for (const suffix of suffixes) {
-    const end = `.${namespace}.${suffix}`
+    const end = endOf(suffix)
     if (host.endsWith(end)) return { label: host.slice(0, -end.length), suffix }
   }
   return undefined
@@ -90,7 +92,11 @@ function withImmutable(response: IngressResponse): IngressResponse {
   const isFixed = response.status === 200 || response.status === 206 || response.status === 304
   if (!isFixed) return { ...response, fields: [...response.fields, ...own] }
   const kept = response.fields.filter(([name]) => !byName.test(name))
-  return { ...response, fields: [...kept, ...own, ['Cache-Control', immutableForever]] }
+  return {
+    ...response,
+    fields: [...kept, ...own, ['Cache-Control', immutableForever]],
+    representation: undefined,
+  }
 }
 
 function invalidLabel(): IngressResponse {

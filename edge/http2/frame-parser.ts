@@ -139,6 +139,7 @@ export class FrameParser {
       rest = rest.subarray(5)
     }
     const ends = (flagBits & flags.endStream) !== 0
+    if (flagBits & flags.endHeaders) return { type: 'headers', stream, block: rest, ends, dependsOnItself }
     this.#block = { stream, ends, dependsOnItself, parts: [], bytes: 0 }
     return this.#piece(flagBits, rest)
   }

@@ -80,15 +80,17 @@ export function settingsFrame(values: Readonly<Record<number, number>>): Buffer 
   return frame(frameTypes.settings, 0, 0, payload)
 }
 
-/** HEADERS with a compressed block, and CONTINUATION for what does not fit. */
-export function headerFrames(stream: number, block: Buffer, isEnd: boolean): Buffer[] {
-  const frames: Buffer[] = []
+/** Adds HEADERS with a compressed block, and CONTINUATION for what does not fit. */
+export function addHeaderFrames(
+  frames: Uint8Array[],
+  stream: number,
+  block: Uint8Array,
+  isEnd: boolean,
+): void {
   for (let at = 0; at === 0 || at < block.length; at += frameBytesDefault) {
-    const part = block.subarray(at, at + frameBytesDefault)
+    const part = block.length <= frameBytesDefault ? block : block.subarray(at, at + frameBytesDefault)
     const last = at + part.length >= block.length ? flags.endHeaders : 0
-    const [type, end] =
-      at === 0 ? [frameTypes.headers, isEnd ? flags.endStream : 0] : [frameTypes.continuation, 0]
-    frames.push(frameHead(part.length, type, last | end, stream), part)
+    const type = at === 0 ? frameTypes.headers : frameTypes.continuation
+    frames.push(frameHead(part.length, type, last | (at === 0 && isEnd ? flags.endStream : 0), stream), part)
   }
-  return frames
 }

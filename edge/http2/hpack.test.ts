@@ -3,7 +3,6 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import type { Field } from '../semantics/message.ts'
 import { CompressionError, Decoder, Encoder } from './hpack.ts'
-import { huffmanDecode, huffmanEncode } from './huffman.ts'
 
 const bounds = { listBytesMax: 65_536, fieldsMax: 1000 }
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex')
@@ -59,32 +58,29 @@ describe('invalid HPACK', () => {
 
   test('fuzz: invalid blocks throw only CompressionError, and the limits hold', () => {
     fc.assert(
-      fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 4 }), blocks => {
-        const decoder = new Decoder({ listBytesMax: 1000, fieldsMax: 10 })
-        for (const block of blocks) {
-          try {
-            const { fields } = decoder.decode(block)
-            assert.ok(fields.length <= 10)
-            assert.ok(fields.reduce((sum, [name, value]) => sum + name.length + value.length + 32, 0) <= 1000)
-          } catch (error) {
-            assert.ok(error instanceof CompressionError, String(error))
+      fc.property(
+        fc.array(
+          fc.uint8Array({ maxLength: 200 }).map(bytes => Buffer.from(bytes)),
+          { maxLength: 4 },
+        ),
+        blocks => {
+          const decoder = new Decoder({ listBytesMax: 1000, fieldsMax: 10 })
+          for (const block of blocks) {
+            try {
+              const { fields } = decoder.decode(block)
+              assert.ok(fields.length <= 10)
+              assert.ok(
+                fields.reduce((sum, [name, value]) => sum + name.length + value.length + 32, 0) <= 1000,
+              )
+            } catch (error) {
+              assert.ok(error instanceof CompressionError, String(error))
+            }
           }
-        }
-      }),
+        },
+      ),
       { numRuns: 1500 },
     )
   })
-})
-
-test('Huffman coding keeps every byte, and shortens text', () => {
-  fc.assert(
-    fc.property(fc.string({ unit: 'grapheme-ascii', maxLength: 300 }), text => {
-      const coded = huffmanEncode(text)
-      if (coded === undefined) return
-      assert.ok(coded.length < text.length)
-      assert.equal(huffmanDecode(coded), text)
-    }),
-  )
 })
 
 test('a list that is too long is truncated, and the table stays correct', () => {
@@ -110,7 +106,6 @@ test('the decoder reads what the encoder writes, with any table size', () => {
       const decoder = new Decoder(bounds)
       for (const { size, fields } of blocks) {
         if (size !== null) encoder.resize(size)
-        // The encoder keeps the blocks of lists that it gets again.
         for (const list of [fields, fields, blocks[0]!.fields, fields])
           assert.deepEqual(decoder.decode(encoder.encode(list)).fields, list)
       }

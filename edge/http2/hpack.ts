@@ -4,8 +4,10 @@
 // blocks use. So a long list is truncated and marked as truncated. Invalid bytes end the connection (§4.2, RFC 9113
 // §4.3), because afterwards the tables of both sides differ.
 
+import { memoized } from '../semantics/memoized.ts'
 import type { Field } from '../semantics/message.ts'
-import { huffmanDecode, huffmanEncode } from './huffman.ts'
+import { huffmanDecode } from './huffman.ts'
+import { connectionFields } from './parse-request.ts'
 
 /** Appendix A. */
 const fixed: readonly Field[] = [
@@ -38,8 +40,8 @@ export const tableBytesDefault = 4096
 
 export class CompressionError extends Error {}
 
-function sizeOf([name, value]: Field): number {
-  return name.length + value.length + entryOverhead
+function sizeOf(field: Field): number {
+  return field[0].length + field[1].length + entryOverhead
 }
 
 /** The dynamic table: a queue, newest first by index (§2.3.2). */
@@ -101,7 +103,7 @@ export interface Bounds {
 export class Decoder {
   readonly #table = new Table()
   readonly #bounds: Bounds
-  #bytes: Uint8Array = new Uint8Array(0)
+  #bytes: Buffer = Buffer.alloc(0)
   #at = 0
 
   constructor(bounds: Bounds) {
@@ -109,7 +111,7 @@ export class Decoder {
   }
 
   /** Decodes a whole header block. Throws CompressionError. */
-  decode(bytes: Uint8Array): Decoded {
+  decode(bytes: Buffer): Decoded {
     this.#bytes = bytes
     this.#at = 0
     const fields: Field[] = []
@@ -129,7 +131,8 @@ export class Decoder {
       }
       isFirst = false
       const field = byte & 0x80 ? this.#entry(this.#integer(7)) : this.#literal(byte)
-      const [name, value] = field
+      const name = field[0]
+      const value = field[1]
       if (name === 'cookie' && hasCookie) {
         listBytes += value.length + 2
       } else {
@@ -182,127 +185,125 @@ export class Decoder {
     const length = this.#integer(7)
     const end = this.#at + length
     if (end > this.#bytes.length) throw new CompressionError('string too short (§5.2)')
-    const bytes = this.#bytes.subarray(this.#at, end)
+    const text = coded
+      ? huffmanDecode(this.#bytes, this.#at, end)
+      : this.#bytes.toString('latin1', this.#at, end)
     this.#at = end
-    const text = coded ? huffmanDecode(bytes) : latin1(bytes)
     if (text === undefined) throw new CompressionError('invalid Huffman code (§5.2)')
     return text
   }
 }
 
-function latin1(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
-}
+/** These differ in nearly every response, so an entry would evict others and never be used again. */
+const notIndexed = new Set([
+  'age',
+  'content-length',
+  'content-range',
+  'etag',
+  'expires',
+  'last-modified',
+  'location',
+  'set-cookie',
+  'x-ipfs-path',
+  'x-ipfs-roots',
+])
 
-const fixedByField = new Map(fixed.map((field, i) => [keyOf(field), i + 1]))
-const fixedByName = new Map(fixed.map(([name], i) => [name, i + 1] as const).reverse())
+/** How fields of a name are sent. */
+const encodingOf = memoized(text => {
+  const name = text.toLowerCase()
+  return {
+    name,
+    /** The index in the static table, or 0. */
+    index: fixed.findIndex(field => field[0] === name) + 1,
+    isIndexed: !notIndexed.has(name),
+    isDropped: connectionFields.has(name),
+  }
+})
 
-/** Different in nearly every response: an entry would evict others and never be used again. */
-const notIndexed = new Set(['content-length', 'content-range', 'etag', 'set-cookie', 'server-timing', 'age'])
+const fixedStatuses = new Map(
+  fixed.flatMap(([name, value], i) => (name === ':status' ? [[Number(value), i + 1]] : [])),
+)
 
-function keyOf([name, value]: Field): string {
-  return `${name}\0${value}`
-}
-
+/**
+ * Values are not Huffman-coded. Repeated ones are in the table, and for the others the code would save some 50 bytes of
+ * a response and take a tenth of its CPU time.
+ */
 export class Encoder {
   readonly #table = new Table()
-  /** The number of each entry, counted from the first one ever added. Its index counts back from the latest. */
-  readonly #numbers = new Map<string, number>()
+  /** By name and value, the number of each entry, counted from the first one ever added. */
+  readonly #numbers = new Map<string, Map<string, number>>()
   #added = 0
   #announcedSize = tableBytesDefault
   /** The smallest size since the last block, which the next block must announce first (§4.2). */
   #smallestSize = tableBytesDefault
-  /** Counts the changes of the table. */
-  #version = 0
-  /** Blocks that only refer to entries, so they stay right until the table changes. */
-  readonly #blocks = new WeakMap<readonly Field[], { readonly bytes: Buffer; readonly version: number }>()
 
   /** The client's SETTINGS_HEADER_TABLE_SIZE. The encoder uses at most the default. */
   resize(bytesMax: number): void {
     const size = Math.min(bytesMax, tableBytesDefault)
     this.#smallestSize = Math.min(this.#smallestSize, size)
-    this.#version++
-    this.#table.resize(size, field => this.#forget(field))
+    this.#table.resize(size, this.#forget)
   }
 
-  /** Names must be in lower case. The same array gives the same block more quickly, so it must not change. */
-  encode(fields: readonly Field[]): Buffer {
-    const known = this.#blocks.get(fields)
-    if (known?.version === this.#version) return known.bytes
-    const { bytes, isStable } = this.#encodeNew(fields)
-    if (isStable) this.#blocks.set(fields, { bytes, version: this.#version })
-    return bytes
+  /** Writes names in lower case, and leaves out fields about the connection (RFC 9113 §8.2.2). */
+  encode(fields: readonly Field[], status?: number): Buffer {
+    let sizeMax = 32
+    for (const field of fields) sizeMax += sizeOf(field)
+    if (slab.length - at < sizeMax) [slab, at] = [Buffer.allocUnsafeSlow(Math.max(slabBytes, sizeMax)), 0]
+    const start = at
+    const { bytesMax } = this.#table
+    if (this.#smallestSize < bytesMax) writeInteger(0x20, 5, this.#smallestSize)
+    if (this.#smallestSize < bytesMax || this.#announcedSize !== bytesMax) writeInteger(0x20, 5, bytesMax)
+    this.#announcedSize = this.#smallestSize = bytesMax
+    if (status !== undefined) {
+      const index = fixedStatuses.get(status)
+      if (index === undefined) this.#field(':status', `${status}`)
+      else writeInteger(0x80, 7, index)
+    }
+    for (const field of fields) this.#field(field[0], field[1])
+    return slab.subarray(start, at)
   }
 
-  #encodeNew(fields: readonly Field[]): { readonly bytes: Buffer; readonly isStable: boolean } {
-    const version = this.#version
-    const isResized =
-      this.#announcedSize !== this.#table.bytesMax || this.#smallestSize < this.#table.bytesMax
-    const parts: Uint8Array[] = []
-    if (this.#smallestSize < this.#table.bytesMax) parts.push(integer(0x20, 5, this.#smallestSize))
-    if (this.#smallestSize < this.#table.bytesMax || this.#announcedSize !== this.#table.bytesMax)
-      parts.push(integer(0x20, 5, this.#table.bytesMax))
-    this.#announcedSize = this.#smallestSize = this.#table.bytesMax
-    for (const field of fields) this.#field(field, parts)
-    return { bytes: concat(parts), isStable: !isResized && version === this.#version }
-  }
-
-  #field(field: Field, parts: Uint8Array[]): void {
-    const [name, value] = field
-    const key = keyOf(field)
-    const index = fixedByField.get(key) ?? this.#indexOf(key)
-    if (index !== undefined) {
-      parts.push(integer(0x80, 7, index))
+  #field(text: string, value: string): void {
+    const { name, index, isIndexed, isDropped } = encodingOf(text)
+    if (isDropped) return
+    const number = isIndexed ? this.#numbers.get(name)?.get(value) : undefined
+    if (number !== undefined) {
+      writeInteger(0x80, 7, fixed.length + this.#added - number)
       return
     }
-    const indexed = !notIndexed.has(name) && sizeOf(field) <= this.#table.bytesMax / 4
-    const nameIndex = fixedByName.get(name) ?? 0
-    parts.push(indexed ? integer(0x40, 6, nameIndex) : integer(0, 4, nameIndex))
-    if (nameIndex === 0) text(name, parts)
-    text(value, parts)
-    if (!indexed) return
-    this.#table.add(field, evicted => this.#forget(evicted))
-    this.#numbers.set(key, this.#added++)
-    this.#version++
+    const isAdded = isIndexed && name.length + value.length + entryOverhead <= this.#table.bytesMax / 4
+    if (isAdded) writeInteger(0x40, 6, index)
+    else writeInteger(0, 4, index)
+    if (index === 0) writeText(name)
+    writeText(value)
+    if (!isAdded) return
+    this.#table.add([name, value], this.#forget)
+    const values = this.#numbers.get(name) ?? new Map<string, number>()
+    this.#numbers.set(name, values.set(value, this.#added++))
   }
 
-  #indexOf(key: string): number | undefined {
-    const number = this.#numbers.get(key)
-    return number === undefined ? undefined : fixed.length + (this.#added - number)
-  }
-
-  #forget(field: Field): void {
-    this.#numbers.delete(keyOf(field))
+  readonly #forget = (field: Field): void => {
+    const values = this.#numbers.get(field[0])!
+    values.delete(field[1])
+    if (values.size === 0) this.#numbers.delete(field[0])
   }
 }
 
-/** Most parts have one or two bytes, for which Buffer.concat is slow. */
-function concat(parts: readonly Uint8Array[]): Buffer {
-  let length = 0
-  for (const part of parts) length += part.length
-  const all = Buffer.allocUnsafe(length)
-  let at = 0
-  for (const part of parts) {
-    if (part.length === 1) all[at] = part[0]!
-    else all.set(part, at)
-    at += part.length
-  }
-  return all
-}
+/** All encoders write their blocks one after the other into a slab, because a buffer for each one would cost more. */
+const slabBytes = 16 * 1024
+let slab = Buffer.alloc(0)
+let at = 0
 
-const small = Array.from({ length: 256 }, (_, byte) => Uint8Array.of(byte))
-
-function integer(pattern: number, prefixBits: number, value: number): Uint8Array {
+function writeInteger(pattern: number, prefixBits: number, value: number): void {
   const mask = (1 << prefixBits) - 1
-  if (value < mask) return small[pattern | value]!
-  const out = [pattern | mask]
+  slab[at++] = pattern | Math.min(value, mask)
+  if (value < mask) return
   let left = value - mask
-  for (; left >= 0x80; left >>>= 7) out.push((left & 0x7f) | 0x80)
-  return Uint8Array.from([...out, left])
+  for (; left >= 0x80; left >>>= 7) slab[at++] = (left & 0x7f) | 0x80
+  slab[at++] = left
 }
 
-function text(value: string, parts: Uint8Array[]): void {
-  const coded = huffmanEncode(value)
-  if (coded !== undefined) parts.push(integer(0x80, 7, coded.length), coded)
-  else parts.push(integer(0, 7, value.length), Buffer.from(value, 'latin1'))
+function writeText(text: string): void {
+  writeInteger(0, 7, text.length)
+  at += slab.write(text, at, 'latin1')
 }

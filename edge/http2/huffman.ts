@@ -72,12 +72,15 @@ function stateTable() {
   return { next, completed, isValidEnd }
 }
 
-/** Returns latin1 text, at most 8/5 as long as the input; undefined for an invalid code. */
-export function huffmanDecode(bytes: Uint8Array): string | undefined {
-  const out = Buffer.allocUnsafe(Math.floor((bytes.length * 8) / 5))
+let decoded = Buffer.allocUnsafeSlow(1024)
+
+/** Returns Latin-1 text, at most 8/5 as long as the input; undefined for an invalid code. */
+export function huffmanDecode(bytes: Uint8Array, start = 0, end = bytes.length): string | undefined {
+  if (decoded.length < 2 * (end - start)) decoded = Buffer.allocUnsafeSlow(2 * (end - start))
+  const out = decoded
   let length = 0
   let state = 0
-  for (let i = 0; i < bytes.length * 2; i++) {
+  for (let i = start * 2; i < end * 2; i++) {
     const half = i & 1 ? bytes[i >> 1]! & 15 : bytes[i >> 1]! >> 4
     const step = (state << 4) | half
     state = next[step]!
@@ -85,33 +88,4 @@ export function huffmanDecode(bytes: Uint8Array): string | undefined {
     if (completed[step] !== noSymbol) out[length++] = completed[step]!
   }
   return isValidEnd[state] === 1 ? out.toString('latin1', 0, length) : undefined
-}
-
-/** Returns undefined for text that is not printable ASCII or would not become shorter. */
-export function huffmanEncode(text: string): Buffer | undefined {
-  let bits = 0
-  for (let i = 0; i < text.length; i++) {
-    const symbol = text.charCodeAt(i)
-    if (symbol < 0x20 || symbol > 0x7e) return undefined
-    bits += lengths[symbol]!
-  }
-  const bytes = (bits + 7) >> 3
-  if (bytes >= text.length) return undefined
-  const out = Buffer.allocUnsafe(bytes)
-  let at = 0
-  let pending = 0
-  let pendingBits = 0
-  // The longest code of a printable character has 19 bits. With 7 bits from before, it fits an integer.
-  for (let i = 0; i < text.length; i++) {
-    const symbol = text.charCodeAt(i)
-    pending = (pending << lengths[symbol]!) | codes[symbol]!
-    pendingBits += lengths[symbol]!
-    while (pendingBits >= 8) {
-      pendingBits -= 8
-      out[at++] = pending >> pendingBits
-      pending &= (1 << pendingBits) - 1
-    }
-  }
-  if (pendingBits > 0) out[at] = (pending << (8 - pendingBits)) | (0xff >> pendingBits)
-  return out
 }

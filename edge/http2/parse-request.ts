@@ -4,6 +4,7 @@
 // length, a host that differs from the authority. So they are rejected, not repaired. The rest of the server sees no
 // pseudo-header fields: `:authority` becomes Host, and the parts of a split Cookie field are joined (§8.2.3).
 
+import { memoized } from '../semantics/memoized.ts'
 import type { Field } from '../semantics/message.ts'
 import { encodeOctets } from '../semantics/request-target.ts'
 
@@ -15,10 +16,9 @@ export interface RequestHead {
   readonly sizeBytes: number | undefined
 }
 
-const name = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern excludes them
-const badValue = /[\0-\x08\x0a-\x1f\x7f]|^[ \t]|[ \t]$/
-/** RFC 9113 §8.2.2: fields of HTTP/1.1 about the connection, which HTTP/2 does not allow. */
+const badCharacter = /[\0-\x08\x0a-\x1f\x7f]/
+/** RFC 9113 §8.2.2: HTTP/2 does not allow these fields of HTTP/1.1, which are about the connection. */
 export const connectionFields: ReadonlySet<string> = new Set([
   'connection',
   'proxy-connection',
@@ -26,71 +26,73 @@ export const connectionFields: ReadonlySet<string> = new Set([
   'transfer-encoding',
   'upgrade',
 ])
-const pseudoFields = new Set([':method', ':scheme', ':authority', ':path'])
+const pseudoFields = [':method', ':scheme', ':authority', ':path']
 
-/** Returns undefined for a malformed request, a stream error of type PROTOCOL_ERROR (§8.1.1). */
-export function parseRequest(all: readonly Field[]): RequestHead | undefined {
-  const pseudo = new Map<string, string>()
-  for (const [key, value] of all) {
-    if (!key.startsWith(':')) break
-    if (!pseudoFields.has(key) || pseudo.has(key) || badValue.test(value)) return undefined
-    pseudo.set(key, value)
-  }
-  const fields = all.slice(pseudo.size)
-  const target = targetOf(pseudo)
-  if (target === undefined || !areValidFields(fields)) return undefined
-  const withHostField = withHost(fields, pseudo)
-  const sizeBytes = lengthOf(fields)
-  if (withHostField === undefined || sizeBytes === 'malformed') return undefined
-  return { method: pseudo.get(':method')!, target, fields: withOneCookie(withHostField), sizeBytes }
-}
+const isAllowedName = memoized(
+  name => /^[!#$%&'*+\-.^_`|~0-9a-z]+$/.test(name) && !connectionFields.has(name),
+)
+const isMethod = memoized(method => /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(method))
 
-/** Whether all names are lower case, all values valid, and no field is a pseudo-header or about the connection. */
-export function areValidFields(fields: readonly Field[]): boolean {
-  return fields.every(
-    ([key, value]) =>
-      name.test(key) &&
-      !badValue.test(value) &&
-      !connectionFields.has(key) &&
-      (key !== 'te' || value.toLowerCase() === 'trailers'),
+function isValidValue(value: string): boolean {
+  const isBlank = (code: number): boolean => code === 0x20 || code === 0x09
+  if (value === '') return true
+  return (
+    !isBlank(value.charCodeAt(0)) && !isBlank(value.charCodeAt(value.length - 1)) && !badCharacter.test(value)
   )
 }
 
-function targetOf(pseudo: ReadonlyMap<string, string>): string | undefined {
-  const method = pseudo.get(':method')
-  const scheme = pseudo.get(':scheme')
-  const path = pseudo.get(':path')
-  if (method === undefined || !/^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(method)) return undefined
+/** Returns undefined for a malformed request, a stream error of type PROTOCOL_ERROR (§8.1.1). */
+export function parseRequest(all: readonly Field[]): RequestHead | undefined {
+  const pseudo: (string | undefined)[] = [undefined, undefined, undefined, undefined]
+  let at = 0
+  for (; at < all.length && all[at]![0][0] === ':'; at++) {
+    const field = all[at]!
+    const index = pseudoFields.indexOf(field[0])
+    if (index === -1 || pseudo[index] !== undefined || !isValidValue(field[1])) return undefined
+    pseudo[index] = field[1]
+  }
+  const [method, scheme, authority, path] = pseudo
+  if (method === undefined || !isMethod(method)) return undefined
   // §8.5: CONNECT has only an authority. A later step rejects it.
-  if (method === 'CONNECT')
-    return scheme === undefined && path === undefined ? pseudo.get(':authority') : undefined
+  const connected = scheme === undefined && path === undefined ? authority : undefined
+  const target = method === 'CONNECT' ? connected : targetOf(method, scheme, path)
+  if (target === undefined) return undefined
+  const fields: Field[] = authority === undefined ? [] : [['host', authority]]
+  let cookie: string | undefined
+  let sizeBytes: number | undefined
+  for (; at < all.length; at++) {
+    const field = all[at]!
+    if (!isValidField(field)) return undefined
+    const name = field[0]
+    const value = field[1]
+    if (name === 'content-length') {
+      if (sizeBytes !== undefined || !/^\d{1,15}$/.test(value)) return undefined
+      sizeBytes = Number(value)
+    }
+    if (name === 'cookie') cookie = cookie === undefined ? value : `${cookie}; ${value}`
+    else if (name !== 'host' || authority === undefined) fields.push(field)
+    else if (!isSameAuthority(value, authority, scheme)) return undefined
+  }
+  if (cookie !== undefined) fields.push(['cookie', cookie])
+  return { method, target, fields, sizeBytes }
+}
+
+/** Whether the name is lower case, the value valid, and the field neither a pseudo-header nor about the connection. */
+export function isValidField(field: Field): boolean {
+  const name = field[0]
+  return (
+    isAllowedName(name) && isValidValue(field[1]) && (name !== 'te' || field[1].toLowerCase() === 'trailers')
+  )
+}
+
+function targetOf(method: string, scheme: string | undefined, path: string | undefined): string | undefined {
   if (scheme !== 'http' && scheme !== 'https') return undefined
   return path?.startsWith('/') || (path === '*' && method === 'OPTIONS') ? encodeOctets(path!) : undefined
 }
 
 /** §8.3.1: `:authority` and Host must name the same host and port. */
-function withHost(
-  fields: readonly Field[],
-  pseudo: ReadonlyMap<string, string>,
-): readonly Field[] | undefined {
-  const authority = pseudo.get(':authority')
-  if (authority === undefined) return fields
-  const defaultPort = pseudo.get(':scheme') === 'http' ? /:80$/ : /:443$/
-  const normal = (host: string): string => host.toLowerCase().replace(defaultPort, '')
-  const others = fields.filter(([key]) => key !== 'host')
-  const areEqual = fields.every(([key, value]) => key !== 'host' || normal(value) === normal(authority))
-  return areEqual ? [['host', authority], ...others] : undefined
-}
-
-function lengthOf(fields: readonly Field[]): number | undefined | 'malformed' {
-  const lines = fields.filter(([key]) => key === 'content-length')
-  if (lines.length === 0) return undefined
-  const value = lines[0]![1]
-  return lines.length === 1 && /^\d{1,15}$/.test(value) ? Number(value) : 'malformed'
-}
-
-function withOneCookie(fields: readonly Field[]): readonly Field[] {
-  const cookies = fields.filter(([key]) => key === 'cookie').map(([, value]) => value)
-  if (cookies.length < 2) return fields
-  return [...fields.filter(([key]) => key !== 'cookie'), ['cookie', cookies.join('; ')]]
+function isSameAuthority(host: string, authority: string, scheme: string | undefined): boolean {
+  const normal = (text: string): string =>
+    text.toLowerCase().replace(scheme === 'http' ? /:80$/ : /:443$/, '')
+  return normal(host) === normal(authority)
 }

@@ -5,8 +5,13 @@ import type { FloodLimits } from './flood-limits.ts'
 import type { RequestHead } from './parse-request.ts'
 
 export type SessionEvent =
-  /** `head` is undefined if the header fields exceed a limit (431). */
-  | { readonly kind: 'request'; readonly stream: number; readonly head: RequestHead | undefined }
+  /** `head` is undefined if the header fields exceed a limit (431). `ends`: no body follows, and no event 'ended'. */
+  | {
+      readonly kind: 'request'
+      readonly stream: number
+      readonly head: RequestHead | undefined
+      readonly ends: boolean
+    }
   | { readonly kind: 'data'; readonly stream: number; readonly bytes: Buffer }
   | { readonly kind: 'ended'; readonly stream: number; readonly trailers: readonly Field[] }
   /** The response is no longer needed. */

@@ -11,13 +11,13 @@ import { refundPerData, resetCost } from './flood-limits.ts'
 import { FlowWindow } from './flow-control.ts'
 import { ConnectionError, type Frame, FrameParser } from './frame-parser.ts'
 import {
+  addHeaderFrames,
   codes,
   flags,
   frame,
   frameBytesDefault,
   frameHead,
   frameTypes,
-  headerFrames,
   integers,
   settings,
   settingsFrame,
@@ -25,7 +25,7 @@ import {
   windowMax,
 } from './frames.ts'
 import { CompressionError, Decoder, Encoder } from './hpack.ts'
-import { areValidFields, parseRequest, type RequestHead } from './parse-request.ts'
+import { isValidField, parseRequest, type RequestHead } from './parse-request.ts'
 import type { SessionEvent, SessionOptions } from './session-interface.ts'
 import { createStream, EndedStreams, type Stream, type StreamEnd, takeData } from './stream.ts'
 
@@ -38,6 +38,7 @@ export class Session {
   readonly #streams = new Map<number, Stream>()
   readonly #endedStreams = new EndedStreams()
   #out: Uint8Array[]
+  #untakenBytes = 0
   #events: SessionEvent[] = []
   #now = 0
   #hasSettings = false
@@ -74,10 +75,16 @@ export class Session {
     return this.#parser.isIncomplete
   }
 
+  /** The bytes of bodies in the frames that `takeFrames` would return. */
+  get untakenBytes(): number {
+    return this.#untakenBytes
+  }
+
   /** The frames to write, in order. Returns each once. */
   takeFrames(): Uint8Array[] {
     const out = this.#out
     this.#out = []
+    this.#untakenBytes = 0
     return out
   }
 
@@ -95,11 +102,11 @@ export class Session {
     return events
   }
 
-  /** Sends header fields with names in lower case. `ends`: no body follows. No effect after a reset. */
-  respond(id: number, fields: readonly Field[], ends: boolean): void {
+  /** Sends a header, or trailers without `status`. `ends`: no body follows. No effect after a reset. */
+  respond(id: number, status: number | undefined, fields: readonly Field[], ends: boolean): void {
     const stream = this.#streams.get(id)
     if (stream === undefined || stream.localEnded) return
-    this.#out.push(...headerFrames(id, this.#encoder.encode(fields), ends))
+    addHeaderFrames(this.#out, id, this.#encoder.encode(fields, status), ends)
     if (ends) this.#localEnd(stream)
   }
 
@@ -116,10 +123,11 @@ export class Session {
     do {
       const room = Math.min(this.#sendWindow, stream.sendWindow, frameBytesDefault)
       if (room <= 0 && bytes.length > 0) return at
-      const part = bytes.subarray(at, at + room)
+      const part = bytes.length <= room && at === 0 ? bytes : bytes.subarray(at, at + room)
       at += part.length
       const last = ends && at === bytes.length
       this.#out.push(frameHead(part.length, frameTypes.data, last ? flags.endStream : 0, id), part)
+      this.#untakenBytes += part.length
       stream.sendWindow -= part.length
       this.#sendWindow -= part.length
       if (part.length >= 1024) this.#floodBudget.refund(refundPerData)
@@ -263,7 +271,7 @@ export class Session {
     const stream = this.#streams.get(id)
     if (stream !== undefined && !stream.remoteEnded) {
       const isComplete = stream.receivedBytes === (stream.announcedBytes ?? stream.receivedBytes)
-      if (ends && !isTruncated && isComplete && areValidFields(fields)) this.#remoteEnd(stream, fields)
+      if (ends && !isTruncated && isComplete && fields.every(isValidField)) this.#remoteEnd(stream, fields)
       else this.#reset(id, codes.protocolError)
     } else if (id <= this.#lastStream) {
       this.#afterEnd(id)
@@ -291,8 +299,8 @@ export class Session {
     const stream = createStream(id, windows, head?.sizeBytes)
     this.#streams.set(id, stream)
     this.#requestsInProgress++
-    this.#events.push({ kind: 'request', stream: id, head })
-    if (ends) this.#remoteEnd(stream, [])
+    this.#events.push({ kind: 'request', stream: id, head, ends })
+    stream.remoteEnded = ends
   }
 
   #settings({ ack, values }: Frame & { type: 'settings' }): void {

@@ -24,7 +24,6 @@ export function createStream(
   windows: { send: number; receive: number },
   announcedBytes: number | undefined,
 ): Stream {
-  const counts = { receivedBytes: 0, discardedBytes: 0, endedAt: undefined }
   const receiveWindow = new FlowWindow(windows.receive)
   return {
     id,
@@ -33,7 +32,9 @@ export function createStream(
     remoteEnded: false,
     localEnded: false,
     announcedBytes,
-    ...counts,
+    receivedBytes: 0,
+    discardedBytes: 0,
+    endedAt: undefined,
   }
 }
 
@@ -56,16 +57,23 @@ export function takeData(
 /** `dropped`: this side reset the stream, which the client may not know yet. */
 export type StreamEnd = 'ended' | 'reset' | 'dropped'
 
-/** How the latest streams ended. Older ones count as closed (§5.1). */
+const endsMax = 256
+
+/** How the latest streams ended. Older ones count as closed (§5.1). Each stream adds to this ring, and few ask. */
 export class EndedStreams {
-  readonly #ends = new Map<number, StreamEnd>()
+  readonly #ids: number[] = []
+  readonly #ends: StreamEnd[] = []
+  #count = 0
 
   get(id: number): StreamEnd | undefined {
-    return this.#ends.get(id)
+    for (let n = this.#count - 1; n >= 0 && n >= this.#count - endsMax; n--)
+      if (this.#ids[n % endsMax] === id) return this.#ends[n % endsMax]
+    return undefined
   }
 
   add(id: number, how: StreamEnd): void {
-    this.#ends.set(id, how)
-    if (this.#ends.size > 256) this.#ends.delete(this.#ends.keys().next().value!)
+    const at = this.#count++ % endsMax
+    this.#ids[at] = id
+    this.#ends[at] = how
   }
 }

@@ -10,10 +10,9 @@ import type { Meter } from '../../base/meter.ts'
 import type { Handler, IngressResponse } from '../semantics/message.ts'
 import { createFileSender, type FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
-import type { ReadyResponses } from './native/ready-responses.ts'
 
 /** Limits what each client may do in a second. */
-export type ClientRates = Pick<RateLimiter, 'take' | 'refund' | 'setRate'>
+export type ClientRates = Pick<RateLimiter, 'take' | 'setRate'>
 
 export type OnResponse = (host: string, response: IngressResponse, bytes: number, client: string) => void
 
@@ -34,8 +33,6 @@ export interface ServerContext {
   readonly requests: ClientRates
   readonly localRequests: ClientRates
   readonly files: FileSender
-  /** Set once the add-on has the connections, if responses may be sent again. */
-  ready?: ReadyResponses | undefined
   /** Bytes that wait until their client reads, by client network. */
   readonly unsentBytes: FairShare
   /** The server stops: each response is the last of its connection. */
@@ -89,15 +86,6 @@ export function clientOf(
 ): Client {
   const address = socket.remoteAddress ?? ''
   const network = clientNetwork(address)
-  return { address, network, isSecure, requests: rateLimitOf(context, address).rates }
-}
-
-/** What limits the requests of this client, and their number in a second. */
-export function rateLimitOf(
-  { limits, requests, localRequests }: ServerContext,
-  address: string,
-): { rates: ClientRates; perS: number } {
-  return address.startsWith('127.') || address === '::1'
-    ? { rates: localRequests, perS: limits.requestsPerLocalClientPerS }
-    : { rates: requests, perS: limits.requestsPerClientPerS }
+  const isLocal = address.startsWith('127.') || address === '::1'
+  return { address, network, isSecure, requests: isLocal ? context.localRequests : context.requests }
 }

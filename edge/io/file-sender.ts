@@ -1,13 +1,13 @@
 // Sends files of the block store over a connection with HTTP/1.
 //
-// Over a plain connection the kernel does it, by an add-on (native/tcp.ts): a gigabyte takes a tenth of the CPU
+// Over a plain connection the kernel does it, by an add-on (native-tcp.ts): a gigabyte takes a tenth of the CPU
 // time that reading and writing it takes. The add-on sends while the client reads. When the client pauses, the caller
 // continues by ordinary writes, which wait without a thread and count as unsent bytes.
 
 import type { FileRun } from '../../base/file-part.ts'
 import type { ClientSocket } from './connections/client-socket.ts'
 import { readFiles } from './file-reader.ts'
-import { fileArguments, type NativeTcp, nativeTcp } from './native/tcp.ts'
+import { fileArguments, type NativeTcp, nativeTcp } from './native-tcp.ts'
 
 /** In the order of the numbers in tcp.cc. */
 const results = ['sent', 'clientWaits', 'fileDiffers', 'changedWhileSent', 'clientLeft'] as const

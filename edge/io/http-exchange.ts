@@ -7,10 +7,11 @@
 import { Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { errorPage } from '../error-page.ts'
-import { countResponse } from '../pipeline/count-requests.ts'
 import { noBody } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
+import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
+import { isNamed } from '../semantics/message.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
@@ -79,13 +80,6 @@ export class Exchange {
       this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client)
   }
 
-  /** The same response was sent to a client in `network` without an exchange. */
-  countAgain(network: string): void {
-    const { meter, onResponse } = this.#context
-    countResponse(meter, this.#final!)
-    onResponse?.(this.#host, this.#final!, this.#sentBytes(), network)
-  }
-
   #sentBytes(): number {
     if (this.#chunks !== undefined) return this.#chunks.sentBytes
     const body = this.#final?.body
@@ -149,7 +143,7 @@ export class Exchange {
   #checked(response: IngressResponse, request: IngressRequest): IngressResponse {
     this.#settle()
     this.#final = response
-    if (response.isReusable || response.hasReusableFields || areValid(response.fields)) return response
+    if (areValid(response.fields)) return response
     return this.#serverError(new Error('a header field of the response is not valid'), request)
   }
 
@@ -205,10 +199,11 @@ class ClientRequest implements IngressRequest {
 }
 
 function hostOf(fields: readonly Field[]): string {
-  for (const [name, value] of fields)
-    if (name.length === 4 && name.toLowerCase() === 'host') return value.toLowerCase().slice(0, 260)
+  for (const field of fields) if (isNamed(field[0], 'host')) return lowerCaseHost(field[1])
   return ''
 }
+
+const lowerCaseHost = memoized(text => text.slice(0, 260).toLowerCase())
 
 export function clientLeft(): Fault {
   return new Fault('net/unreachable', 'The client closed the connection.')

@@ -7,25 +7,22 @@
 import { Fault } from '../../base/fault.ts'
 import type { Head, InvalidRequest } from '../http1/parse-head.ts'
 import { Http1Parser, type ParserEvent } from '../http1/parser.ts'
-import { noBody } from '../semantics/body.ts'
+import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse, Tunnel } from '../semantics/message.ts'
 import { BodyQueue } from './body-queue.ts'
-import { type Client, clientOf, rateLimitOf, type ServerContext } from './client-limits.ts'
+import { type Client, clientOf, type ServerContext } from './client-limits.ts'
 import type { ClientSocket, Receiver } from './connections/client-socket.ts'
 import { ConnectionTimeouts, counterOf, type Phase } from './connections/connection-timeouts.ts'
 import { linger } from './connections/lingering-close.ts'
-import { copyBytesMax, WriteBuffer } from './connections/write-buffer.ts'
+import { partBytes, WriteBuffer } from './connections/write-buffer.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
-import { connectionFields, endsConnection, endText, hasNoContent, headOf, headText } from './http1-head.ts'
-import { PaidRequests, type ReadyResponses, type ReusableAnswer } from './native/ready-responses.ts'
+import { connectionFields, endsConnection, endText, hasNoContent, headText } from './http1-head.ts'
 import { runTunnel } from './origin/websocket-client.ts'
 import { ResponseWriter } from './response-writer.ts'
 
 /** Bytes that are read ahead: the next part of a body, or pipelined requests. */
 const aheadBytesMax = 64 * 1024
-/** A body in memory is written in parts of this size, because TLS copies all that it is given. */
-const partBytes = 256 * 1024
 
 interface Request {
   readonly head: Head
@@ -39,14 +36,10 @@ interface Request {
 export class Http1Connection implements Receiver {
   readonly #context: ServerContext
   readonly #socket: ClientSocket
-  #client: Client
+  readonly #client: Client
   readonly #parser: Http1Parser
   readonly #buffer: WriteBuffer
   readonly #writer: ResponseWriter
-  /** Set if the add-on may answer requests by itself. */
-  #paid: PaidRequests | undefined
-  /** The response to the present request. Undefined if it may not be sent again. */
-  #reusable: ReusableAnswer | undefined
   readonly #timeouts: ConnectionTimeouts
   #current: Request | undefined
   /** Whether the header of the current response is sent. */
@@ -63,7 +56,7 @@ export class Http1Connection implements Receiver {
     this.#socket = socket
     this.#client = clientOf(context, socket, isSecure)
     this.#parser = new Http1Parser(context.limits)
-    this.#buffer = new WriteBuffer(socket)
+    this.#buffer = new WriteBuffer(socket.stream)
     this.#writer = new ResponseWriter(context, socket, this.#client, this.#buffer)
     const now = context.clock.now()
     this.#timeouts = new ConnectionTimeouts(context.limits, now)
@@ -81,16 +74,9 @@ export class Http1Connection implements Receiver {
 
   checkTimeouts(now: number): void {
     if (this.#state !== 'open') return
-    const answered = this.#countAnswered()
-    if (answered > 0) this.#timeouts.enter('response', now)
     this.#current?.exchange.checkTimeouts(now)
     const phase = this.#phase()
-    if (phase === 'idle') {
-      this.#parser.forgetHead()
-      // Other connections of the client may need what this one has paid for.
-      if (answered === 0) this.#paid?.stop()
-      this.#socket.rest()
-    }
+    if (phase === 'idle') this.#parser.forgetHead()
     this.#timeouts.enter(phase, now)
     const exceeded = this.#timeouts.exceeded(now, {
       awaitsBody: this.#current?.body?.isAwaited === true,
@@ -113,38 +99,13 @@ export class Http1Connection implements Receiver {
     return this.#requests > 0 && !this.#parser.hasBegun ? 'idle' : 'head'
   }
 
-  received(bytes: Buffer, isFrequent: boolean): void {
-    this.#countAnswered()
-    const { ready } = this.#context
-    const version = ready?.version ?? 0
-    const alone = this.#current === undefined && !this.#parser.hasBegun ? this.#requests + 1 : undefined
+  received(bytes: Buffer): void {
     try {
       this.#handle(this.#parser.receive(bytes))
       this.#nextRequests()
     } finally {
       this.#buffer.flush()
     }
-    const answer = this.#reusable
-    this.#reusable = undefined
-    const isIdle = this.#current === undefined && !this.#parser.hasBegun && this.#state === 'open'
-    if (ready === undefined || answer === undefined || !isIdle || this.#requests !== alone) return
-    if (isFrequent) ready.keep(bytes, answer, version)
-    if (this.#requests > 1) this.#allowReady(ready, answer.exchange.begunAt)
-  }
-
-  #allowReady(ready: ReadyResponses, now: number): void {
-    if (this.#paid === undefined) {
-      const { address, network } = this.#client
-      this.#paid = new PaidRequests(this.#socket, network, rateLimitOf(this.#context, address), ready)
-      this.#client = { ...this.#client, requests: this.#paid }
-    }
-    this.#paid.allow(now, this.#context.limits.requestsPerConnectionMax - this.#requests - 1)
-  }
-
-  #countAnswered(): number {
-    const answered = this.#paid?.takeAnswered() ?? 0
-    this.#requests += answered
-    return answered
   }
 
   /** A client that has ended its side may still read responses, but most have left. */
@@ -160,7 +121,6 @@ export class Http1Connection implements Receiver {
   closed(): void {
     this.#current?.exchange.abandon()
     this.#current?.body?.fail(clientLeft())
-    this.#paid?.stop()
     this.#writer.wake()
   }
 
@@ -215,7 +175,7 @@ export class Http1Connection implements Receiver {
       fields,
       interim: (status, more) => this.#sendInterimResponse(status, more),
       body: body?.stream ?? noBody,
-      trailers: () => body?.trailers ?? [],
+      trailers: body === undefined ? noTrailers : () => body.trailers,
     })
     const current = { head, body, exchange, invalid: undefined }
     this.#current = current
@@ -253,16 +213,13 @@ export class Http1Connection implements Receiver {
   /** Returns false for a response that needs more than one write, and if the socket is full. */
   #sendNow(request: Request, response: IngressResponse): boolean {
     const { body, sizeBytes, tunnel } = response
-    const isSmall = body instanceof Uint8Array && body.length === sizeBytes && body.length <= copyBytesMax
+    const isSmall = body instanceof Uint8Array && body.length === sizeBytes && body.length <= partBytes
     if (tunnel !== undefined || !(body === undefined || isSmall)) return false
     if (this.#socket.isFull || this.#socket.isClosed) return false
     const isLast = this.#isLast(request, response)
-    const ownFields = connectionFields(request.head, false, isLast)
-    const text = headOf(response, ownFields)
+    const text = headText(response, connectionFields(request.head, false, isLast))
     const content = hasNoContent(request.head, response) ? undefined : (body as Uint8Array | undefined)
     this.#buffer.add(text, content)
-    if (response.isReusable && ownFields === '')
-      this.#reusable = { exchange: request.exchange, response, text, body: content }
     this.#end(request, isLast)
     return true
   }
@@ -328,7 +285,7 @@ export class Http1Connection implements Receiver {
     const { body, sizeBytes } = response
     const isEmpty = hasNoContent(head, response)
     const isChunked = !isEmpty && sizeBytes === undefined && body !== undefined && head.version === '1.1'
-    const text = headOf(response, connectionFields(head, isChunked, isLast))
+    const text = headText(response, connectionFields(head, isChunked, isLast))
     if (isEmpty || body === undefined) return this.#write(text)
     if (!(body instanceof Uint8Array) || body.length !== sizeBytes)
       return this.#stream(request, response, { text, isChunked })
@@ -387,7 +344,6 @@ export class Http1Connection implements Receiver {
 
   async #close(): Promise<void> {
     this.#state = 'closing'
-    this.#paid?.stop()
     const socket = this.#socket
     this.#buffer.flush()
     if (socket.isClosed || socket.isEnding) return

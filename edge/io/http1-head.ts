@@ -14,18 +14,6 @@ const startLines: Readonly<Record<number, string>> = Object.fromEntries(
   Object.keys(STATUS_CODES).map(status => [status, startLine(Number(status))]),
 )
 
-/** Headers that are sent repeatedly, by their fields, without those about the connection. */
-const cached = new WeakMap<readonly Field[], string>()
-
-/** The header of a response; cached if that is reusable. */
-export function headOf(response: IngressResponse, ownFields: string): string {
-  const { fields, isReusable, hasReusableFields } = response
-  if ((!isReusable && !hasReusableFields) || ownFields !== '') return headText(response, ownFields)
-  let text = cached.get(fields)
-  if (text === undefined) cached.set(fields, (text = headText(response, '')))
-  return text
-}
-
 /** `ownFields`, about the connection, replace those of `fields`. */
 export function headText(
   { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,

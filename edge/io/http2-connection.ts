@@ -7,9 +7,9 @@
 import type { Socket } from 'node:net'
 import type { FileRun } from '../../base/file-part.ts'
 import { codes } from '../http2/frames.ts'
-import { connectionFields } from '../http2/parse-request.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
+import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
 import { BodyQueue } from './body-queue.ts'
@@ -17,9 +17,8 @@ import { type Client, clientOf, type ServerContext } from './client-limits.ts'
 import type { HttpConnection } from './connections/client-socket.ts'
 import { ConnectionTimeouts } from './connections/connection-timeouts.ts'
 import { lingerBytesMax } from './connections/lingering-close.ts'
-import { copyBytesMax } from './connections/write-buffer.ts'
+import { joinedBytesMax, partBytes, writeParts } from './connections/write-buffer.ts'
 import { readFiles } from './file-reader.ts'
-import { writeFrames } from './frame-buffer.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
 
 /** What a client may upload before a handler reads it: at 100 ms of latency 20 Mbit/s per stream, 80 in total. */
@@ -27,18 +26,17 @@ const streamWindowBytes = 256 * 1024
 const windowBytes = 1024 * 1024
 /** A browser that leaves a page resets up to a hundred streams at once. */
 const flood = { burst: 2000, perS: 200 }
-/**
- * A body becomes frames in parts of this size, each of which is one write. Responses that share a connection take turns
- * after smaller parts.
- */
-const partBytes = 256 * 1024
+/** Responses that share a connection take turns after parts of this size. */
 const sharedPartBytes = 64 * 1024
+/** Responses that are ready at once share a write up to this size. The rest of the buffer is for frames. */
+const togetherBytesMax = joinedBytesMax - 16 * 1024
 /** With this many unsent bytes, the client does not read. Then the server does not read either. */
 const unsentBytesMax = 1024 * 1024
 
 interface Request {
   readonly exchange: Exchange
-  readonly body: BodyQueue
+  /** A request without a body has none. */
+  readonly body: BodyQueue | undefined
   isHeadSent: boolean
   /** Called when there may be space again, or will never be. */
   wake: (() => void) | undefined
@@ -92,10 +90,10 @@ export class Http2Connection implements HttpConnection {
     this.#session.endUploads(now, this.#context.limits.lingerMs)
     this.#flush()
     const { isIncomplete, open } = this.#session
-    const hasUpload = requests.some(({ body }) => !body.hasEnded)
+    const hasUpload = requests.some(({ body }) => body?.hasEnded === false)
     this.#timeouts.enter(isIncomplete ? 'head' : hasUpload ? 'body' : open > 0 ? 'response' : 'idle', now)
     const exceeded = this.#timeouts.exceeded(now, {
-      awaitsBody: requests.some(({ body }) => body.isAwaited),
+      awaitsBody: requests.some(({ body }) => body?.isAwaited),
       receivedBytes: this.#bodyBytes,
       awaitsReader: this.#socket.writableNeedDrain || requests.some(({ wake }) => wake !== undefined),
       sentBytes: this.#socket.bytesWritten - this.#socket.writableLength,
@@ -123,12 +121,12 @@ export class Http2Connection implements HttpConnection {
       this.#bodyBytes += event.bytes.length
       if (request === undefined) this.#session.consumed(event.stream, event.bytes.length)
       // A copy, because a slice would keep the whole received buffer in memory.
-      else request.body.push(Uint8Array.from(event.bytes))
+      else request.body!.push(Uint8Array.from(event.bytes))
     } else if (event.kind === 'ended') {
-      request?.body.end(event.trailers)
+      request?.body?.end(event.trailers)
     } else if (event.kind === 'reset') {
       request?.exchange.abandon()
-      request?.body.fail(clientLeft())
+      request?.body?.fail(clientLeft())
       request?.wake?.()
     } else if (event.stream === 0) {
       this.#wakeAll()
@@ -137,7 +135,7 @@ export class Http2Connection implements HttpConnection {
     }
   }
 
-  #begin({ stream, head }: SessionEvent & { kind: 'request' }): void {
+  #begin({ stream, head, ends }: SessionEvent & { kind: 'request' }): void {
     const { limits, isClosing } = this.#context
     if (++this.#requestCount >= limits.requestsPerConnectionMax || isClosing) this.#session.drain()
     if (head === undefined) {
@@ -146,21 +144,15 @@ export class Http2Connection implements HttpConnection {
       void this.#send(stream, rejection(431, 'Invalid request', reason))
       return
     }
-    const body = new BodyQueue({
-      requested: () => this.#continue(stream, head.fields),
-      consumed: bytes => {
-        this.#session.consumed(stream, bytes)
-        this.#flush()
-      },
-    })
+    const body = ends ? undefined : this.#createBody(stream, head.fields)
     const { method, target, fields } = head
     const exchange = new Exchange(this.#context, this.#client, {
       method,
       target,
       fields,
       version: '2',
-      body: body.stream,
-      trailers: () => body.trailers,
+      body: body?.stream ?? noBody,
+      trailers: body === undefined ? noTrailers : () => body.trailers,
       interim: (status, more) => this.#interim(stream, status, more),
     })
     const { response } = exchange
@@ -174,16 +166,26 @@ export class Http2Connection implements HttpConnection {
     void this.#answer(stream, method, request)
   }
 
+  #createBody(stream: number, fields: readonly Field[]): BodyQueue {
+    return new BodyQueue({
+      requested: () => this.#continue(stream, fields),
+      consumed: bytes => {
+        this.#session.consumed(stream, bytes)
+        this.#flush()
+      },
+    })
+  }
+
   /** RFC 9110 §10.1.1: the client sends the body once the handler reads it. */
   #continue(stream: number, fields: readonly Field[]): void {
     if (!fields.some(([key, value]) => key === 'expect' && value.toLowerCase() === '100-continue')) return
-    this.#session.respond(stream, [[':status', '100']], false)
+    this.#session.respond(stream, 100, [], false)
     this.#flush()
   }
 
   #interim(stream: number, status: number, fields: readonly Field[]): void {
     if (status < 102 || status > 199 || !areValid(fields) || this.#requests.get(stream)?.isHeadSent) return
-    this.#session.respond(stream, headFields({ status, fields }), false)
+    this.#session.respond(stream, status, fields, false)
     this.#flush()
   }
 
@@ -191,12 +193,14 @@ export class Http2Connection implements HttpConnection {
   #sendNow(stream: number, method: string, response: IngressResponse): boolean {
     const { sizeBytes, trailers } = response
     const body = method === 'HEAD' ? undefined : response.body
-    const isSmall = body instanceof Uint8Array && body.length === sizeBytes && body.length <= copyBytesMax
+    const isSmall = body instanceof Uint8Array && body.length === sizeBytes && body.length <= partBytes
     if (trailers !== undefined || !(body === undefined || isSmall)) return false
     const bytes = body as Uint8Array | undefined
-    if (this.#socket.writableNeedDrain || this.#session.room(stream) < (bytes?.length ?? 0)) return false
+    const size = bytes?.length ?? 0
+    if (this.#socket.writableNeedDrain || this.#session.room(stream) < size) return false
+    if (this.#session.untakenBytes + size > togetherBytesMax) return false
     const isEmpty = bytes === undefined || bytes.length === 0
-    this.#session.respond(stream, headOf(response), isEmpty)
+    this.#session.respond(stream, response.status, response.fields, isEmpty)
     if (!isEmpty) this.#session.send(stream, bytes, true)
     this.#flush()
     return true
@@ -208,7 +212,9 @@ export class Http2Connection implements HttpConnection {
     const { meter, log } = this.#context
     try {
       const response = await exchange.response
-      await this.#send(stream, method === 'HEAD' ? { ...response, body: undefined } : response, request)
+      request.isHeadSent = true
+      if (!this.#sendNow(stream, method, response))
+        await this.#send(stream, method === 'HEAD' ? { ...response, body: undefined } : response, request)
     } catch (error) {
       meter.count(exchange.reason !== undefined ? 'http.left' : 'http.cut')
       if (exchange.reason === undefined) log.warn({ err: error }, 'a response was cut')
@@ -217,7 +223,7 @@ export class Http2Connection implements HttpConnection {
       exchange.end()
       this.#session.done()
       this.#requests.delete(stream)
-      body.discard()
+      body?.discard()
       this.#flush()
     }
   }
@@ -227,8 +233,7 @@ export class Http2Connection implements HttpConnection {
     const bytes = body ?? new Uint8Array(0)
     const isComplete = bytes instanceof Uint8Array && trailers === undefined
     const isEmpty = isComplete && bytes.length === 0
-    if (request !== undefined) request.isHeadSent = true
-    this.#session.respond(stream, headOf(response), isEmpty)
+    this.#session.respond(stream, response.status, response.fields, isEmpty)
     if (isEmpty) this.#flush()
     else if (isComplete && (request === undefined || bytes.length === sizeBytes))
       await this.#sendData(stream, bytes, true, request, Math.min(bytes.length, partBytes))
@@ -255,7 +260,7 @@ export class Http2Connection implements HttpConnection {
     const trailers = response.trailers?.() ?? []
     const isEnd = trailers.length === 0
     if ((isEnd || last.length > 0) && !(await this.#sendData(stream, last, isEnd, request))) return
-    if (!isEnd) this.#session.respond(stream, lowerCase(trailers), true)
+    if (!isEnd) this.#session.respond(stream, undefined, trailers, true)
     this.#flush()
   }
 
@@ -284,7 +289,7 @@ export class Http2Connection implements HttpConnection {
       const sent = this.#session.send(stream, part, isEnd && at + part.length === bytes.length)
       at += sent
       // Small responses of one turn of the event loop share a write.
-      if (at === bytes.length && bytes.length <= copyBytesMax) this.#flush()
+      if (at === bytes.length && this.#session.untakenBytes <= partBytes) this.#flush()
       else this.#write()
       const hasSpace = at < bytes.length && sent === part.length && !this.#socket.writableNeedDrain
       if (hasSpace && !this.#socket.destroyed) {
@@ -339,7 +344,7 @@ export class Http2Connection implements HttpConnection {
   #write(): void {
     const frames = this.#session.takeFrames()
     if (this.#socket.destroyed) return
-    if (frames.length > 0) writeFrames(this.#socket, frames, this.#client.isSecure)
+    if (frames.length > 0) writeParts(this.#socket, frames)
     if (this.#session.error !== undefined) {
       this.#context.meter.count('http.malformed')
       this.#socket.destroySoon()
@@ -356,28 +361,8 @@ export class Http2Connection implements HttpConnection {
   #onClose(): void {
     for (const { exchange, body, wake } of [...this.#requests.values()]) {
       exchange.abandon()
-      body.fail(clientLeft())
+      body?.fail(clientLeft())
       wake?.()
     }
   }
-}
-
-/** By the fields of responses that are sent repeatedly. */
-const cached = new WeakMap<readonly Field[], readonly Field[]>()
-
-function headOf(response: IngressResponse): readonly Field[] {
-  if (!response.isReusable && !response.hasReusableFields) return headFields(response)
-  let head = cached.get(response.fields)
-  if (head === undefined) cached.set(response.fields, (head = headFields(response)))
-  return head
-}
-
-function headFields({ status, fields }: Pick<IngressResponse, 'status' | 'fields'>): Field[] {
-  // RFC 9113 §8.2.2: HTTP/2 has no fields about the connection.
-  const sent = fields.filter(([name]) => !connectionFields.has(name.toLowerCase()))
-  return [[':status', String(status)], ...lowerCase(sent)]
-}
-
-function lowerCase(fields: readonly Field[]): Field[] {
-  return fields.map(([name, value]) => [name.toLowerCase(), value] as const)
 }

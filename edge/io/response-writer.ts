@@ -2,7 +2,7 @@
 
 import type { Client, ServerContext } from './client-limits.ts'
 import type { ClientSocket } from './connections/client-socket.ts'
-import { copyBytesMax, type WriteBuffer } from './connections/write-buffer.ts'
+import type { WriteBuffer } from './connections/write-buffer.ts'
 
 export class ResponseWriter {
   readonly #context: ServerContext
@@ -21,18 +21,8 @@ export class ResponseWriter {
   /** Resolves when the socket accepts more, with false if it is closed. */
   write(text: string, bytes?: Uint8Array): boolean | Promise<boolean> {
     if (this.#socket.isClosed) return false
-    if (bytes === undefined || bytes.length <= copyBytesMax) {
-      this.#buffer.add(text, bytes)
-      this.#buffer.flush()
-    } else if (this.#socket.nativeNumber === undefined) {
-      this.#buffer.flush()
-      this.#socket.writeTogether(text, bytes)
-    } else {
-      // The header shares a packet with the beginning of the body.
-      this.#buffer.add(text, bytes.subarray(0, copyBytesMax))
-      this.#buffer.flush()
-      this.#socket.write(bytes.subarray(copyBytesMax))
-    }
+    this.#buffer.add(text, bytes)
+    this.#buffer.flush()
     return this.#socket.isFull ? this.#drained() : true
   }
 

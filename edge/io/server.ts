@@ -11,11 +11,10 @@ import type { Log } from '../../base/io/log.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Handler } from '../semantics/message.ts'
 import { createServerContext, type ServerContext, setLimits } from './client-limits.ts'
-import { ClientSocket, streamOptions } from './connections/client-socket.ts'
-import { NewConnection, SecureConnection } from './connections/new-connections.ts'
+import { AcceptedConnection } from './connections/accepted-connection.ts'
+import { streamOptions } from './connections/client-socket.ts'
 import { OpenConnections } from './connections/open-connections.ts'
 import { defaultLimits, type HttpLimits } from './http-limits.ts'
-import { takeConnections } from './native/connections.ts'
 import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
 export interface ServeOptions
@@ -27,8 +26,6 @@ export interface ServeOptions
   readonly meter: Meter
   readonly limits?: Partial<HttpLimits>
   readonly clock?: Clock
-  /** Its element changes whenever an earlier response may be outdated. Without it, all requests are handled. */
-  readonly version?: Int32Array
   /** Makes this an HTTPS port. */
   readonly secure?: SecureOptions
 }
@@ -55,29 +52,18 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     ...(requests && { requests }),
   })
   const open = new OpenConnections(context)
-  const onClosed = (socket: ClientSocket): void => open.remove(socket)
-  const acceptPlain = (socket: ClientSocket): void => {
-    socket.receiver = new NewConnection(context, socket)
-    if (open.add(socket)) socket.onClosed = onClosed
-  }
   const acceptor = secure && new TlsAcceptor(context, secure)
   const server = createServer({ ...streamOptions, noDelay: true })
   server.on('connection', socket => {
     socket.on('error', () => {}) // 'close' follows
-    if (acceptor === undefined) {
-      acceptPlain(new ClientSocket(socket))
-      return
-    }
-    const connection = new SecureConnection(socket, clock.now())
+    const connection = new AcceptedConnection(context, socket)
     if (!open.add(connection)) return
     socket.on('close', () => open.remove(connection))
-    acceptor.accept(socket, secured => connection.begin(context, secured))
+    if (acceptor === undefined) connection.beginPlain()
+    else acceptor.accept(socket, secured => connection.beginSecure(secured))
   })
   const port = await listenTcp(server, secure ? 'HTTPS' : 'HTTP', options)
   server.on('error', error => log.error({ err: error }, 'HTTP server error'))
-  const native = secure ? undefined : takeConnections(server, options.version, acceptPlain)
-  context.ready = native?.ready
-  if (native) meter.beforeRead(() => native.countAnswers())
   return {
     port,
     setLimits(changed) {
@@ -87,11 +73,8 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     },
     async close(deadlineMs) {
       context.isClosing = true
-      const closed = native
-        ? native.stopListening()
-        : new Promise<void>(resolve => server.close(() => resolve()))
+      const closed = new Promise<void>(resolve => server.close(() => resolve()))
       await Promise.all([closed, open.close(deadlineMs)])
-      native?.stop()
     },
   }
 }

@@ -74,7 +74,7 @@ test('compression while a client waits counts for this client', async () => {
   }
   const fields: Field[] = [['Accept-Encoding', 'br, identity;q=0']]
   const site = { root: 'cid-root' }
-  const file = { cid: 'cid-long', mediaType: 'text/plain', sizeBytes: 100_000 }
+  const file = { cid: 'cid-long', isCompressible: true, sizeBytes: 100_000, site }
   const context = {
     request: { ...request({ fields }), client: '192.0.2.7' },
     file,

@@ -6,71 +6,57 @@
 
 import type { Content } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
-import { type ChosenFile, type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { exactly } from '../semantics/body.ts'
-import { type Answer, fieldLines, fieldValue, type IngressResponse } from '../semantics/message.ts'
-import { acceptedCodings, type Coding, isCompressible } from '../sites/accept-encoding.ts'
-import { codingOfTag, type SourceFile, type Variants } from '../sites/compressed-variants.ts'
+import {
+  type Answer,
+  fieldValue,
+  hasField,
+  type IngressResponse,
+  type Representation,
+} from '../semantics/message.ts'
+import { acceptedCodings, type Coding } from '../sites/accept-encoding.ts'
+import { codingOfTag, type SourceFile, type Variant, type Variants } from '../sites/compressed-variants.ts'
+import type { SiteFile } from '../sites/site-file.ts'
 
 export function chooseCompression(
   content: Pick<Content, 'read'>,
   variants: Variants | undefined,
 ): IngressStep {
   return (context, next) => {
-    const onward = (file: ChosenFile | undefined): Answer =>
-      file === undefined ? notAcceptable() : next({ ...context, file })
-    // The file is stored compressed, as the site says.
-    if (context.headerChanges?.without.has('content-encoding')) return next(context)
-    const chosen = chooseCoding(content, variants, context)
-    return chosen instanceof Promise ? chosen.then(onward) : onward(chosen)
-  }
-}
-
-/** Undefined if the client accepts no available coding. */
-function chooseCoding(
-  content: Pick<Content, 'read'>,
-  variants: Variants | undefined,
-  context: RequestContext,
-): ChosenFile | undefined | Promise<ChosenFile | undefined> {
-  const file = required(context, 'file')
-  const accepted = acceptedCodings(fieldValue(context.request.fields, 'accept-encoding'))
-  const isWorthIt = variants !== undefined && isCompressible(file.mediaType, file.sizeBytes)
-  if (!isWorthIt && accepted.includes('identity')) return file
-  if (variants === undefined) return undefined
-  const negotiated = { ...file, accepted }
-  const original = sourceFileOf(content, context, file)
-  let isWanted = false
-  for (const coding of codingsToTry(context, file, accepted)) {
-    if (coding === 'identity') return negotiated
-    const variant = variants.get(file.cid, coding)
-    if (typeof variant === 'object') return withVariant(negotiated, coding, variant)
-    if (variant === undefined && isWorthIt && !isWanted) {
-      variants.schedule(original, coding)
-      isWanted = true
+    const file = required(context, 'file')
+    const send = (representation: Representation, variant?: Variant): Answer =>
+      next({ ...context, representation, variant })
+    if (file.isEncoded) return send(file.plain)
+    const accepted = acceptedCodings(fieldValue(context.request.fields, 'accept-encoding'))
+    const isWorthIt = variants !== undefined && file.isCompressible
+    if (!isWorthIt && accepted.includes('identity')) return send(file.plain)
+    if (variants === undefined) return notAcceptable()
+    let isWanted = false
+    for (const coding of codingsToTry(context, file, accepted)) {
+      if (coding === 'identity') return send(file.negotiated(coding))
+      const variant = variants.get(file.cid, coding)
+      if (typeof variant === 'object') return send(file.negotiated(coding, variant), variant)
+      if (variant === undefined && isWorthIt && !isWanted) {
+        variants.schedule(sourceFileOf(content, file), coding)
+        isWanted = true
+      }
     }
+    const [first] = accepted
+    if (first === undefined || first === 'identity') return notAcceptable()
+    return variants
+      .compressNow(sourceFileOf(content, file), first, context.request.client)
+      .then(made => (made === undefined ? notAcceptable() : send(file.negotiated(first, made), made)))
   }
-  const [first] = accepted
-  if (first === undefined || first === 'identity') return undefined
-  return variants
-    .compressNow(original, first, context.request.client)
-    .then(made => (made === undefined ? undefined : withVariant(negotiated, first, made)))
-}
-
-function withVariant(
-  file: ChosenFile,
-  coding: Coding,
-  variant: { readonly tag: string; readonly bytes: Uint8Array },
-): ChosenFile {
-  return { ...file, sizeBytes: variant.bytes.length, variant: { coding, ...variant } }
 }
 
 /** The codings in the order to try them. */
 function codingsToTry(
   { request: { fields } }: RequestContext,
-  { cid }: ChosenFile,
+  { cid }: SiteFile,
   accepted: readonly (Coding | 'identity')[],
 ): readonly (Coding | 'identity')[] {
-  if (fieldLines(fields, 'range').length === 0) return accepted
+  if (!hasField(fields, 'range')) return accepted
   const begun = codingOfTag(fieldValue(fields, 'if-range')?.trim() ?? '', cid) ?? 'identity'
   return accepted.includes(begun) ? [begun, ...accepted] : accepted
 }
@@ -78,10 +64,8 @@ function codingsToTry(
 /** The variant is made for later clients too, so reading does not stop when this client disconnects. */
 function sourceFileOf(
   content: Pick<Content, 'read'>,
-  context: RequestContext,
-  { cid, sizeBytes }: ChosenFile,
+  { cid, sizeBytes, site: { root } }: SiteFile,
 ): SourceFile {
-  const { root } = required(context, 'site')
   const read = (): AsyncIterable<Uint8Array> =>
     exactly(content.read(root, cid, { start: 0, end: sizeBytes }, new AbortController().signal), sizeBytes)
   return { cid, sizeBytes, read }

@@ -3,60 +3,67 @@
 // Redirects are revalidated like everything under a name: the next version of a site may have a file where this one has
 // a rule, and a cached 301 would hide it.
 
-import { LRUCache } from 'lru-cache'
-import type { Content } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
-import { type ChosenFile, type IngressStep, requestedAddress, required } from '../request-context.ts'
+import { type IngressStep, type RequestContext, requestedAddress, required } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
-import { type Answer, emptyResponse, type IngressResponse } from '../semantics/message.ts'
+import { emptyResponse, type IngressResponse } from '../semantics/message.ts'
 import type { Target } from '../semantics/request-target.ts'
 import { revalidate } from '../sites/file-cache-control.ts'
 import { locate } from '../sites/find-file.ts'
+import { SiteFile } from '../sites/site-file.ts'
+import type { SiteVersions } from '../sites/site-versions.ts'
+import type { SecurityFields } from './rules-and-security-headers.ts'
 
-/** About 5 MB with URLs of maximum length. */
-const filesMax = 10_000
-const addressCharactersMax = 256
-
-export function fileOrRedirect(content: Pick<Content, 'resolve'>, pull: OriginPull): IngressStep {
-  /**
-   * Maps root and URL to a file. A root never changes, so entries never expire. Missing files are not cached,
-   * because anybody can invent any number of them.
-   */
-  const fileByAddress = new LRUCache<string, ChosenFile>({ max: filesMax })
-  return (context, next) => {
-    const target = required(context, 'target')
-    const { root } = required(context, 'site')
-    const rules = required(context, 'rules')
-    const goOn = (file: ChosenFile): Answer => {
-      const type = context.headerChanges?.set.find(([name]) => name.toLowerCase() === 'content-type')
-      return next({ ...context, file: type === undefined ? file : { ...file, mediaType: type[1] } })
-    }
-    // Other spellings of a URL get their own entry.
-    const address = target.form === 'origin' ? context.request.target : ''
-    const isKept = address !== '' && address.length <= addressCharactersMax && !rules.redirects.isByDomain
-    const cached = isKept ? fileByAddress.get(`${root} ${address}`) : undefined
-    if (cached !== undefined) return goOn(cached)
-    const place = { content, root, rules, signal: context.request.signal }
-    return locate(place, requestedAddress(context)).then(located => {
-      if (located.kind === 'origin') return pull(context, located)
-      if (located.kind === 'missing') return missing(located.status, target)
-      if (located.kind === 'redirect') {
-        const fields = [
-          ['Location', located.location],
-          ['Cache-Control', revalidate],
-        ] as const
-        return emptyResponse(located.status, fields)
-      }
-      const { file } = located
-      if (isKept && file.status === 200)
-        fileByAddress.set(detachedString(`${root} ${address}`), {
-          ...file,
-          segments: file.segments.map(detachedString),
-        })
-      return goOn(file)
-    })
+export function fileOrRedirect(
+  versions: SiteVersions,
+  securityFieldsOf: SecurityFields,
+  pull: OriginPull,
+): IngressStep {
+  const find: IngressStep = async (context, next) => {
+    const { request } = context
+    const [site, rules] = [required(context, 'site'), required(context, 'rules')]
+    const requested = requestedAddress(context)
+    const version = versions.versionOf(site)
+    const located = await locate(
+      { rules, resolve: path => versions.resolve(site.root, path, request) },
+      requested,
+    )
+    if (located.kind === 'origin') return pull(context, located)
+    if (located.kind === 'missing') return missing(located.status, required(context, 'target'))
+    if (located.kind === 'redirect')
+      return emptyResponse(located.status, [
+        ['Location', located.location],
+        ['Cache-Control', revalidate],
+      ])
+    // Anybody can invent any number of paths that lead to an error page.
+    const isKept = located.file.status === 200
+    const file = new SiteFile(
+      { ...located.file, segments: located.file.segments.map(detachedString) },
+      {
+        site: { ...site, label: detachedString(site.label) },
+        segments: requested.segments,
+        changes: rules.headers.find(requested),
+        securityFields: securityFieldsOf(request),
+        version: isKept && !rules.redirects.isByQuery ? version : undefined,
+      },
+    )
+    if (isKept) versions.keep(file, addressOf(context), version)
+    return next({ ...context, file })
   }
+  return (context, next) => {
+    const file = versions.file(required(context, 'site'), addressOf(context))
+    return file === undefined ? find(context, next) : next({ ...context, file })
+  }
+}
+
+/** The parts of the URL that the file and its header fields depend on. */
+function addressOf(context: RequestContext): string {
+  const { target, secure } = context.request
+  const { redirects, headers } = required(context, 'rules')
+  const host = redirects.isByDomain || headers.isByDomain ? required(context, 'authority').host : ''
+  const ignored = redirects.isByQuery ? 0 : required(context, 'target').query.length
+  return `${secure ? 'https' : 'http'} ${host} ${target.slice(0, target.length - ignored)}`
 }
 
 const titles = {

@@ -10,12 +10,13 @@ import type { IngressResponse } from '../semantics/message.ts'
 import { resolveHost } from '../sites/host-names.ts'
 
 export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep {
+  const bound = (host: string) => sites.labelOfDomain?.(host)
   return (context, next) => {
     const { host } = required(context, 'authority')
-    const place = resolveHost(host, suffixes, one => sites.labelOfDomain?.(one))
-    if (place.kind === 'foreign') return misdirected(host)
-    if (place.kind === 'unknown') return notRegistered(host)
-    const { label } = place
+    const target = resolveHost(host, suffixes, bound)
+    if (target.kind === 'foreign') return misdirected(host)
+    if (target.kind === 'unknown') return notRegistered(host)
+    const { label } = target
     const found = sites.find(label)
     if (found === 'unknown') return notRegistered(host, label)
     if (found === 'empty') return notPublished(host, label)

@@ -8,44 +8,56 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { IngressStep } from '../request-context.ts'
 import {
   type Field,
+  hasField,
   type IngressRequest,
   type IngressResponse,
   type Source,
-  withFields,
 } from '../semantics/message.ts'
 
 /** `edgeName` is sent as `X-Inxt-Edge`. */
 export function finishResponse(edgeName: string | undefined): IngressStep {
-  const edgeField: Field[] = edgeName === undefined ? [] : [['X-Inxt-Edge', edgeName]]
+  const finish = finisher(edgeName)
+  return (context, next) => andThen(next(context), response => finish(context.request, response))
+}
+
+export function finisher(
+  edgeName: string | undefined,
+): (request: IngressRequest, response: IngressResponse) => IngressResponse {
+  const edge: Field | undefined = edgeName === undefined ? undefined : ['X-Inxt-Edge', edgeName]
   const via: Field = ['Via', `1.1 ${edgeName ?? 'inxt'}`]
-  const dateAt = dates()
-  const finished = ({ method, receivedAt }: IngressRequest, response: IngressResponse): IngressResponse => {
-    const { status, sizeBytes } = response
-    const fields: Field[] = [['Date', dateAt(receivedAt)], ...edgeField, ...provenance(response)]
+  return ({ method, receivedAt }, response) => {
+    const { status, sizeBytes, fields: own } = response
+    const fields = own.slice()
+    if (!hasField(own, 'date')) fields.push(dateField(receivedAt))
+    if (edge !== undefined && !hasField(own, 'x-inxt-edge')) fields.push(edge)
+    const source = response.isRelayed ? undefined : response.source?.()
+    if (source !== undefined) {
+      const [cacheStatus, timing] = source.from === 'memory' ? fromMemory : provenance(source)
+      if (!hasField(own, 'cache-status')) fields.push(cacheStatus)
+      if (!hasField(own, 'server-timing')) fields.push(timing)
+    }
     // RFC 9110 §8.6: no Content-Length in 1xx and 204; in a 304 it would have to be the length of the 200.
     const hasNoContent = status < 200 || status === 204 || status === 304
-    if (!hasNoContent && sizeBytes !== undefined) fields.push(['Content-Length', String(sizeBytes)])
-    const body = hasNoContent || method === 'HEAD' ? undefined : response.body
-    const completed = withFields(response, fields)
+    if (!hasNoContent && sizeBytes !== undefined && !hasField(own, 'content-length'))
+      fields.push(['Content-Length', String(sizeBytes)])
     // Via lists earlier proxies first.
-    return { ...completed, fields: [...completed.fields, via], body }
+    fields.push(via)
+    return { ...response, fields, body: hasNoContent || method === 'HEAD' ? undefined : response.body }
   }
-  return (context, next) => andThen(next(context), response => finished(context.request, response))
 }
+
+let latest: { readonly second: number; readonly field: Field } | undefined
 
 /** Formats a date once per second. */
-function dates(): (at: number) => string {
-  let [second, text] = [Number.NaN, '']
-  return at => {
-    const now = Math.floor(at / 1000)
-    if (now !== second) [second, text] = [now, new Date(at).toUTCString()]
-    return text
-  }
+function dateField(at: number): Field {
+  const second = Math.floor(at / 1000)
+  if (latest?.second !== second) latest = { second, field: ['Date', new Date(at).toUTCString()] }
+  return latest.field
 }
 
-function provenance(response: IngressResponse): Field[] {
-  const source = response.isRelayed ? undefined : response.source?.()
-  if (source === undefined) return []
+const fromMemory = provenance({ from: 'memory' })
+
+function provenance(source: Source): readonly [cacheStatus: Field, timing: Field] {
   const detail = formatSource(source)
   const isLocal = source.from === 'memory' || source.from === 'disk'
   return [

@@ -18,7 +18,13 @@ import {
   requestFields,
 } from '../proxy/origin-messages.ts'
 import { type RequestContext, required } from '../request-context.ts'
-import { type Field, fieldLines, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldLines,
+  type IngressRequest,
+  type IngressResponse,
+  isNamed,
+} from '../semantics/message.ts'
 
 export interface ForwardOptions {
   readonly origin: Origin
@@ -69,9 +75,9 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
 export function originRequest(
   context: RequestContext,
   options: Pick<ForwardOptions, 'name' | 'passesHost'>,
-  fields: readonly Field[] = requestFields(context.request, required(context, 'authority'), options),
 ): OriginRequest | Promise<OriginRequest> {
   const { request } = context
+  const fields = requestFields(request, required(context, 'authority'), options)
   const body = contentOf(request)
   if (body instanceof Promise) return body.then(known => new ForwardedRequest(request, fields, known))
   return new ForwardedRequest(request, fields, body)
@@ -130,39 +136,19 @@ function upgradeOf({ fields, version, method }: IngressRequest): string | undefi
   return wanted && protocols.length === 1 && /^websocket$/i.test(protocols[0]!) ? protocols[0] : undefined
 }
 
-/** What a client gets of the header of an origin. */
-export interface RelayedHead {
-  readonly fields: readonly Field[]
-  readonly sizeBytes: number | undefined
-}
-
-export function relayedHead(fields: readonly Field[]): RelayedHead {
-  const length = fieldLines(fields, 'content-length')[0]
-  return {
-    fields: endToEnd(fields).filter(([name]) => name.toLowerCase() !== 'content-length'),
-    sizeBytes: length === undefined ? undefined : Number(length),
-  }
-}
-
-export function responseFrom(
-  request: IngressRequest,
-  answer: OriginAnswer,
-  which: string,
-  { fields, sizeBytes }: RelayedHead = relayedHead(answer.fields),
-): IngressResponse {
-  const { status, body, trailers, tunnel } = answer
-  const source = () => ({ from: 'origin', which }) as const
+export function responseFrom(request: IngressRequest, answer: OriginAnswer, which: string): IngressResponse {
+  const { status, body, whole, trailers, tunnel } = answer
+  const fields = endToEnd(answer.fields).filter(field => !isNamed(field[0], 'content-length'))
+  const [length] = fieldLines(answer.fields, 'content-length')
+  const sizeBytes = status === 204 ? 0 : length === undefined ? undefined : Number(length)
   if (tunnel)
     return { status, fields: [...fields, ...upgradeFields(answer)], body: undefined, sizeBytes, tunnel }
-  const hasNoContent = status === 204 || status === 304 || request.method === 'HEAD'
-  return {
-    status,
-    fields,
-    body: hasNoContent ? undefined : body,
-    sizeBytes: status === 204 ? 0 : sizeBytes,
-    trailers,
-    source,
-  }
+  const source = () => ({ from: 'origin', which }) as const
+  if (status === 204 || status === 304 || request.method === 'HEAD')
+    return { status, fields, body: undefined, sizeBytes, source }
+  // A body in memory needs one write, and no stream.
+  if (whole !== undefined) return { status, fields, body: whole, sizeBytes: whole.length, source }
+  return { status, fields, body, sizeBytes, trailers, source }
 }
 
 /** The only response whose Upgrade field is meant for the client (RFC 9110 §7.8). */

@@ -8,20 +8,13 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable, SiteFunctions } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
-import { loops, type OriginAnswer, requestFields } from '../proxy/origin-messages.ts'
-import { allowedFields } from '../proxy/origin-pull.ts'
-import { type FunctionCall, type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { loops, type OriginAnswer } from '../proxy/origin-messages.ts'
+import { withoutEdgeFields } from '../proxy/origin-pull.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
-import type { Authority } from '../semantics/host-and-port.ts'
 import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { compressAnswer } from './compress-function-response.ts'
-import {
-  loopDetected,
-  originRequest,
-  type RelayedHead,
-  relayedHead,
-  responseFrom,
-} from './forward-to-origin.ts'
+import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
 
 /** Name of the edge in Via and CDN-Loop. */
 const proxyName = 'inxt'
@@ -56,15 +49,13 @@ export function functions(
 }
 
 function answer(service: SiteFunctions, context: RequestContext, route: string): Answer {
-  const { request, answered, onCall } = context
-  if (isInLoop(request)) return loopDetected()
+  const { request } = context
+  if (loops(request.fields, proxyName)) return loopDetected()
   const site = required(context, 'site')
-  const ask = asker(service, site, required(context, 'authority'), route)
-  return (answered?.() ?? ask(request)).then(
-    answer => {
-      onCall?.({ site, ask, answer })
-      return compressAnswer(request, responseOf(request, answer))
-    },
+  return Promise.resolve(
+    andThen(originRequest(context, sentAs), sent => service.request(site, route, sent)),
+  ).then(
+    answer => compressAnswer(request, responseOf(request, answer)),
     error => {
       if (isFault(error) && error.code.startsWith('function/')) return failed(error)
       throw error
@@ -72,69 +63,10 @@ function answer(service: SiteFunctions, context: RequestContext, route: string):
   )
 }
 
-/** Whether the request has passed edges too often to reach a function. */
-export const isInLoop = ({ fields }: IngressRequest): boolean => loops(fields, proxyName)
-
-function asker(
-  service: SiteFunctions,
-  site: FunctionCall['site'],
-  authority: Authority,
-  route: string,
-): FunctionCall['ask'] {
-  return request => {
-    const sent = originRequest({ request, authority }, sentAs, fieldsFor(request, authority))
-    return sent instanceof Promise
-      ? sent.then(known => service.request(site, route, known))
-      : service.request(site, route, sent)
-  }
-}
-
-interface SentFields extends Pick<IngressRequest, 'client' | 'secure' | 'version'> {
-  readonly authority: Authority
-  readonly fields: readonly Field[]
-}
-
-/** A connection has the same fields for all requests that repeat them. */
-const sentFields = new WeakMap<readonly Field[], SentFields>()
-
-function fieldsFor(request: IngressRequest, authority: Authority): readonly Field[] {
-  const { client, secure, version } = request
-  const last = sentFields.get(request.fields)
-  const { host, port } = authority
-  if (
-    last?.client === client &&
-    last.secure === secure &&
-    last.version === version &&
-    last.authority.host === host &&
-    last.authority.port === port
-  )
-    return last.fields
-  const fields = requestFields(request, authority, sentAs)
-  // Over HTTP/2, each request has fields of its own.
-  if (version !== '2') sentFields.set(request.fields, { client, secure, version, authority, fields })
-  return fields
-}
-
 const source = () => ({ from: 'function' }) as const
 
 function responseOf(request: IngressRequest, answer: OriginAnswer): IngressResponse {
-  const response = responseFrom(request, answer, 'function', headOf(answer.fields))
-  const { whole } = answer
-  // A body in memory needs one write, and no stream.
-  const known = whole && response.body !== undefined && { body: whole, sizeBytes: whole.length }
-  return { ...response, ...known, isRelayed: true, source }
-}
-
-/** Functions often send the same header, which the client of their process then parses once. */
-const heads = new WeakMap<readonly Field[], RelayedHead>()
-
-function headOf(fields: readonly Field[]): RelayedHead {
-  let head = heads.get(fields)
-  if (head === undefined) {
-    const { fields: relayed, sizeBytes } = relayedHead(fields)
-    heads.set(fields, (head = { fields: allowedFields(relayed), sizeBytes }))
-  }
-  return head
+  return { ...withoutEdgeFields(responseFrom(request, answer, 'function')), source }
 }
 
 const retryAfterS = 5

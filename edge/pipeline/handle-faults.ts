@@ -36,7 +36,7 @@ export function handleFaults(): IngressStep {
 function awaitFirstChunk({ method }: IngressRequest, response: IngressResponse): Answer {
   const { body, isRelayed } = response
   if (isRelayed || body === undefined || body instanceof Uint8Array || method === 'HEAD') return response
-  return withFirstChunk(body).then(whole => ({ ...response, body: whole }))
+  return withFirstChunk(body, response.sizeBytes).then(whole => ({ ...response, body: whole }))
 }
 
 /** An aborted operation may throw any error; the reason of the signal is the real one. */

@@ -5,34 +5,43 @@
 // the client accepts, whichever edge compressed it.
 
 import { errorPage } from '../error-page.ts'
-import { type ChosenFile, type IngressStep, required } from '../request-context.ts'
-import { matchesStrongly, matchingTag, tagOf } from '../semantics/entity-tag.ts'
-import { emptyResponse, fieldValue } from '../semantics/message.ts'
+import { type IngressStep, required } from '../request-context.ts'
+import { matchesStrongly, matchingTag } from '../semantics/entity-tag.ts'
+import { type Field, fieldValue, type IngressResponse, type Representation } from '../semantics/message.ts'
+import { acceptedCodings } from '../sites/accept-encoding.ts'
 import { codingOfTag } from '../sites/compressed-variants.ts'
 
 export function preconditions(): IngressStep {
-  return (context, next) => {
-    const file = required(context, 'file')
-    if (file.status !== 200) return next(context)
-    const tag = file.variant?.tag ?? tagOf(file.cid)
-    const match = fieldValue(context.request.fields, 'if-match')
-    if (match !== undefined && !matchesStrongly(match, tag)) {
-      return errorPage({
-        status: 412,
-        title: 'The site has changed',
-        what: 'The request requires an older version of this file.',
-        meaning: 'Its owner has published a new version.',
-        hint: 'Restart the download.',
-      })
-    }
-    const noneMatch = fieldValue(context.request.fields, 'if-none-match')
-    const matched =
-      noneMatch === undefined ? undefined : matchingTag(noneMatch, tag, one => isVariant(one, file))
-    return matched === undefined ? next(context) : emptyResponse(304, [['ETag', matched]])
-  }
+  return (context, next) =>
+    failedCondition(context.request.fields, required(context, 'representation')) ?? next(context)
 }
 
-function isVariant(tag: string, { cid, accepted = ['identity'] }: ChosenFile): boolean {
-  const coding = codingOfTag(tag, cid)
-  return coding !== undefined && accepted.includes(coding)
+/** Returns the 412 or 304 for a request with these fields; undefined if the representation is to be sent. */
+export function failedCondition(
+  request: readonly Field[],
+  representation: Representation,
+): IngressResponse | undefined {
+  const { status, tag, cid, isNegotiated, notModifiedFields } = representation
+  if (status !== 200) return undefined
+  const match = fieldValue(request, 'if-match')
+  if (match !== undefined && !matchesStrongly(match, tag)) {
+    return errorPage({
+      status: 412,
+      title: 'The site has changed',
+      what: 'The request requires an older version of this file.',
+      meaning: 'Its owner has published a new version.',
+      hint: 'Restart the download.',
+    })
+  }
+  const noneMatch = fieldValue(request, 'if-none-match')
+  if (noneMatch === undefined) return undefined
+  const isAccepted = (other: string): boolean => {
+    const coding = codingOfTag(other, cid)
+    const accepted = acceptedCodings(isNegotiated ? fieldValue(request, 'accept-encoding') : undefined)
+    return coding !== undefined && accepted.includes(coding)
+  }
+  const matched = noneMatch === tag ? tag : matchingTag(noneMatch, tag, isAccepted)
+  if (matched === undefined) return undefined
+  const fields: Field[] = [['ETag', matched], ...notModifiedFields]
+  return { status: 304, fields, body: undefined, sizeBytes: 0, representation }
 }

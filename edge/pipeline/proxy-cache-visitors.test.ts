@@ -11,7 +11,7 @@ describe('what belongs to one visitor', () => {
   test('a response that sets a cookie reaches only the visitor who caused it', async () => {
     let session = 0
     const { get } = createTestCache(() => cacheable('x', ['Set-Cookie', `session=${++session}`]))
-    const cookies = async (): Promise<string[]> => fieldLines((await get('/')).fields, 'set-cookie')
+    const cookies = async (): Promise<readonly string[]> => fieldLines((await get('/')).fields, 'set-cookie')
     assert.deepEqual(await Promise.all([cookies(), cookies()]), [['session=1'], ['session=2']])
     assert.deepEqual(await cookies(), ['session=3'])
   })
@@ -47,7 +47,7 @@ describe('what belongs to one visitor', () => {
       },
       { sharesCookies: true },
     )
-    const cookies = async (): Promise<string[]> => fieldLines((await get('/')).fields, 'set-cookie')
+    const cookies = async (): Promise<readonly string[]> => fieldLines((await get('/')).fields, 'set-cookie')
     assert.deepEqual([await cookies(), await cookies()], [['session=1'], ['session=1']])
     clock.now += 61_000
     assert.deepEqual([await cookies(), await cookies()], [['session=2'], ['session=2']])

@@ -22,7 +22,7 @@ import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-me
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import {
   type Answer,
-  fieldLines,
+  hasField,
   type IngressRequest,
   type IngressResponse,
   withChanges,
@@ -52,19 +52,14 @@ export function proxyCache(options: CacheOptions): IngressStep {
     const key = `${place} ${path}`
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
-    const odd = hasField(context.request, 'upgrade') || announcesContent(context.request) === true
+    const odd = hasField(fields, 'upgrade') || announcesContent(context.request) === true
     if (odd || loops(fields, options.name) || requiresOrigin(fields))
       return bypass(state, context, next, 'bypass')
     return method === 'GET' ? get(state, context, next, key) : head(state, context, next, key)
   }
 }
 
-async function get(
-  state: CacheState,
-  context: RequestContext,
-  next: Next,
-  key: string,
-): Promise<IngressResponse> {
+function get(state: CacheState, context: RequestContext, next: Next, key: string): Answer {
   const { store, coalescer, meter, now, onBug } = state
   const { request } = context
   const stored = store.find(key, request.fields)
@@ -77,26 +72,29 @@ async function get(
     return fromStored(state, stored!, request, { hit: true })
   }
   if (wantsOnlyCached(request.fields)) return notCached()
-  if (stored === undefined && hasField(request, 'range')) {
+  if (stored === undefined && hasField(request.fields, 'range')) {
     const requestedAt = now()
-    const response = await bypass(state, context, next, 'partial')
-    void coalescer
-      .complete(key, request, { response, requestedAt, receivedAt: now() }, fetchOrigin)
-      .catch(onBug)
-    return response
+    return bypass(state, context, next, 'partial').then(response => {
+      void coalescer
+        .complete(key, request, { response, requestedAt, receivedAt: now() }, fetchOrigin)
+        .catch(onBug)
+      return response
+    })
   }
   const personal = isConditional(request) && coalescer.isUnshared(key, request.fields)
   if (stored === undefined && personal) return bypass(state, context, next, 'bypass')
   meter.count('cache.misses')
   const fwd = use === 'validate' ? 'stale' : store.has(key) ? 'vary-miss' : 'uri-miss'
-  const { collapsed, ...outcome } = await coalescer.fetch(key, request, fetchOrigin)
-  if (outcome.kind === 'stored') {
-    const how = { fwd, fwdStatus: outcome.status, stored: true, collapsed } as const
-    const answer = fromStored(state, outcome.stored, request, how)
-    return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
-  }
-  const { response } = outcome
-  return withStatus(state, response, { fwd, fwdStatus: response.status, collapsed })
+  return coalescer.fetch(key, request, fetchOrigin).then(outcome => {
+    const { collapsed } = outcome
+    if (outcome.kind === 'stored') {
+      const how = { fwd, fwdStatus: outcome.status, stored: true, collapsed } as const
+      const answer = fromStored(state, outcome.stored, request, how)
+      return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
+    }
+    const { response } = outcome
+    return withStatus(state, response, { fwd, fwdStatus: response.status, collapsed })
+  })
 }
 
 /**
@@ -189,12 +187,8 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   return { origins: place, path: pathOf(context.request.target) ?? '*' }
 }
 
-function hasField({ fields }: IngressRequest, name: string): boolean {
-  return fieldLines(fields, name).length > 0
-}
-
 function isConditional(request: IngressRequest): boolean {
-  return hasField(request, 'if-none-match') || hasField(request, 'if-modified-since')
+  return hasField(request.fields, 'if-none-match') || hasField(request.fields, 'if-modified-since')
 }
 
 /** §5.2.1.7 */

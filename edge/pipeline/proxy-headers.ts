@@ -9,31 +9,19 @@ import { errorPage } from '../error-page.ts'
 import { destination, type Origin } from '../proxy/origin-messages.ts'
 import { forwardPublicly } from '../proxy/public-urls.ts'
 import type { IngressStep, RequestContext } from '../request-context.ts'
-import { type Field, fieldValue, withFields } from '../semantics/message.ts'
+import { fieldValue } from '../semantics/message.ts'
+import { finisher } from './finish-response.ts'
 import { faultOf, faultPage } from './handle-faults.ts'
 
 export interface RelayOptions {
-  readonly name: string
   readonly origin: Pick<Origin, 'name'>
 }
 
-export function proxyHeaders({ name, origin }: RelayOptions): IngressStep {
+export function proxyHeaders({ origin }: RelayOptions): IngressStep {
   const admitted = admitProxied(origin)
-  return async (context, next) => {
-    const { method, receivedAt } = context.request
-    const response = await admitted(context, next)
-    const { status, sizeBytes } = response
-    const fields: Field[] = [['Date', new Date(receivedAt).toUTCString()]]
-    // RFC 9110 §8.6: no Content-Length in 1xx and 204; in a 304 it would have to be the length of the 200.
-    const hasNoContent = status < 200 || status === 204 || status === 304
-    if (!hasNoContent && sizeBytes !== undefined) fields.push(['Content-Length', String(sizeBytes)])
-    const completed = withFields(response, fields)
-    return {
-      ...completed,
-      fields: [...completed.fields, ['Via', `1.1 ${name}`]],
-      body: hasNoContent || method === 'HEAD' ? undefined : response.body,
-    }
-  }
+  const finish = finisher(undefined)
+  return async (context, next) =>
+    finish(context.request, { ...(await admitted(context, next)), isRelayed: true })
 }
 
 /** Faults before the response become error pages; later ones cut the connection. */

@@ -9,7 +9,7 @@ import { type IngressStep, required } from '../request-context.ts'
 
 const [, folder, name] = publicPath.split('/')
 
-/** Calls `answer` for these paths of a site only: all other requests stay synchronous, so that they can be cached. */
+/** Calls `answer` for these paths of a site only, so that all other requests stay synchronous. */
 export function belowSites(answer: IngressStep): IngressStep {
   return (context, next) => {
     const { segments } = required(context, 'target')

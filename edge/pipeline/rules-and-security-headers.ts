@@ -8,9 +8,14 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Content } from '../dependencies.ts'
 import { type IngressStep, type RequestContext, requestedAddress, required } from '../request-context.ts'
-import { type Answer, type Field, type IngressResponse, withFields } from '../semantics/message.ts'
+import {
+  type Answer,
+  type Field,
+  type IngressRequest,
+  type IngressResponse,
+  withFields,
+} from '../semantics/message.ts'
 import type { Target } from '../semantics/request-target.ts'
-import type { FieldChanges } from '../sites/headers.ts'
 import type { RuleCache, SiteRules } from '../sites/rule-files.ts'
 
 export const securityFields: readonly Field[] = [
@@ -18,41 +23,42 @@ export const securityFields: readonly Field[] = [
   ['Referrer-Policy', 'strict-origin-when-cross-origin'],
 ]
 
+export type SecurityFields = (request: Pick<IngressRequest, 'secure'>) => readonly Field[]
+
 /** `hstsS` is the time for which browsers insist on TLS (RFC 6797); 0 for none. */
+export function securityFieldsWith(hstsS: number): SecurityFields {
+  const overTls: readonly Field[] =
+    hstsS === 0 ? securityFields : [...securityFields, ['Strict-Transport-Security', `max-age=${hstsS}`]]
+  return ({ secure }) => (secure ? overTls : securityFields)
+}
+
 export function rulesAndSecurityHeaders(
   content: Pick<Content, 'resolve'>,
   ruleCache: RuleCache,
-  hstsS: number,
+  securityFieldsOf: SecurityFields,
 ): IngressStep {
-  const securityFieldsTls: readonly Field[] =
-    hstsS === 0 ? securityFields : [...securityFields, ['Strict-Transport-Security', `max-age=${hstsS}`]]
-  const withSecurityFields = (
-    context: RequestContext,
-    changes: FieldChanges | undefined,
-    response: IngressResponse,
-  ) => {
-    if (response.isRelayed) return response
-    const fields = context.request.secure ? securityFieldsTls : securityFields
-    if (changes === undefined) return withFields(response, fields)
+  const withSecurityFields = (context: RequestContext, response: IngressResponse): IngressResponse => {
+    // The fields of a representation include them.
+    if (response.isRelayed || response.representation !== undefined) return response
+    const changes = required(context, 'rules').headers.find(requestedAddress(context))
+    const fields = securityFieldsOf(context.request)
     return withFields(
       response,
-      fields.filter(([name]) => !changes.without.has(name.toLowerCase())),
+      fields.filter(([name]) => changes?.without.has(name.toLowerCase()) !== true),
     )
   }
   return (received, next) => {
-    const context = { ...received, target: withoutEmptySegments(required(received, 'target')) }
-    const { root } = required(context, 'site')
-    const { segments } = context.target
+    const target = withoutEmptySegments(required(received, 'target'))
+    const { root } = required(received, 'site')
     const onward = (rules: SiteRules): Answer => {
-      const changes = rules.headers.find(requestedAddress(context))
-      const answer = next({ ...context, rules, ...(changes && { headerChanges: changes }) })
-      return andThen(answer, response => withSecurityFields(context, changes, response))
+      const context = { ...received, target, rules }
+      return andThen(next(context), response => withSecurityFields(context, response))
     }
     const before = ruleCache.cached(root)
     if (before !== undefined) return onward(before)
-    const { signal } = context.request
+    const { signal } = received.request
     // For a new root, start fetching the requested file while the rules are loaded.
-    content.resolve(root, segments.join('/'), signal).catch(() => {})
+    content.resolve(root, target.segments.join('/'), signal).catch(() => {})
     return Promise.resolve(ruleCache.load(root, signal)).then(onward)
   }
 }

@@ -25,7 +25,7 @@ export function validateRequest(): IngressStep {
     }
     // "OPTIONS *" is about the server, not about a resource (RFC 9110 §9.3.7).
     if (admitted.target.form === 'asterisk') return emptyResponse(204, [['Allow', siteMethods.join(', ')]])
-    return next({ ...context, ...admitted })
+    return next({ request: context.request, target: admitted.target, authority: admitted.authority })
   }
 }
 

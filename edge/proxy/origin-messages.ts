@@ -5,8 +5,9 @@
 // that trusts them could answer for another site. Connection-specific fields are removed in both directions.
 
 import { Fault } from '../../base/fault.ts'
-import { byName } from '../semantics/field-names.ts'
+import { noBody } from '../semantics/body.ts'
 import { type Authority, formatAuthority, parseAuthority, validateHead } from '../semantics/host-and-port.ts'
+import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue, type IngressRequest, type Tunnel } from '../semantics/message.ts'
 import { targetLengthMax } from '../semantics/request-target.ts'
 
@@ -32,7 +33,7 @@ export interface OriginAnswer {
   /** Must be read to the end or closed; throws Fault 'net/unreachable' if the connection breaks. */
   readonly body: AsyncIterable<Uint8Array>
   /** The whole body, if all of it has arrived already. */
-  readonly whole?: Uint8Array
+  readonly whole?: Uint8Array | undefined
   /** Empty until the body was read. */
   readonly trailers: () => readonly Field[]
   /** With status 101 only. */
@@ -73,9 +74,15 @@ export function destination(request: IngressRequest): { authority: Authority; pa
   return { authority: absolute === undefined ? host : parseAuthority(absolute), path: path ?? '*' }
 }
 
+/** Every request to an origin is checked, and parsing its URL would take longer than the check. */
+export const originParts = memoized(url => {
+  const { hostname, port, protocol } = new URL(url)
+  return { hostname, port, protocol }
+})
+
 /** Path and query of a request-target in origin or absolute form; undefined for other forms. */
 export function pathOf(target: string): string | undefined {
-  if (!/^[\x21-\x7e]+$/.test(target) || target.includes('#')) return undefined
+  if (!/^[\x21\x22\x24-\x7e]+$/.test(target)) return undefined
   if (target.startsWith('/')) return target
   const rest = /^https?:\/\/[^/?]+(.*)$/i.exec(target)?.[1]
   return rest === undefined || rest.startsWith('/') ? rest : `/${rest}`
@@ -95,7 +102,7 @@ const connectionFields = new Set([
   'proxy-authorization',
   'http2-settings',
 ])
-const isOfConnection = byName(name => connectionFields.has(name.toLowerCase()))
+const isOfConnection = memoized(name => connectionFields.has(name.toLowerCase()))
 
 export function endToEnd(fields: readonly Field[]): Field[] {
   const connection = fieldValue(fields, 'connection')
@@ -105,7 +112,7 @@ export function endToEnd(fields: readonly Field[]): Field[] {
   return fields.filter(([name]) => !isOfConnection(name) && !listed.has(name.toLowerCase()))
 }
 
-const isReplaced = byName(name =>
+const isReplaced = memoized(name =>
   /^(host|expect|max-forwards|forwarded|x-forwarded-.*|x-real-ip)$/i.test(name),
 )
 
@@ -121,26 +128,25 @@ export function requestFields(
   const scheme = secure ? 'https' : 'http'
   const host = formatAuthority(authority)
   const node = client.includes(':') ? `"[${client}]"` : client
-  const kept = endToEnd(fields).filter(([key]) => !isReplaced(key))
-  const trailers = fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))
-  return [
-    ...kept,
-    ...(passesHost ? ([['Host', host]] as const) : []),
-    ...(trailers ? ([['TE', 'trailers']] as const) : []),
+  const sent = endToEnd(fields).filter(field => !isReplaced(field[0]))
+  if (passesHost) sent.push(['Host', host])
+  if (fieldLines(fields, 'te').some(value => /\btrailers\b/i.test(value))) sent.push(['TE', 'trailers'])
+  sent.push(
     ['Forwarded', `for=${node};host="${host}";proto=${scheme}`],
     ['X-Forwarded-For', client],
     ['X-Forwarded-Host', host],
     ['X-Forwarded-Proto', scheme],
     ['Via', `${version} ${name}`],
     ['CDN-Loop', name],
-  ]
+  )
+  return sent
 }
 
 /** Whether the head announces a body (RFC 9112 §6.3); undefined if only the end of the stream tells (RFC 9113 §8.1). */
-export function announcesContent({ fields, version }: IngressRequest): boolean | undefined {
+export function announcesContent({ fields, version, body }: IngressRequest): boolean | undefined {
   if (fieldLines(fields, 'transfer-encoding').length > 0) return true
   const length = fieldLines(fields, 'content-length')[0]
-  return length === undefined && version === '2' ? undefined : Number(length ?? 0) > 0
+  return length === undefined && version === '2' && body !== noBody ? undefined : Number(length ?? 0) > 0
 }
 
 type Content = AsyncIterable<Uint8Array> | undefined
@@ -166,8 +172,10 @@ async function contentAfterFirst(request: IngressRequest): Promise<Content> {
 const passesMax = 4
 
 export function loops(fields: readonly Field[], name: string): boolean {
-  const passes = (fieldValue(fields, 'cdn-loop') ?? '').split(',').map(text => text.split(';')[0]!.trim())
-  return passes.filter(pass => pass === name).length >= passesMax
+  const passes = fieldValue(fields, 'cdn-loop')?.split(',')
+  return (
+    passes !== undefined && passes.filter(text => text.split(';')[0]!.trim() === name).length >= passesMax
+  )
 }
 
 function malformed(what: string): Fault {

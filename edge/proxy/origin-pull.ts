@@ -5,13 +5,15 @@
 // keeps them. The least recently used sites are dropped first.
 
 import { LRUCache } from 'lru-cache'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { joinSteps } from '../../base/pipeline.ts'
 import type { Store } from '../cache/response-store.ts'
 import { type ForwardOptions, forwardToOrigin, originFailed } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import { type RequestContext, required } from '../request-context.ts'
-import { type Answer, type Field, type IngressResponse, withChanges } from '../semantics/message.ts'
+import { memoized } from '../semantics/memoized.ts'
+import { type Answer, type Field, type IngressResponse, isNamed } from '../semantics/message.ts'
 import type { OriginTarget } from '../sites/redirects.ts'
 import type { Origin } from './origin-messages.ts'
 import { forwardPublicly } from './public-urls.ts'
@@ -32,14 +34,14 @@ export interface OriginPullOptions
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
-export type OriginPull = (context: RequestContext, place: OriginTarget) => Promise<IngressResponse>
+export type OriginPull = (context: RequestContext, place: OriginTarget) => Answer
 
 /**
  * Only sites with a name have origins: content under a CID never changes, and anybody can create any number of CIDs.
  * Without `pull` no site has one.
  */
 export function pullByName(pull: OriginPull | undefined, isByHash: (host: string) => boolean): OriginPull {
-  return async (context, place) => {
+  return (context, place) => {
     if (pull === undefined) return notForwarded('this edge contacts no origin servers')
     if (isByHash(required(context, 'authority').host))
       return notForwarded('the site was requested by its CID')
@@ -62,15 +64,14 @@ const streamsPerRequest = 4
 export function createOriginPull(options: OriginPullOptions): OriginPull {
   const sites = new LRUCache<string, (origin: string) => OriginChain>({ max: sitesMax })
   const arriving = new FairShare(options.arrivingBytesMax)
-  return async (context, place) => {
-    const { origin, path } = place
+  return (context, place) => {
+    const { origin } = place
     const { label } = required(context, 'site')
     const why = options.refuses(origin)
     if (why !== undefined) return notForwarded(why)
     let site = sites.get(label)
     if (site === undefined) sites.set(label, (site = originsOf(label, options, arriving)))
-    const forwarded = { ...context, request: withChanges(context.request, { target: path }) }
-    return withoutEdgeFields(await forwardPublicly(forwarded, place, site(origin)))
+    return andThen(forwardPublicly(context, place, site(origin)), withoutEdgeFields)
   }
 }
 
@@ -104,20 +105,15 @@ function originsOf(
 }
 
 /** Fields that only the edge may set, or that describe the origin's host and ports. */
-const edgeOnlyFields = /^(alt-svc|x-inxt-.*|x-ipfs-.*)$/i
-
-export function withoutEdgeFields(response: IngressResponse): IngressResponse {
-  return { ...response, fields: allowedFields(response.fields), isRelayed: true }
-}
+const isOfEdge = memoized(name => /^(alt-svc|x-inxt-.*|x-ipfs-.*)$/i.test(name))
 
 /** A cookie with Domain would reach other sites of the suffix; without it, it belongs to this host. */
-export function allowedFields(fields: readonly Field[]): Field[] {
-  return fields
-    .filter(([name]) => !edgeOnlyFields.test(name))
-    .map(
-      ([name, value]): Field => [
-        name,
-        /^set-cookie$/i.test(name) ? value.replace(/;\s*domain\s*=[^;]*/gi, '') : value,
-      ],
-    )
+export function withoutEdgeFields(response: IngressResponse): IngressResponse {
+  const fields: Field[] = []
+  for (const field of response.fields) {
+    if (isNamed(field[0], 'set-cookie'))
+      fields.push([field[0], field[1].replace(/;\s*domain\s*=[^;]*/gi, '')])
+    else if (!isOfEdge(field[0])) fields.push(field)
+  }
+  return { ...response, fields, isRelayed: true }
 }

@@ -3,15 +3,11 @@
 //
 // Bodies are not changed. An origin that builds URLs from X-Forwarded-Host and X-Forwarded-Proto needs none of this.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { type Authority, formatAuthority } from '../semantics/host-and-port.ts'
-import {
-  type Answer,
-  type Field,
-  type IngressRequest,
-  type IngressResponse,
-  withChanges,
-} from '../semantics/message.ts'
+import { memoized } from '../semantics/memoized.ts'
+import { type Answer, type Field, type IngressRequest, withChanges } from '../semantics/message.ts'
 
 export interface PublicAddress {
   /** The origin, as in URL.origin. */
@@ -27,26 +23,28 @@ export interface PathMapping {
   readonly there: string
 }
 
-/** Forwards a request, and replaces the origin's address in its final and interim responses. */
-export async function forwardPublicly(
+/** Forwards a request, to `path` if it is given, and replaces the origin's address in all its responses. */
+export function forwardPublicly(
   context: RequestContext,
-  { origin, paths }: Pick<PublicAddress, 'origin' | 'paths'>,
+  { origin, paths, path }: Pick<PublicAddress, 'origin' | 'paths'> & { readonly path?: string },
   next: (context: RequestContext) => Answer,
-): Promise<IngressResponse> {
+): Answer {
   const { request } = context
-  const { secure, interim } = request
-  const address = { origin, paths, secure, authority: required(context, 'authority') }
-  const publicInterim: IngressRequest['interim'] = (status, fields) =>
-    interim?.(status, withPublicUrls(fields, address))
-  const response = await next({
+  const address = { origin, paths, secure: request.secure, authority: required(context, 'authority') }
+  const interim: IngressRequest['interim'] = (status, fields) =>
+    request.interim?.(status, withPublicUrls(fields, address))
+  const answer = next({
     ...context,
-    request: withChanges(request, interim && { interim: publicInterim }),
+    request: withChanges(request, { target: path ?? request.target, interim }),
   })
-  return { ...response, fields: withPublicUrls(response.fields, address) }
+  return andThen(answer, response => {
+    const fields = withPublicUrls(response.fields, address)
+    return fields === response.fields ? response : { ...response, fields }
+  })
 }
 
 export function withPublicUrls(fields: readonly Field[], address: PublicAddress): readonly Field[] {
-  if (!fields.some(([name]) => affected.test(name))) return fields
+  if (!fields.some(field => isAffected(field[0]))) return fields
   const publicUrl = publicUrlFor(address)
   return fields.map(([name, value]): Field => {
     if (/^(content-)?location$/i.test(name)) return [name, publicUrl(value)]
@@ -58,7 +56,9 @@ export function withPublicUrls(fields: readonly Field[], address: PublicAddress)
   })
 }
 
-const affected = /^(location|content-location|link|refresh|set-cookie|access-control-allow-origin)$/i
+const isAffected = memoized(name =>
+  /^((content-)?location|link|refresh|set-cookie|access-control-allow-origin)$/i.test(name),
+)
 
 /** Other URLs, and paths relative to the requested one, stay as they are. */
 function publicUrlFor({ origin, secure, authority, paths }: PublicAddress): (text: string) => string {

@@ -35,7 +35,7 @@ export function withSlots(
       if (slot === undefined) return { failure: 'busy', what }
       try {
         const outcome = await origin.request(request)
-        if ('failure' in outcome) slot.release()
+        if ('failure' in outcome || outcome.whole !== undefined) slot.release()
         else follow(outcome, slot, after)
         return outcome
       } catch (error) {

@@ -1,11 +1,10 @@
 // A caching reverse proxy in front of one origin.
 //
-//   countRequests ─ oneSecondCache ─ proxyHeaders ─ proxyCache ─ forwardToOrigin
+//   countRequests ─ proxyHeaders ─ proxyCache ─ forwardToOrigin
 
 import { joinSteps } from '../../base/pipeline.ts'
 import { countRequests } from '../pipeline/count-requests.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
-import { oneSecondCache } from '../pipeline/one-second-cache.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import { proxyHeaders } from '../pipeline/proxy-headers.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -16,7 +15,7 @@ type ProxyOptions = CacheOptions & ForwardOptions
 /** The result rejects on bugs, and when the client disconnects. */
 export function createProxy(options: ProxyOptions): Handler {
   const context = joinSteps<RequestContext, Answer>(
-    [countRequests(options.meter), oneSecondCache(options.meter), proxyHeaders(options), proxyCache(options)],
+    [countRequests(options.meter), proxyHeaders(options), proxyCache(options)],
     forwardToOrigin(options),
   )
   return request => context({ request })

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
-import { atMost, collect, collectJson, exactly, withFirstChunk } from './body.ts'
+import { atMost, chunksOf, collect, collectJson, exactly, withFirstChunk } from './body.ts'
+import type { Body } from './message.ts'
 
 async function* stream(parts: readonly string[], onReturn = (): void => {}): AsyncGenerator<Uint8Array> {
   try {
@@ -12,8 +13,7 @@ async function* stream(parts: readonly string[], onReturn = (): void => {}): Asy
   }
 }
 
-const text = async (source: Parameters<typeof collect>[0]): Promise<string> =>
-  fromUtf8(await collect(source, 1000))!
+const text = async (source: Body): Promise<string> => fromUtf8(await collect(chunksOf(source), 1000))!
 
 test('exactly: passes the announced size and nothing else', async () => {
   assert.equal(await text(exactly(stream(['ab', '', 'c']), 3)), 'abc')
@@ -34,8 +34,15 @@ test('withFirstChunk: the stream is complete, and closes its source even if nobo
   assert.equal(await text(await withFirstChunk(stream([]))), '')
   let returned = 0
   const source = stream(['a', 'b'], () => returned++)
-  await (await withFirstChunk(source))[Symbol.asyncIterator]().return?.()
+  const body = await withFirstChunk(source)
+  assert.ok(!(body instanceof Uint8Array))
+  await body[Symbol.asyncIterator]().return?.()
   assert.equal(returned, 1)
+})
+
+test('withFirstChunk: a chunk of the whole size is the body, unless more follows', async () => {
+  assert.deepEqual(await withFirstChunk(stream(['ab']), 2), utf8('ab'))
+  await assert.rejects(withFirstChunk(stream(['ab', 'c']), 2), error => isFault(error, 'content/mismatch'))
 })
 
 test('withFirstChunk: throws if the source fails at once', async () => {

@@ -6,14 +6,18 @@
 import { concatBytes, fromUtf8 } from '../../base/bytes.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
-import type { Body } from './message.ts'
+import type { Body, Field } from './message.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 type Parts = AsyncIterable<BodyPart>
 
+/** Servers give this one object to every request without a body. */
 export const noBody: Bytes = {
   [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: undefined }) }),
 }
+
+const noFields: readonly Field[] = []
+export const noTrailers = (): readonly Field[] => noFields
 
 /** Throws Fault 'bytes/too-large' after `bytesMax` bytes. */
 export async function* atMost(source: Bytes, bytesMax: number): AsyncGenerator<Uint8Array> {
@@ -46,10 +50,18 @@ export async function* exactly<Part extends BodyPart>(
   }
 }
 
-/** Resolves to the same stream when its first chunk has arrived; throws earlier errors of the source. */
-export async function withFirstChunk(source: Parts): Promise<Parts> {
+/**
+ * Resolves to the same stream when its first chunk has arrived, or to that chunk if it has all `sizeBytes`. Throws
+ * earlier errors of the source.
+ */
+export async function withFirstChunk(source: Parts, sizeBytes?: number): Promise<Body> {
   const iterator = source[Symbol.asyncIterator]()
   let first: IteratorResult<BodyPart> | undefined = await iterator.next()
+  if (first.value instanceof Uint8Array && first.value.length === sizeBytes) {
+    if ((await iterator.next()).done) return first.value
+    await iterator.return?.()
+    throw new Fault('content/mismatch', `The content has more bytes than the ${sizeBytes} announced.`)
+  }
   // Not a generator: `return` of a generator that was never started would not close the source.
   const rest: AsyncIterator<BodyPart> = {
     next: () => {

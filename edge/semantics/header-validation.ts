@@ -2,7 +2,7 @@
 //
 // A line break in a value would inject a field or a response (CWE-113).
 
-import { byName } from './field-names.ts'
+import { memoized } from './memoized.ts'
 import type { Field } from './message.ts'
 
 export type FieldNameKind = 'plain' | 'of the connection' | 'malformed'
@@ -12,7 +12,7 @@ const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/
 const badValue = /[\0-\x08\x0a-\x1f\x7f]|[^\0-\xff]/
 const ofConnections = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding'])
 
-export const kindOfName = byName((name): FieldNameKind => {
+export const kindOfName = memoized((name): FieldNameKind => {
   if (!token.test(name)) return 'malformed'
   return ofConnections.has(name.toLowerCase()) ? 'of the connection' : 'plain'
 })

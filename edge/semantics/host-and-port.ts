@@ -4,6 +4,7 @@
 // names, IPv4, and IPv6 in brackets are valid. The result is lower case without final dot.
 
 import { Fault } from '../../base/fault.ts'
+import { memoized } from './memoized.ts'
 import { fieldLines, type IngressRequest } from './message.ts'
 
 export interface Authority {
@@ -18,7 +19,7 @@ const authorityLengthMax = 253 + 1 + 1 + 5
 const name = /^(?:[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?\.)*[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?\.?$/
 
 /** Throws Fault 'bytes/malformed' unless the text is `host` or `host:port`. */
-export function parseAuthority(text: string): Authority {
+export const parseAuthority = memoized((text): Authority => {
   const parts =
     text.length <= authorityLengthMax && /^(\[[0-9a-fA-F:.]+\]|[^:[\]]+)(?::(\d{0,5}))?$/.exec(text)
   if (!parts) throw malformed()
@@ -28,7 +29,7 @@ export function parseAuthority(text: string): Authority {
   const host = hostOf(parts[1]!.toLowerCase())
   if (host === undefined || host.length > 253) throw malformed()
   return { host, port }
-}
+})
 
 /** Address of requests without Host, which HTTP/1.0 allows and health checks send. */
 const noHost: Authority = { host: '127.0.0.1', port: undefined }

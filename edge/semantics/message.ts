@@ -60,6 +60,25 @@ export interface Source {
   readonly which?: string
 }
 
+/** One coding of a file (RFC 9110 §3.2). It is plain data, so threads can copy it. */
+export interface Representation {
+  readonly cid: string
+  readonly status: number
+  readonly coding: string
+  /** A strong ETag with quotes. */
+  readonly tag: string
+  readonly sizeBytes: number
+  readonly mediaType: string
+  /** Whether Accept-Encoding took part in the choice. */
+  readonly isNegotiated: boolean
+  /** The fields of a response with content, including the changes of `_headers`. */
+  readonly fields: readonly Field[]
+  /** The fields of a 304, except its ETag. */
+  readonly notModifiedFields: readonly Field[]
+  /** Identifies the site version, if host, scheme and path alone lead to the file while that version is served. */
+  readonly version: string | undefined
+}
+
 export interface IngressResponse {
   readonly status: number
   readonly fields: readonly Field[]
@@ -78,15 +97,8 @@ export interface IngressResponse {
   readonly source?: () => Source | undefined
   /** From an HTTP origin: no security fields are added, and the head is sent before the body begins. */
   readonly isRelayed?: boolean
-  /** The same object answers further requests and its fields are valid, so data derived from it can be cached. */
-  readonly isReusable?: boolean
-  /**
-   * From the cache of an origin. Until then (ms since the Unix epoch), others get the same response, unless their
-   * request has fields that matter to caches (edge/pipeline/repeated-origin-response.ts).
-   */
-  readonly sharedUntil?: number
-  /** As `isReusable`, for `fields` alone: the body differs each time. */
-  readonly hasReusableFields?: boolean
+  /** Set if the response is a whole file of a site, or its 304. A step that changes such a response removes it. */
+  readonly representation?: Representation | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
 }
@@ -96,37 +108,39 @@ export type Answer = IngressResponse | Promise<IngressResponse>
 
 export type Handler = (request: IngressRequest) => Answer
 
+const noLines: readonly string[] = []
+
 /** All values of a field, one per line; `name` is lower case. */
-export function fieldLines(fields: readonly Field[], name: string): string[] {
-  const lines: string[] = []
-  for (const [key, value] of fields) if (isNamed(key, name)) lines.push(value)
-  return lines
+export function fieldLines(fields: readonly Field[], name: string): readonly string[] {
+  let lines: string[] | undefined
+  for (const field of fields) if (isNamed(field[0], name)) (lines ??= []).push(field[1])
+  return lines ?? noLines
 }
 
 /** All lines of a field as one comma-separated list (RFC 9110 §5.3); undefined if absent. */
 export function fieldValue(fields: readonly Field[], name: string): string | undefined {
   let all: string | undefined
-  for (const [key, value] of fields)
-    if (isNamed(key, name)) all = all === undefined ? value : `${all}, ${value}`
+  for (const field of fields)
+    if (isNamed(field[0], name)) all = all === undefined ? field[1] : `${all}, ${field[1]}`
   return all
+}
+
+/** `name` is lower case. */
+export function hasField(fields: readonly Field[], name: string): boolean {
+  for (const field of fields) if (isNamed(field[0], name)) return true
+  return false
 }
 
 /** Adds fields that the response does not have yet. */
 export function withFields(response: IngressResponse, fields: readonly Field[]): IngressResponse {
-  const all = [...response.fields]
-  const present = all.length
-  for (const field of fields) if (!has(all, present, field[0].toLowerCase())) all.push(field)
-  return { ...response, fields: all }
+  const added = fields.filter(([name]) => !hasField(response.fields, name.toLowerCase()))
+  return { ...response, fields: [...response.fields, ...added] }
 }
 
-function has(fields: readonly Field[], count: number, name: string): boolean {
-  for (let i = 0; i < count; i++) if (isNamed(fields[i]![0], name)) return true
-  return false
-}
-
-/** Comparing lengths first is faster. */
-function isNamed(key: string, name: string): boolean {
-  return key.length === name.length && key.toLowerCase() === name
+/** `name` is lower case. Length and first letter tell most names apart, without a copy in lower case. */
+export function isNamed(key: string, name: string): boolean {
+  if (key.length !== name.length || (key.charCodeAt(0) | 0x20) !== (name.charCodeAt(0) | 0x20)) return false
+  return key === name || key.toLowerCase() === name
 }
 
 export function bytesResponse(status: number, fields: readonly Field[], body: Uint8Array): IngressResponse {

@@ -29,17 +29,16 @@ export function parseTarget(method: string, text: string): Target {
     const hint = `Use a URL of at most ${targetLengthMax} characters.`
     throw new Fault('bytes/too-large', `The URL has ${text.length} characters.`, { hint })
   }
-  if (!/^[\x21-\x7e]+$/.test(text) || text.includes('#'))
-    throw malformed('has a character that must be encoded')
+  if (!/^[\x21\x22\x24-\x7e]+$/.test(text)) throw malformed('has a character that must be encoded')
   if (text === '*' && method === 'OPTIONS') {
     return { form: 'asterisk', authority: undefined, segments: [], directory: false, query: '' }
   }
-  if (text.startsWith('/')) return { form: 'origin', authority: undefined, ...parsePath(text) }
+  if (text.startsWith('/')) return parsePath('origin', undefined, text)
   const absolute = /^https?:\/\/([^/?]+)(.*)$/i.exec(text)
   if (!absolute) throw malformed('is neither a path nor an http address')
   const rest = absolute[2]!
   const path = rest.startsWith('/') ? rest : `/${rest}`
-  return { form: 'absolute', authority: parseAuthority(absolute[1]!), ...parsePath(path) }
+  return parsePath('absolute', parseAuthority(absolute[1]!), path)
 }
 
 /**
@@ -57,20 +56,23 @@ export function formatPath(segments: readonly string[], directory: boolean): str
   return `/${segments.map(encodeURIComponent).join('/')}${directory ? '/' : ''}`
 }
 
-function parsePath(text: string): Pick<Target, 'segments' | 'directory' | 'query'> {
+function parsePath(form: Target['form'], authority: Authority | undefined, text: string): Target {
   const mark = text.indexOf('?')
-  const path = mark === -1 ? text : text.slice(0, mark)
-  const segments = path.slice(1).split('/').map(decodeSegment)
-  const directory = segments.at(-1) === ''
-  if (directory) segments.pop()
-  return { segments, directory, query: mark === -1 ? '' : text.slice(mark) }
+  const end = mark === -1 ? text.length : mark
+  const segments: string[] = []
+  // This takes a third of the time of `split`.
+  for (let start = 1; start < end; ) {
+    const slash = text.indexOf('/', start)
+    const next = slash === -1 || slash > end ? end : slash
+    segments.push(decodeSegment(text.slice(start, next)))
+    start = next + 1
+  }
+  return { form, authority, segments, directory: text[end - 1] === '/', query: text.slice(end) }
 }
 
 function decodeSegment(text: string): string {
   const segment = text.includes('%') ? percentDecode(text) : text
   if (segment === '.' || segment === '..') throw malformed('has a "." or ".." segment')
-  if (segment.includes('/')) throw malformed('has an encoded slash')
-  if (segment.includes('\0')) throw malformed('has a NUL')
   return segment
 }
 
@@ -81,6 +83,8 @@ function percentDecode(text: string): string {
   )
   const decoded = fromUtf8(Buffer.from(latin1, 'latin1'))
   if (decoded === undefined) throw malformed('is not UTF-8')
+  if (decoded.includes('/')) throw malformed('has an encoded slash')
+  if (decoded.includes('\0')) throw malformed('has a NUL')
   return decoded
 }
 

@@ -3,6 +3,8 @@
 // At equal weight Brotli precedes Zstandard and gzip: a variant is made once and sent often, so size counts more than
 // compression time.
 
+import { memoized } from '../semantics/memoized.ts'
+
 /** In order of preference at equal weight. */
 export const codings = ['br', 'zstd', 'gzip'] as const
 export type Coding = (typeof codings)[number]
@@ -17,7 +19,10 @@ const membersMax = 32
  * Invalid members are ignored. Never throws.
  */
 export function acceptedCodings(accept: string | undefined): readonly (Coding | 'identity')[] {
-  if (accept === undefined) return ['identity']
+  return parseAccepted(accept ?? '')
+}
+
+const parseAccepted = memoized(accept => {
   const weights = new Map<string, number>()
   for (const member of accept.split(',', membersMax)) {
     const match =
@@ -31,7 +36,7 @@ export function acceptedCodings(accept: string | undefined): readonly (Coding | 
   const weightOf = (coding: string): number =>
     weights.get(coding) ?? rest ?? (coding === 'identity' ? Number.MIN_VALUE : 0)
   return offered.filter(coding => weightOf(coding) > 0).sort((a, b) => weightOf(b) - weightOf(a))
-}
+})
 
 const compressible = [
   /^text\//,

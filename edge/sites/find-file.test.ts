@@ -78,7 +78,9 @@ test('forced rule, file, other rule, nearest error page', async () => {
   for (const [address, expected] of rows) {
     const target = parseTarget('GET', address)
     assert.equal(
-      describe(await locate({ content, root: 'r', rules: read.rules, signal }, target)),
+      describe(
+        await locate({ rules: read.rules, resolve: path => content.resolve('r', path, signal) }, target),
+      ),
       expected,
       address,
     )

@@ -4,69 +4,90 @@
 // served by 'about', 'about.html' or 'about/index.html'. A page requested with a missing or extra final slash is
 // redirected, because relative links depend on it. '/about.html' is served directly. Folders are never listed.
 
-import type { Content } from '../dependencies.ts'
-import type { ChosenFile } from '../request-context.ts'
+import type { Resolved } from '../dependencies.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { mediaTypeOf } from './media-types.ts'
 import type { OriginTarget, Outcome, RequestedAddress, RuleStatus } from './redirects.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
 
 export type Located =
-  | { readonly kind: 'file'; readonly file: ChosenFile }
+  | { readonly kind: 'file'; readonly file: FoundFile }
   | { readonly kind: 'redirect'; readonly status: RuleStatus; readonly location: string }
   | { readonly kind: 'missing'; readonly status: 404 | 410 | 451 }
   | OriginTarget
 
-export interface SiteVersion {
-  readonly content: Pick<Content, 'resolve'>
-  readonly root: string
-  readonly rules: SiteRules
-  readonly signal: AbortSignal
+export interface FoundFile {
+  readonly cid: string
+  readonly sizeBytes: number
+  /** The decoded path within the site; an index file appears with its own name. */
+  readonly segments: readonly string[]
+  readonly mediaType: string
+  /** The site's own error page has another status than 200. */
+  readonly status: 200 | 404 | 410 | 451
 }
 
-type Found = Omit<ChosenFile, 'status'>
+export interface SiteVersion {
+  readonly rules: SiteRules
+  /** `path` is the decoded segments joined by '/'. */
+  resolve(path: string): Resolved | Promise<Resolved>
+}
+
+type Found = Omit<FoundFile, 'status'>
 
 /** Deeper paths only try the root's 404.html. */
 const levelsMax = 8
 
-/** Throws the Faults of `content.resolve`. */
-export async function locate(place: SiteVersion, address: RequestedAddress): Promise<Located> {
-  const forced = place.rules.redirects.find(address, true)
-  if (forced !== undefined) return applyRule(place, address, forced.outcome)
-  const direct = (await findPage(place, address)) ?? (await findOtherForm(place, address))
+/** Throws the Faults of `resolve`. */
+export async function locate(site: SiteVersion, address: RequestedAddress): Promise<Located> {
+  const forced = site.rules.redirects.find(address, true)
+  if (forced !== undefined) return applyRule(site, address, forced.outcome)
+  const isPossible = await mayHavePage(site, address)
+  const direct = isPossible
+    ? ((await findPage(site, address)) ?? (await findOtherForm(site, address)))
+    : undefined
   if (direct !== undefined) {
     if (direct.slash === hasSlash(address)) return { kind: 'file', file: { ...direct.file, status: 200 } }
     const location = `${formatPath(address.segments, direct.slash)}${address.query}`
     return { kind: 'redirect', status: 301, location }
   }
-  const rule = place.rules.redirects.find(address, false)
-  return rule === undefined ? notFound(place, address) : applyRule(place, address, rule.outcome)
+  const rule = site.rules.redirects.find(address, false)
+  return rule === undefined ? notFound(site, address) : applyRule(site, address, rule.outcome)
 }
 
-async function applyRule(place: SiteVersion, address: RequestedAddress, outcome: Outcome): Promise<Located> {
+/**
+ * Applications have any number of paths below a folder that the site lacks, such as /api/. One look-up, whose result
+ * is kept, rules them all out. A name beyond ASCII may exist in another form (`findOtherForm`).
+ */
+async function mayHavePage({ resolve }: SiteVersion, { segments }: RequestedAddress): Promise<boolean> {
+  const [first] = segments
+  if (segments.length < 2 || /[^\x20-\x7e]/.test(first!)) return true
+  return (await resolve(first!)).kind === 'directory'
+}
+
+async function applyRule(site: SiteVersion, address: RequestedAddress, outcome: Outcome): Promise<Located> {
   if (outcome.kind !== 'rewrite') return outcome
   const { status, target } = outcome
-  const found = await findPage(place, target)
+  const found = await findPage(site, target)
   if (found !== undefined) return { kind: 'file', file: { ...found.file, status } }
-  return status === 200 ? notFound(place, address) : { kind: 'missing', status }
+  return status === 200 ? notFound(site, address) : { kind: 'missing', status }
 }
 
 /** The file of a path, and whether its canonical URL ends in a slash. */
 async function findPage(
-  place: SiteVersion,
+  site: SiteVersion,
   address: Pick<RequestedAddress, 'segments' | 'directory'>,
 ): Promise<{ file: Found; slash: boolean } | undefined> {
   const { segments } = address
   const [parent, name] = [segments.slice(0, -1), segments.at(-1)]
   const one = async (path: readonly string[], slash: boolean) => {
-    const file = await resolveFile(place, path)
+    const file = await resolveFile(site, path)
     return typeof file === 'object' ? { file, slash } : undefined
   }
   if (name === undefined) return one(['index.html'], true)
   if (hasSlash(address)) {
     return (await one([...segments, 'index.html'], true)) ?? (await one([...parent, `${name}.html`], false))
   }
-  const exact = await resolveFile(place, segments)
+  const exact = await resolveFile(site, segments)
   if (typeof exact === 'object') return { file: exact, slash: false }
   const page = await one([...parent, `${name}.html`], false)
   return page ?? (exact === 'directory' ? one([...segments, 'index.html'], true) : undefined)
@@ -77,34 +98,34 @@ async function findPage(
  * macOS opens the file by either.
  */
 async function findOtherForm(
-  place: SiteVersion,
+  site: SiteVersion,
   { segments, directory }: RequestedAddress,
 ): ReturnType<typeof findPage> {
   const path = segments.join('/')
   const other = ['NFC', 'NFD'].map(form => path.normalize(form)).find(one => one !== path)
-  return other === undefined ? undefined : findPage(place, { segments: other.split('/'), directory })
+  return other === undefined ? undefined : findPage(site, { segments: other.split('/'), directory })
 }
 
 function hasSlash({ segments, directory }: Pick<RequestedAddress, 'segments' | 'directory'>): boolean {
   return directory || segments.length === 0
 }
 
-async function notFound(place: SiteVersion, { segments }: RequestedAddress): Promise<Located> {
+async function notFound(site: SiteVersion, { segments }: RequestedAddress): Promise<Located> {
   const levels = segments.length > levelsMax ? 0 : segments.length
   for (let level = levels; level >= 0; level--) {
-    const found = await resolveFile(place, [...segments.slice(0, level), '404.html'])
+    const found = await resolveFile(site, [...segments.slice(0, level), '404.html'])
     if (typeof found === 'object') return { kind: 'file', file: { ...found, status: 404 } }
   }
   return { kind: 'missing', status: 404 }
 }
 
 async function resolveFile(
-  { content, root, signal }: SiteVersion,
+  { resolve }: SiteVersion,
   segments: readonly string[],
 ): Promise<Found | 'directory' | 'missing'> {
   // "a//b": no folder has an entry without a name.
   if (segments.includes('') || isRuleFile(segments)) return 'missing'
-  const found = await content.resolve(root, segments.join('/'), signal)
+  const found = await resolve(segments.join('/'))
   if (found.kind !== 'file') return found.kind
   const { cid, sizeBytes } = found
   return { cid, sizeBytes, segments, mediaType: mediaTypeOf(segments.at(-1)!) }

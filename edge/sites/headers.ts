@@ -38,6 +38,8 @@ export interface FieldChanges {
 
 export interface Headers {
   readonly blocks: number
+  /** Whether a block depends on the domain or scheme of the request. */
+  readonly isByDomain: boolean
   /** Fields that several blocks set for the same path, where Netlify and Cloudflare Pages differ. */
   overlaps(): readonly LineError[]
   /** Undefined if no block matches the path. */
@@ -120,6 +122,7 @@ function createHeaders(blocks: readonly Block[]): Headers {
   const matches = createMatcher(blocks)
   return {
     blocks: blocks.length,
+    isByDomain: blocks.some(({ origin }) => origin !== undefined),
     overlaps: () => overlaps(blocks),
     find(requested) {
       if (blocks.length === 0) return undefined

@@ -19,7 +19,7 @@ export function resolveHost(
 ): HostTarget {
   for (const suffix of suffixes) {
     if (host === suffix) return { kind: 'unknown' }
-    if (!host.endsWith(`.${suffix}`)) continue
+    if (!host.endsWith(suffix) || host[host.length - suffix.length - 1] !== '.') continue
     const name = host.slice(0, -suffix.length - 1)
     return label.test(name) ? { kind: 'site', label: name } : { kind: 'unknown' }
   }

@@ -65,6 +65,8 @@ export interface Redirects {
   readonly origins: readonly string[]
   /** Whether a rule depends on the domain or scheme of the request. */
   readonly isByDomain: boolean
+  /** Whether a rule depends on the query. */
+  readonly isByQuery: boolean
   /** Result of the first matching rule, forced or not as requested. Never throws. */
   find(
     requested: RequestedAddress,
@@ -118,6 +120,7 @@ export function createRedirects(rules: readonly Redirect[]): Redirects {
   return {
     rules,
     origins: [...new Set(rules.flatMap(({ proxiedTo }) => proxiedTo ?? []))],
+    isByQuery: rules.some(({ query }) => query.length > 0),
     isByDomain: rules.some(({ origin }) => origin !== undefined),
     find(requested, isForced) {
       if (rules.length === 0 || (isForced && !hasForced)) return undefined
@@ -224,6 +227,7 @@ function isSameUrl(location: string, { segments, query, scheme, host }: Requeste
 /** Only the star can match several segments. */
 function encoded(name: string, captures: Captures): string {
   const text = captures.get(name)!
+  if (name === 'splat' && /^[\w./~-]*$/.test(text)) return text
   return name === 'splat' ? text.split('/').map(encodeURIComponent).join('/') : encodeURIComponent(text)
 }
 

@@ -110,11 +110,11 @@ export const routes: Routes = {
   }),
 }
 
-export function createTestIngress(meter: Meter = createMeter()): Handler {
+export function createTestIngress(meter: Meter = createMeter(), files: Content = content): Handler {
   const suffixes = ['inxt'] as const
   const ownHosts = ['127.0.0.1', 'localhost', '::1']
   const about = { suffixes, ownHosts, edgeName: 'edge-1', hstsS: 3600 }
-  return createIngress({ ...about, sites, content, routes, challenges, meter, variants })
+  return createIngress({ ...about, sites, content: files, routes, challenges, meter, variants })
 }
 
 export interface RequestParts {

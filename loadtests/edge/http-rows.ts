@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { delay } from '../../base/io/clock.ts'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { seededRandom, shuffle } from '../../base/random.ts'
 import { nginxWords } from '../http-servers.ts'
@@ -38,13 +39,16 @@ export class HttpRows {
 
   rows(): Row[] {
     const images = () => this.#site('images', folder => writeImages(folder, 4000, this.#random))
-    const texts = () =>
-      this.#site('texts', folder => writeTexts(folder, this.#folder('texts.br'), 200, this.#random))
+    const texts = () => this.#texts()
     const numbers = (count: number) => Array.from({ length: count }, (_, i) => i)
     return [
       this.#row('files', '4,000 files around 10 kB, Zipf 0.8, HTTP/2', async at =>
         this.#h2load(at, 'images', await images()),
       ),
+      this.#row('disk', '16,000 such files, which the memory cannot hold', async at => {
+        const paths = await this.#site('archive', folder => writeImages(folder, 16_000, this.#random))
+        return this.#h2load(at, 'archive', paths)
+      }),
       this.#row('browser', 'text with br; header fields and cookies of a browser', async at =>
         this.#browser(
           at,
@@ -123,6 +127,21 @@ export class HttpRows {
     })
   }
 
+  /** An edge compresses a file in the background after its first request. Rounds begin when that is done. */
+  #texts(): Promise<string[]> {
+    return this.#once('compressed', async () => {
+      const copies = this.#folder('texts.br')
+      const paths = await this.#site('texts', folder => writeTexts(folder, copies, 200, this.#random))
+      const options = ['-skI', '-H', 'Accept-Encoding: br', '--connect-to', `::${this.#network.address}:`]
+      for (let tries = 0; tries < 300; tries++) {
+        const { stdout } = await run('curl', [...options, ...paths.map(path => this.#url('texts', path))])
+        if (stdout.match(/^content-encoding: br/gim)?.length === paths.length) return paths
+        await delay(1000)
+      }
+      throw new Error('The edge does not compress the texts.')
+    })
+  }
+
   #manySites(): Promise<BrowserLoad['requests']> {
     return this.#once('sites', async () => {
       const versions: { root: string; paths: string[] }[] = []
@@ -177,8 +196,7 @@ export class HttpRows {
         proxy_http_version 1.1; proxy_set_header Connection ''; proxy_set_header X-Forwarded-For $remote_addr;
         upstream origin { server ${origin}; keepalive 256; keepalive_requests 1000000000; }
         server { ${listen}; server_name ~^shop-\\d*(?<version>\\d)\\.; root ${folder}/sites/version-$version; }
-        server { ${listen}; server_name images.inxt; root ${folder}/sites/images; }
-        server { ${listen}; server_name film.inxt; root ${folder}/sites/film; }
+        server { ${listen}; server_name ~^(?<site>images|archive|film)\\.; root ${folder}/sites/$site; }
         server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
         server { ${listen}; server_name application.inxt; location /api/ { proxy_pass http://origin; }
           location /media/ { proxy_pass http://origin; proxy_cache all; } }`,

@@ -9,6 +9,7 @@ import { logRenamed } from '../../../config/io/read-settings.ts'
 import { restoreReserve } from '../../../content/io/disk-space.ts'
 import { type Edge, startEdge } from '../../../daemon/edge.ts'
 import { lockFolder } from '../../../daemon/io/folder-lock.ts'
+import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { dashboardOfEdge } from '../../dashboard/edge-dashboard.ts'
@@ -22,6 +23,7 @@ const settledMs = 15_000
 const closeMs = 10_000
 
 export async function edge(options: EdgeOptions): Promise<void> {
+  limitHeapGrowth()
   const { data, settings, renamed } = await edgeSettings(options)
   const { log, reopen } = openLog({
     name: settings['edge.address'],

@@ -1,50 +1,73 @@
-// Collects what a connection writes within one turn of the event loop: header fields and small bodies share one write.
+// Collects what a connection sends within one turn of the event loop, and writes it together.
 //
-// A system call is the most expensive part of a small response, so pipelined responses share one. All connections use
-// the same buffer. If the kernel accepted all bytes at once, which is usual, the buffer is free again. Otherwise the
-// connection keeps it and the next one gets a new buffer. TLS always keeps the bytes, so they are copied.
+// The system call is the most expensive part of a small response, and each write to a TLS socket makes a record of its
+// own. So the parts are joined in a buffer that all connections use again. A new buffer for each write would take more
+// time, in page faults and garbage collection, than encrypting its bytes.
 
-import type { ClientSocket } from './client-socket.ts'
+import type { Socket } from 'node:net'
 
-const bufferBytes = 64 * 1024
-/** Larger bodies are not copied for each client. */
-export const copyBytesMax = 32 * 1024
+/** Text is written as Latin-1. */
+export type Part = string | Uint8Array
 
-let shared = Buffer.allocUnsafeSlow(bufferBytes)
+/** A body in memory is written in parts of this size, because TLS copies all that it is given. */
+export const partBytes = 256 * 1024
+
+/** Two parts of a body, with their header fields and frames. */
+export const joinedBytesMax = 2 * partBytes + 16 * 1024
+
+let shared: Buffer | undefined
+
+/** The socket may refer to the parts until it has sent them, unless it is encrypted and had nothing left to send. */
+export function writeParts(socket: Socket, parts: readonly Part[]): void {
+  if (parts.length === 1 && typeof parts[0] !== 'string') {
+    socket.write(parts[0]!)
+    return
+  }
+  if (!('encrypted' in socket) && parts.length <= 2) {
+    socket.cork()
+    for (const part of parts) socket.write(part, 'latin1')
+    socket.uncork()
+    return
+  }
+  let size = 0
+  for (const part of parts) size += part.length
+  // TLS has encrypted or copied the bytes when `write` returns, unless it is still busy with earlier ones.
+  const isFreeAfter = 'encrypted' in socket && socket.writableLength === 0 && size <= joinedBytesMax
+  const buffer = isFreeAfter ? (shared ??= Buffer.allocUnsafeSlow(joinedBytesMax)) : Buffer.allocUnsafe(size)
+  let at = 0
+  for (const part of parts) {
+    if (typeof part === 'string') buffer.write(part, at, 'latin1')
+    else buffer.set(part, at)
+    at += part.length
+  }
+  socket.write(buffer.subarray(0, size))
+}
+
+/** Pipelined responses share a write up to this size. */
+const pendingBytesMax = 64 * 1024
 
 export class WriteBuffer {
-  readonly #socket: ClientSocket
-  #usedBytes = 0
+  readonly #socket: Socket
+  #parts: Part[] = []
+  #bytes = 0
 
-  constructor(socket: ClientSocket) {
+  constructor(socket: Socket) {
     this.#socket = socket
   }
 
-  /** Adds latin1 text and at most `copyBytesMax` bytes. `flush` sends them. */
   add(text: string, bytes?: Uint8Array): void {
-    const size = text.length + (bytes?.length ?? 0)
-    if (this.#usedBytes + size > bufferBytes) this.flush()
-    if (size > bufferBytes) {
-      this.#socket.write(Buffer.from(text, 'latin1'))
-      if (bytes !== undefined) this.#socket.write(bytes)
-      return
-    }
-    shared.write(text, this.#usedBytes, 'latin1')
-    if (bytes !== undefined) shared.set(bytes, this.#usedBytes + text.length)
-    this.#usedBytes += size
+    if (text !== '') this.#parts.push(text)
+    if (bytes !== undefined && bytes.length > 0) this.#parts.push(bytes)
+    this.#bytes += text.length + (bytes?.length ?? 0)
+    if (this.#bytes > pendingBytesMax) this.flush()
   }
 
   /** Must be called before the turn of the event loop ends, and before any other write to the socket. */
   flush(): void {
-    if (this.#usedBytes === 0) return
-    const sentBytes = this.#socket.send(shared, this.#usedBytes)
-    const part = shared.subarray(sentBytes, this.#usedBytes)
-    this.#usedBytes = 0
-    if (part.length === 0) return
-    if (this.#socket.isSecure) this.#socket.write(Buffer.from(part))
-    else {
-      this.#socket.write(part)
-      if (this.#socket.unsentBytes > 0) shared = Buffer.allocUnsafeSlow(bufferBytes)
-    }
+    const parts = this.#parts
+    if (parts.length === 0) return
+    this.#parts = []
+    this.#bytes = 0
+    if (!this.#socket.destroyed) writeParts(this.#socket, parts)
   }
 }

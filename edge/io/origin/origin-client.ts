@@ -9,9 +9,11 @@ import type { Duplex } from 'node:stream'
 import type { Dispatcher, Pool } from 'undici'
 import { Fault } from '../../../base/fault.ts'
 import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Field } from '../../semantics/message.ts'
-import { BodyQueue } from '../body-queue.ts'
-import { type Guard, literalOf, lookupBy, NotPublic, notPublic } from './public-address.ts'
+import { fieldLines, hasField } from '../../semantics/message.ts'
+import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
+import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 import { tunnelOver } from './websocket-tunnel.ts'
 
 export interface OriginOptions {
@@ -46,10 +48,17 @@ export function createOrigin(options: OriginOptions): Origin & { close(): Promis
   const { connectMs, headMs, idleMs, guard, ca, socketPath, connect } = options
   const url = originUrl(options.url)
   const { hostname } = new URL(url)
-  // For an IP address, the look-up function is not called.
   const literal = guard && literalOf(hostname)
   const open = async (): Promise<Pool> => {
     const Client = await loadClient()
+    const { default: buildConnector } = await import('undici/lib/core/connect.js')
+    const connector = buildConnector({
+      timeout: connectMs,
+      allowH2: false,
+      ...(guard && { lookup: lookupBy(guard) }),
+      ...(ca !== undefined && { ca }),
+      ...(socketPath !== undefined && { socketPath }),
+    })
     return new Client(url, {
       // Requests are limited in proxy/request-slots.ts, which knows long responses.
       connections: null,
@@ -57,29 +66,28 @@ export function createOrigin(options: OriginOptions): Origin & { close(): Promis
       headersTimeout: headMs,
       bodyTimeout: idleMs,
       allowH2: false,
-      connect:
-        connect === undefined
-          ? {
-              timeout: connectMs,
-              ...(guard && { lookup: lookupBy(guard) }),
-              ...(ca !== undefined && { ca }),
-              ...(socketPath !== undefined && { socketPath }),
-            }
-          : (_, done) =>
-              void connect().then(
-                socket => done(null, socket as Socket),
-                error => done(error, null),
-              ),
+      connect(to, done) {
+        // For an IP address, the look-up function is not called.
+        if (literal !== undefined && !guard!.permits(literal))
+          queueMicrotask(() => done(new NotPublic(), null))
+        else if (connect === undefined) connector(to, done)
+        else
+          connect().then(
+            socket => done(null, socket as Socket),
+            error => done(error, null),
+          )
+      },
     })
   }
-  let pool: Promise<Pool> | undefined
+  let opening: Promise<Pool> | undefined
+  let pool: Pool | undefined
   return {
     name: url,
-    async request(request) {
-      if (literal !== undefined && !guard!.permits(literal)) return { failure: 'refused', what: notPublic }
-      return send(await (pool ??= open()), request, idleMs)
+    request(request) {
+      if (pool !== undefined) return send(pool, request, idleMs)
+      return (opening ??= open()).then(opened => send((pool = opened), request, idleMs))
     },
-    close: async () => (await pool)?.destroy(),
+    close: async () => (await opening)?.destroy(),
   }
 }
 
@@ -96,111 +104,122 @@ function originUrl(text: string): string {
 /** Received bytes that nobody has read, before the origin has to wait. */
 const unreadBytesMax = 256 * 1024
 
-/** A response body; the origin waits while much of it is unread. */
-function createBody(controller: () => Dispatcher.DispatchController | undefined): {
-  readonly queue: BodyQueue
-  push(chunk: Uint8Array): void
-} {
-  let unreadBytes = 0
-  const queue = new BodyQueue({
-    consumed(bytes) {
-      unreadBytes -= bytes
-      if (unreadBytes <= unreadBytesMax / 2) controller()?.resume()
-    },
-    abandoned: () => controller()?.abort(new Error('the response is no longer needed')),
-  })
-  return {
-    queue,
-    push(chunk) {
-      unreadBytes += chunk.length
-      queue.push(chunk)
-      if (unreadBytes > unreadBytesMax) controller()?.pause()
-    },
-  }
-}
-
 function send(pool: Pool, request: OriginRequest, idleMs: number): Promise<OriginAnswer | OriginFailure> {
-  const { method, path, fields, body, upgrade, signal, interim } = request
-  const result = Promise.withResolvers<OriginAnswer | OriginFailure>()
-  const received = createBody(() => control)
-  const ended = Promise.withResolvers<void>()
-  let trailers: readonly Field[] = []
-  let hasResponse = false
-  let connected = false
-  let control: Dispatcher.DispatchController | undefined
-  const onAbort = (): void => {
-    control?.abort(signal.reason)
-    result.reject(signal.reason)
-  }
+  const { method, path, fields, body, upgrade, signal } = request
   if (signal.aborted) return Promise.reject(signal.reason)
-  signal.addEventListener('abort', onAbort, { once: true })
-  const settled = (): void => signal.removeEventListener('abort', onAbort)
-  const handler: Dispatcher.DispatchHandler = {
-    onRequestStart(controller) {
-      connected = true
-      control = controller
-      if (signal.aborted) controller.abort(signal.reason)
-    },
-    onResponseStart(controller, status) {
-      if (status < 200) {
-        if (status > 101) interim?.(status, fieldsOf(controller.rawHeaders))
-        return
-      }
-      hasResponse = true
-      const responseFields = fieldsOf(controller.rawHeaders)
-      if (hasAmbiguousLength(responseFields)) {
-        result.resolve({ failure: 'malformed', what: 'its response has two lengths' })
-        controller.abort(new Error('two lengths'))
-        return
-      }
-      result.resolve({
-        status,
-        fields: responseFields,
-        body: received.queue.stream,
-        trailers: () => trailers,
-        ended: ended.promise,
-      })
-    },
-    onResponseData: (_controller, chunk) => received.push(chunk),
-    onResponseEnd(controller) {
-      settled()
-      trailers = fieldsOf(controller.rawTrailers)
-      received.queue.end()
-      ended.resolve()
-    },
-    onResponseError(_controller, error) {
-      settled()
-      received.queue.fail(
-        new Fault('net/unreachable', `The origin ended its response early: ${error.message}.`, {
-          cause: error,
-        }),
-      )
-      ended.resolve()
-      if (!hasResponse) result.resolve(failureOf(error, connected))
-    },
-    onRequestUpgrade(controller, status, _headers, socket: Duplex) {
-      settled()
-      socket.once('close', ended.resolve)
-      const fields = fieldsOf(controller.rawHeaders)
-      result.resolve({
-        ...switched(status, fields),
-        tunnel: tunnelOver(socket, idleMs),
-        ended: ended.promise,
-      })
-    },
-  }
+  const headers: string[] = []
+  for (const field of fields) headers.push(field[0], field[1])
+  const receiver = new ResponseReceiver(request, idleMs)
   // The types allow only streams, but undici accepts any async iterable as a body.
   const sent = (body ?? null) as NonNullable<Dispatcher.DispatchOptions['body']> | null
-  pool.dispatch({ method, path, headers: fields.flat(), body: sent, upgrade: upgrade ?? null }, handler)
-  return result.promise
+  pool.dispatch({ method, path, headers, body: sent, upgrade: upgrade ?? null }, receiver)
+  return receiver.result.promise
 }
 
-const switched = (status: number, fields: readonly Field[]): Omit<OriginAnswer, 'ended'> => ({
-  status,
-  fields,
-  body: (async function* () {})(),
-  trailers: () => [],
-})
+type Controller = Dispatcher.DispatchController
+
+/** Turns the callbacks of undici into one response. The origin waits while much of the body is unread. */
+class ResponseReceiver implements Dispatcher.DispatchHandler, BodyQueueEvents {
+  readonly result = Promise.withResolvers<OriginAnswer | OriginFailure>()
+  readonly #request: OriginRequest
+  readonly #idleMs: number
+  readonly #body = new BodyQueue(this)
+  readonly #ended = Promise.withResolvers<void>()
+  /** It is set once there is a connection. */
+  #controller: Controller | undefined
+  #answer: { -readonly [Key in keyof OriginAnswer]: OriginAnswer[Key] } | undefined
+  #hasLength = false
+  #unreadBytes = 0
+
+  constructor(request: OriginRequest, idleMs: number) {
+    this.#request = request
+    this.#idleMs = idleMs
+    request.signal.addEventListener('abort', this.#onAbort)
+  }
+
+  readonly #onAbort = (): void => {
+    this.#controller?.abort(this.#request.signal.reason)
+    this.result.reject(this.#request.signal.reason)
+  }
+
+  consumed(bytes: number): void {
+    this.#unreadBytes -= bytes
+    if (this.#unreadBytes <= unreadBytesMax / 2) this.#controller?.resume()
+  }
+
+  abandoned(): void {
+    this.#controller?.abort(new Error('the response is no longer needed'))
+  }
+
+  onRequestStart(controller: Controller): void {
+    this.#controller = controller
+    if (this.#request.signal.aborted) controller.abort(this.#request.signal.reason)
+  }
+
+  onResponseStart(controller: Controller, status: number): void {
+    const fields = fieldsOf(controller.rawHeaders)
+    if (status < 200) {
+      if (status > 101) this.#request.interim?.(status, fields)
+      return
+    }
+    if (hasAmbiguousLength(fields)) {
+      this.result.resolve({ failure: 'malformed', what: 'its response has two lengths' })
+      controller.abort(new Error('two lengths'))
+      return
+    }
+    const body = this.#body
+    const ended = this.#ended.promise
+    this.#hasLength = hasField(fields, 'content-length')
+    this.#answer = {
+      status,
+      fields,
+      body: body.stream,
+      whole: undefined,
+      trailers: () => body.trailers,
+      ended,
+    }
+    this.result.resolve(this.#answer)
+  }
+
+  onResponseData(controller: Controller, chunk: Buffer): void {
+    this.#unreadBytes += chunk.length
+    this.#body.push(chunk)
+    if (this.#unreadBytes > unreadBytesMax) controller.pause()
+  }
+
+  onResponseEnd(controller: Controller): void {
+    this.#body.end(fieldsOf(controller.rawTrailers))
+    // A small response ends in the same packet as it begins, before anybody has seen the answer.
+    if (this.#hasLength) this.#answer!.whole = this.#body.whole
+    this.#end()
+  }
+
+  onResponseError(_controller: Controller, error: Error): void {
+    const what = `The origin ended its response early: ${error.message}.`
+    this.#body.fail(new Fault('net/unreachable', what, { cause: error }))
+    this.#end()
+    this.result.resolve(failureOf(error, this.#controller !== undefined))
+  }
+
+  onRequestUpgrade(controller: Controller, status: number, _headers: unknown, socket: Duplex): void {
+    this.#request.signal.removeEventListener('abort', this.#onAbort)
+    socket.once('close', this.#ended.resolve)
+    const [fields, tunnel] = [fieldsOf(controller.rawHeaders), tunnelOver(socket, this.#idleMs)]
+    this.result.resolve({
+      status,
+      fields,
+      body: noBody,
+      trailers: noTrailers,
+      tunnel,
+      ended: this.#ended.promise,
+    })
+  }
+
+  #end(): void {
+    this.#request.signal.removeEventListener('abort', this.#onAbort)
+    this.#ended.resolve()
+  }
+}
 
 function failureOf(error: Error & { code?: string }, connected: boolean): OriginFailure {
   const what = error.message.toLowerCase().replace(/\.$/, '')
@@ -213,11 +232,9 @@ function failureOf(error: Error & { code?: string }, connected: boolean): Origin
 
 /** RFC 9112 §6.3: with two different lengths, or a length and a transfer coding, it may be two responses. */
 function hasAmbiguousLength(fields: readonly Field[]): boolean {
-  const all = (name: string): string[] =>
-    fields.filter(([key]) => key.toLowerCase() === name).map(([, value]) => value)
-  const lengths = all('content-length')
-  if (lengths.some(length => !/^\d{1,15}$/.test(length)) || new Set(lengths).size > 1) return true
-  return lengths.length > 0 && all('transfer-encoding').length > 0
+  const lengths = fieldLines(fields, 'content-length')
+  if (lengths.some(length => length !== lengths[0] || !/^\d{1,15}$/.test(length))) return true
+  return lengths.length > 0 && hasField(fields, 'transfer-encoding')
 }
 
 function fieldsOf(raw: Dispatcher.DispatchController['rawHeaders']): Field[] {

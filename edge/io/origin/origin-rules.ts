@@ -1,5 +1,6 @@
 // Decides which servers an edge contacts for a site: as an origin, or for a request of a function or an application.
 
+import { originParts } from '../../proxy/origin-messages.ts'
 import { createGuard, type Guard } from './public-address.ts'
 
 export interface OriginPolicy {
@@ -44,7 +45,7 @@ export function createOriginRules(
       permits: address => policy.guard.permits(address),
     },
     refuses(text) {
-      const { hostname, port, protocol } = new URL(text)
+      const { hostname, port, protocol } = originParts(text)
       const host = hostname.replace(/\.$/, '')
       if (host === suffix || host.endsWith(`.${suffix}`) || isSite(host)) return 'it belongs to this network'
       return policy.isOpen(Number(port) || (protocol === 'https:' ? 443 : 80))

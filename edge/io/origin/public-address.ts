@@ -16,7 +16,7 @@ export interface Guard {
   permits(address: string): boolean
 }
 
-export const notPublic = 'it has no public address'
+const notPublic = 'it has no public address'
 
 export class NotPublic extends Error {
   constructor() {

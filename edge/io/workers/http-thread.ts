@@ -7,6 +7,7 @@ import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { ConcurrentRateLimiter } from '../../../base/limits/concurrent-rate-limiter.ts'
 import { type HttpServer, serveHttp } from '../server.ts'
 import type { SecureOptions } from '../tls/accept-tls.ts'
+import { KnownFiles } from './known-files.ts'
 import {
   type FromThread,
   type ListenRequest,
@@ -18,7 +19,7 @@ import {
 import { RemoteHandler } from './remote-handler.ts'
 import { createReport } from './thread-counts.ts'
 
-const { version, clock: mainClock } = workerData as ThreadData
+const { version, edgeName, clock: mainClock } = workerData as ThreadData
 const post: Post<FromThread> = (message, transfer = []) => parentPort!.postMessage(message, transfer)
 
 /** Agrees with the clock of the main thread, since both compare times in shared memory. */
@@ -26,7 +27,7 @@ const offsetMs = mainClock.now + Number(process.hrtime.bigint() - mainClock.mach
 const clock: Clock = { now: () => realClock.now() + offsetMs, after: realClock.after }
 
 const report = createReport(clock, post)
-const remote = new RemoteHandler(version, post)
+const remote = new RemoteHandler(new KnownFiles(new Int32Array(version), edgeName), post)
 const servers = new Map<number, HttpServer>()
 
 const logAs =
@@ -93,9 +94,8 @@ async function listen(request: ListenRequest): Promise<void> {
       clock,
       isSharedPort: true,
       meter: report.meter,
-      version: new Int32Array(version),
       log: log as unknown as Log,
-      ingress: remote.handlerOf(report.reused),
+      ingress: remote.handlerOf(report.answered),
       requests: new ConcurrentRateLimiter(rates.requests, requestsPerClientPerS, requestsPerClientBurst),
       onResponse(host, response, bytes, client) {
         remote.release(response)

@@ -1,8 +1,8 @@
 // An HTTP server on several threads, for machines with several cores.
 //
-// Each thread has sockets of its own on the shared ports, and does the work of connections: TLS, parsing, sending files
-// and repeated responses. The main thread answers everything else, so sites, caches and routes exist once. A thread
-// that ends with an error costs its connections only: another one takes its place.
+// Each thread has sockets of its own on the shared ports. It does the work of connections, TLS and parsing, and sends
+// the files that it knows (known-files.ts). The main thread answers everything else, so sites, caches and routes exist
+// once. A thread that ends with an error costs its connections only: another one takes its place.
 
 import { randomInt } from 'node:crypto'
 import { createServer } from 'node:net'
@@ -17,7 +17,10 @@ import type { ListenRequest } from './messages.ts'
 import { Thread } from './thread-handle.ts'
 
 /** What all servers of the threads have in common. */
-export type HttpWorkersOptions = Pick<ServeOptions, 'ingress' | 'log' | 'meter' | 'onResponse'>
+export type HttpWorkersOptions = Pick<ServeOptions, 'ingress' | 'log' | 'meter' | 'onResponse'> & {
+  /** This is the `edgeName` of the ingress. */
+  readonly edgeName?: string
+}
 
 export interface HttpWorkers {
   /** As `serveHttp`. Limits on connections and responses are divided among the threads. */

@@ -77,16 +77,7 @@ export class RequestHost {
   }
 
   #respond(id: number, running: Running, response: IngressResponse, version: number): void {
-    const {
-      status,
-      fields,
-      sizeBytes,
-      body,
-      trailers,
-      tunnel,
-      isRelayed = false,
-      isReusable = false,
-    } = response
+    const { status, fields, sizeBytes, body, trailers, tunnel, isRelayed = false, representation } = response
     running.tunnel = tunnel
     const isStreamed =
       body !== undefined &&
@@ -96,7 +87,7 @@ export class RequestHost {
       this.#bodies.offer(id, body instanceof Uint8Array ? partsOf(body) : body, { trailers, ended })
     else if (tunnel === undefined) ended()
     const bytes = !isStreamed && body !== undefined ? new Uint8Array(body as Uint8Array) : undefined
-    const head = { status, fields, sizeBytes, isRelayed, isReusable, version }
+    const head = { status, fields, sizeBytes, isRelayed, representation, version }
     this.#post(
       { kind: 'response', id, response: { ...head, bytes, isStreamed, hasTunnel: tunnel !== undefined } },
       bytes === undefined ? [] : [bytes.buffer],

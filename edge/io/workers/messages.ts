@@ -49,7 +49,7 @@ export type SentRequest = Pick<
 
 export type SentResponse = Pick<
   IngressResponse,
-  'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'isReusable'
+  'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'representation'
 > & {
   readonly bytes: Uint8Array | undefined
   readonly isStreamed: boolean
@@ -127,6 +127,7 @@ export type ToThread =
 export interface ThreadData {
   /** One Int32: see `version` of SentResponse. */
   readonly version: SharedArrayBuffer
+  readonly edgeName: string | undefined
   /** A time of the main thread's clock, in ms, and of the machine's, in ns. */
   readonly clock: { readonly now: number; readonly machineNs: bigint }
 }

@@ -1,6 +1,7 @@
 // A test fixture: a handler as a thread of the HTTP server has it, with every message copied as between threads.
 
 import type { Handler, IngressResponse } from '../../semantics/message.ts'
+import { KnownFiles } from './known-files.ts'
 import { RequestHost } from './main-thread-requests.ts'
 import type { FromThread, ToThread } from './messages.ts'
 import { RemoteHandler } from './remote-handler.ts'
@@ -9,14 +10,14 @@ export interface Link {
   readonly handler: Handler
   readonly remote: RemoteHandler
   /** Responses that did not need the other side. */
-  readonly reused: readonly IngressResponse[]
+  readonly answeredAlone: readonly IngressResponse[]
   changed(): void
 }
 
 export function linkTo(ingress: Handler): Link {
   const version = new Int32Array(new SharedArrayBuffer(4))
-  const reused: IngressResponse[] = []
-  const remote = new RemoteHandler(version.buffer, (message, transfer = []) => {
+  const answeredAlone: IngressResponse[] = []
+  const remote = new RemoteHandler(new KnownFiles(version, 'edge-1'), (message, transfer = []) => {
     const copy = structuredClone(message, { transfer: [...transfer] })
     queueMicrotask(() => receive(copy))
   })
@@ -34,6 +35,6 @@ export function linkTo(ingress: Handler): Link {
     else if (message.kind === 'tunnel') host.tunnel(message.id)
     else if ('id' in message && message.kind !== 'certificate') host.receive(message)
   }
-  const handler = remote.handlerOf(response => reused.push(response))
-  return { handler, remote, reused, changed: () => void version[0]!++ }
+  const handler = remote.handlerOf(response => answeredAlone.push(response))
+  return { handler, remote, answeredAlone, changed: () => void version[0]!++ }
 }

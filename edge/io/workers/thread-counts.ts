@@ -14,7 +14,7 @@ const groupsMax = 1000
 export interface Report {
   readonly meter: Meter
   /** Counts a response that the main thread has not seen. */
-  reused(response: IngressResponse): void
+  answered(response: IngressResponse): void
   /** As `onResponse` of the server. */
   response: OnResponse
   send(): void
@@ -24,7 +24,6 @@ export function createReport(clock: Clock, post: Post<FromThread>): Report {
   let counted = createMeter()
   let responses = new Map<string, ResponseCount>()
   let isScheduled = false
-  const updates: (() => void)[] = []
   const schedule = (): void => {
     if (!isScheduled) clock.after(intervalMs, send)
     isScheduled = true
@@ -35,7 +34,6 @@ export function createReport(clock: Clock, post: Post<FromThread>): Report {
     if (Object.keys(counts).length + responses.size === 0) return
     post({ kind: 'counts', counts, responses: [...responses.values()] })
     counted = createMeter()
-    for (const update of updates) counted.beforeRead(update)
     responses = new Map()
   }
   const meter: Meter = {
@@ -44,15 +42,12 @@ export function createReport(clock: Clock, post: Post<FromThread>): Report {
       schedule()
     },
     counter: name => counted.counter(name),
-    beforeRead(update) {
-      updates.push(update)
-      counted.beforeRead(update)
-    },
+    beforeRead: update => counted.beforeRead(update),
     read: () => counted.read(),
   }
   return {
     meter,
-    reused: response => countResponse(meter, response),
+    answered: response => countResponse(meter, response),
     response(host, { status, fields }, bytes, client) {
       const cacheStatus = fieldValue(fields, 'cache-status')
       const key = `${status} ${client} ${host} ${cacheStatus ?? ''}`

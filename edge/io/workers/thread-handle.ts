@@ -16,6 +16,7 @@ import {
 export interface ThreadOptions extends Pick<ServeOptions, 'ingress' | 'log' | 'meter' | 'onResponse'> {
   /** One number, which changes with everything that responses depend on. */
   readonly version: Int32Array<SharedArrayBuffer>
+  readonly edgeName?: string
   readonly secureOf: (server: number) => ServeOptions['secure']
   readonly ticketKeys: (now: number) => Buffer
 }
@@ -30,10 +31,10 @@ export class Thread {
   error: Error | undefined
 
   constructor(options: ThreadOptions) {
-    const { version, ingress } = options
+    const { version, ingress, edgeName } = options
     this.#options = options
     const clock = { now: realClock.now(), machineNs: process.hrtime.bigint() }
-    const workerData: ThreadData = { version: version.buffer, clock }
+    const workerData: ThreadData = { version: version.buffer, edgeName, clock }
     this.worker = new Worker(new URL('./http-thread.ts', import.meta.url), { name: 'http', workerData })
     this.#host = new RequestHost(ingress, () => Atomics.load(version, 0), this.post)
     this.worker.on('message', (message: FromThread) => this.#receive(message))

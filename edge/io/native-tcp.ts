@@ -1,14 +1,12 @@
-// The add-on of native/tcp.cc, which sends over TCP without the streams of Node.js.
+// The add-on of native/tcp.cc, which sends and reads the files of large responses.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, the same bytes are sent for more
 // CPU time.
 
-import type { FilePart } from '../../../base/file-part.ts'
-import { loadAddOn } from '../../../base/io/native-addon.ts'
+import type { FilePart } from '../../base/file-part.ts'
+import { loadAddOn } from '../../base/io/native-addon.ts'
 
 export interface NativeTcp {
-  /** Returns how many of the first `bytes` of `buffer` the system took; 0 also after an error. */
-  send(socket: number, buffer: Uint8Array, bytes: number): number
   /** `numbers` are start, end, ino, size and ctimeMs of each file. file-sender.ts has the meaning of `result`. */
   sendFiles(
     socket: number,

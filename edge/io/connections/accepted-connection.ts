@@ -1,0 +1,71 @@
+// A connection between its start and the choice of its protocol.
+
+import type { Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
+import { preface } from '../../http2/frames.ts'
+import type { ServerContext } from '../client-limits.ts'
+import { Http1Connection } from '../http1-connection.ts'
+import { Http2Connection } from '../http2-connection.ts'
+import { ClientSocket, type HttpConnection } from './client-socket.ts'
+import type { OpenConnection } from './open-connections.ts'
+
+export class AcceptedConnection implements OpenConnection {
+  readonly remoteAddress: string | undefined
+  readonly #context: ServerContext
+  readonly #socket: Socket
+  readonly #acceptedAt: number
+  #connection: HttpConnection | undefined
+  #awaitsFirstBytes = false
+
+  constructor(context: ServerContext, socket: Socket) {
+    this.remoteAddress = socket.remoteAddress
+    this.#context = context
+    this.#socket = socket
+    this.#acceptedAt = context.clock.now()
+  }
+
+  /** The first bytes of a plain connection tell whether it is HTTP/2 (RFC 9113 §3.3). */
+  beginPlain(): void {
+    const socket = this.#socket
+    const close = (): void => void socket.destroy()
+    this.#awaitsFirstBytes = true
+    socket.once('end', close).once('data', (first: Buffer) => {
+      this.#awaitsFirstBytes = false
+      this.#begin(socket.off('end', close), first.subarray(0, 4).equals(preface.subarray(0, 4)), false)
+      socket.emit('data', first)
+    })
+  }
+
+  /** The TLS handshake is done. */
+  beginSecure(secured: TLSSocket): void {
+    this.#begin(secured, secured.alpnProtocol === 'h2', true)
+  }
+
+  #begin(stream: Socket, isHttp2: boolean, isSecure: boolean): void {
+    if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, isSecure)
+    else {
+      const socket = new ClientSocket(stream)
+      socket.receiver = new Http1Connection(this.#context, socket, isSecure)
+      this.#connection = socket
+    }
+  }
+
+  get idleSince(): number | undefined {
+    return this.#connection === undefined ? this.#acceptedAt : this.#connection.idleSince
+  }
+
+  drain(): void {
+    if (this.#connection === undefined) this.#socket.destroy()
+    else this.#connection.drain()
+  }
+
+  checkTimeouts(now: number): void {
+    if (this.#awaitsFirstBytes && now - this.#acceptedAt > this.#context.limits.headTimeoutMs)
+      this.#socket.destroy()
+    this.#connection?.checkTimeouts(now)
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+}

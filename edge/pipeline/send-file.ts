@@ -1,0 +1,66 @@
+// Last step of a site: the bytes of the file, exactly as many as announced, or an error.
+//
+// A file that the content has in memory needs no promise, so its response leaves in the turn of the event loop that
+// brought the request. Other bodies are lazy streams, so HEAD and disconnected clients cause no fetch.
+
+import type { BodyPart } from '../../base/file-part.ts'
+import type { Content } from '../dependencies.ts'
+import { type RequestContext, required } from '../request-context.ts'
+import { exactly } from '../semantics/body.ts'
+import type { Body, IngressResponse, Representation, Source } from '../semantics/message.ts'
+import type { ByteRange } from '../semantics/parse-range.ts'
+
+/**
+ * Returns one range of the request's file; nothing is fetched before the first read. `acceptsFiles` is that of the
+ * request by default.
+ */
+export type ReadPart = (
+  context: RequestContext,
+  part: ByteRange,
+  acceptsFiles?: boolean,
+) => { readonly body: Body; readonly source: () => Source | undefined }
+
+/** Files up to this size are read as blocks, which brings them into memory. Larger ones are sent from the disk. */
+export const smallFileBytesMax = 256 * 1024
+
+export function readPart(content: Pick<Content, 'read' | 'readParts' | 'inMemory'>): ReadPart {
+  return (context, part, acceptsFiles = context.request.acceptsFiles) => {
+    const { cid, sizeBytes, site } = required(context, 'file')
+    const { start, end } = part
+    const bytes = context.variant?.bytes ?? content.inMemory?.(cid)
+    if (bytes?.length === required(context, 'representation').sizeBytes)
+      return { body: end - start === bytes.length ? bytes : bytes.subarray(start, end), source: fromMemory }
+    const read = (acceptsFiles && sizeBytes > smallFileBytesMax && content.readParts) || content.read
+    let source: Source | undefined
+    const onSource = (found: Source): void => {
+      source ??= found
+    }
+    async function* stream(): AsyncGenerator<BodyPart> {
+      yield* exactly<BodyPart>(read(site.root, cid, part, context.request.signal, onSource), end - start)
+    }
+    return { body: stream(), source: () => source }
+  }
+}
+
+const memory: Source = { from: 'memory' }
+export const fromMemory = (): Source => memory
+const noBytes = { body: new Uint8Array(0), source: () => undefined }
+
+export function sendFile(read: ReadPart): (context: RequestContext) => IngressResponse {
+  return context => {
+    const representation = required(context, 'representation')
+    const { sizeBytes } = representation
+    return fileResponse(
+      representation,
+      sizeBytes === 0 ? noBytes : read(context, { start: 0, end: sizeBytes }),
+    )
+  }
+}
+
+export function fileResponse(
+  representation: Representation,
+  { body, source }: { readonly body: Body | undefined; readonly source: () => Source | undefined },
+): IngressResponse {
+  const { status, fields, sizeBytes } = representation
+  return { status, fields, body, sizeBytes, source, representation }
+}

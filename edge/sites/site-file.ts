@@ -1,0 +1,108 @@
+// The file that answers a path of a site version, with the header fields of each of its codings.
+//
+// A version never changes, so all of this is computed once and kept (site-versions.ts). A name may point at other
+// content after every block of the chain, so clients revalidate responses; the ETag contains the CID, so that costs a
+// 304. `max-age=0, must-revalidate` is used because some caches treat `no-cache` as `no-store`.
+
+import { tagOf } from '../semantics/entity-tag.ts'
+import type { Field, Representation } from '../semantics/message.ts'
+import { formatPath } from '../semantics/request-target.ts'
+import { type Coding, isCompressible } from './accept-encoding.ts'
+import type { Variant } from './compressed-variants.ts'
+import { immutable, isHashed, revalidate } from './file-cache-control.ts'
+import type { FoundFile } from './find-file.ts'
+import type { FieldChanges } from './headers.ts'
+
+/** A version of a site under one name. */
+export interface Site {
+  readonly label: string
+  readonly root: string
+  readonly sequence: number
+}
+
+export interface FileAddress {
+  readonly site: Site
+  /** The decoded path that was requested. A rule may have mapped it to another file. */
+  readonly segments: readonly string[]
+  readonly changes: FieldChanges | undefined
+  readonly securityFields: readonly Field[]
+  readonly version: Representation['version']
+}
+
+export class SiteFile {
+  readonly site: Site
+  readonly cid: string
+  readonly sizeBytes: number
+  readonly isCompressible: boolean
+  /** The site says that the file is stored compressed, so it is always sent as it is. */
+  readonly isEncoded: boolean
+  /** The uncompressed file, for a response that depends on nothing but its URL. */
+  readonly plain: Representation
+  #negotiated: Partial<Record<Coding | 'identity', Representation>> | undefined
+
+  constructor(found: FoundFile, { site, segments, changes, securityFields, version }: FileAddress) {
+    const { cid, sizeBytes, status } = found
+    const { label, root, sequence } = site
+    const mediaType = changes?.set.find(isContentType)?.[1] ?? found.mediaType
+    // Only the URL that contains the hash may be cached for long, not a URL that a rule maps to it.
+    const isLasting = status === 200 && isHashed(segments) && found.segments.join('/') === segments.join('/')
+    const tag = tagOf(cid)
+    const own: Field[] = [
+      isLasting ? lastingField : revalidateField,
+      ['X-Ipfs-Path', `/ipfs/${root}${formatPath(found.segments, false)}`],
+      ['X-Ipfs-Roots', root === cid ? root : `${root},${cid}`],
+      ['X-Inxt-Site', `${label};sequence=${sequence}`],
+      ...(status === 200 ? [['ETag', tag] as const, rangesField] : []),
+      ['Content-Type', mediaType],
+    ]
+    const isKept = ([name]: Field): boolean => changes?.without.has(name.toLowerCase()) !== true
+    const fields = [...own.filter(isKept), ...(changes?.set ?? []), ...securityFields.filter(isKept)]
+    this.site = site
+    this.cid = cid
+    this.sizeBytes = sizeBytes
+    this.isCompressible = isCompressible(mediaType, sizeBytes)
+    this.isEncoded = changes?.without.has('content-encoding') === true
+    this.plain = {
+      cid,
+      status,
+      coding: 'identity',
+      tag,
+      sizeBytes,
+      mediaType,
+      isNegotiated: false,
+      fields,
+      notModifiedFields: fields.filter(field => field[0] !== 'ETag' && !isContentType(field)),
+      version,
+    }
+  }
+
+  /** The result of a choice by Accept-Encoding. Every coding but `identity` has a variant. */
+  negotiated(coding: Coding | 'identity', variant?: Variant): Representation {
+    const { plain } = this
+    const tag = variant?.tag ?? plain.tag
+    const before = this.#negotiated?.[coding]
+    // A variant may have been evicted and made again with other bytes.
+    if (before?.tag === tag) return before
+    const fields = plain.fields.map((field): Field => (field[0] === 'ETag' ? ['ETag', tag] : field))
+    fields.push(varyField)
+    if (coding !== 'identity') fields.push(['Content-Encoding', coding])
+    const sizeBytes = variant?.bytes.length ?? plain.sizeBytes
+    const notModifiedFields = [...plain.notModifiedFields, varyField]
+    const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, notModifiedFields }
+    return ((this.#negotiated ??= {})[coding] = made)
+  }
+}
+
+const lastingField: Field = ['Cache-Control', immutable]
+const revalidateField: Field = ['Cache-Control', revalidate]
+const rangesField: Field = ['Accept-Ranges', 'bytes']
+const varyField: Field = ['Vary', 'Accept-Encoding']
+
+function isContentType([name]: Field): boolean {
+  return name.toLowerCase() === 'content-type'
+}
+
+/** An estimate of the memory of a representation or of a file with its codings. */
+export function memoryBytesOf({ fields }: Representation): number {
+  return fields.reduce((sum, [, value]) => sum + value.length, 1400)
+}

@@ -1,0 +1,74 @@
+// What is known about versions of sites: the entries of their folders, and the files that answer their paths.
+//
+// A version never changes, so nothing here expires. SIEVE bounds the memory, and keeps the paths that visitors request
+// again while somebody invents new ones.
+
+import { createSieve } from '../../base/sieve-cache.ts'
+import type { Content, Resolved } from '../dependencies.ts'
+import { detachedString } from '../semantics/detached-string.ts'
+import { memoryBytesOf, type Site, type SiteFile } from './site-file.ts'
+
+/** Some 12,000 files. */
+const filesBytesMax = 24 * 1024 * 1024
+/** Some 8,000 paths. */
+const pathsBytesMax = 4 * 1024 * 1024
+/** Longer paths are resolved for each request. */
+const keyCharactersMax = 512
+
+export class SiteVersions {
+  readonly #content: Pick<Content, 'resolve'>
+  readonly #files = createSieve<SiteFile>({
+    bytesMax: filesBytesMax,
+    bytesOf: ({ plain }) => memoryBytesOf(plain),
+  })
+  readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 200 })
+  #clearings = 0
+
+  constructor(content: Pick<Content, 'resolve'>) {
+    this.#content = content
+  }
+
+  /** Changes whenever the site has another version, and with `clear`. */
+  versionOf({ label, root, sequence }: Site): string {
+    return `${label} ${root} ${sequence} ${this.#clearings}`
+  }
+
+  /** `address` contains every part of the URL that the rules of the site depend on. */
+  file(site: Site, address: string): SiteFile | undefined {
+    const file = this.#files.get(`${site.label} ${address}`)
+    return file?.site.root === site.root && file.site.sequence === site.sequence ? file : undefined
+  }
+
+  /** Replaces the file of an earlier version. A file that was found before the last `clear` is not kept. */
+  keep(file: SiteFile, address: string, version: string): void {
+    const key = `${file.site.label} ${address}`
+    if (key.length <= keyCharactersMax && version === this.versionOf(file.site))
+      this.#files.set(detachedString(key), file)
+  }
+
+  /** Returns what `Content.resolve` returns, synchronously if it is known. */
+  resolve(
+    root: string,
+    path: string,
+    request: { readonly signal: AbortSignal },
+  ): Resolved | Promise<Resolved> {
+    const key = `${root}/${path}`
+    const clearings = this.#clearings
+    return (
+      this.#paths.get(key) ??
+      this.#content.resolve(root, path, request.signal).then(found => {
+        // Files are kept with their header fields instead.
+        if (found.kind !== 'file' && key.length <= keyCharactersMax && clearings === this.#clearings)
+          this.#paths.set(detachedString(key), found)
+        return found
+      })
+    )
+  }
+
+  /** Forgets everything, because content that was served may now be refused. */
+  clear(): void {
+    this.#clearings++
+    this.#files.shrink(0)
+    this.#paths.shrink(0)
+  }
+}
