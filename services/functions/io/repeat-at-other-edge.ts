@@ -76,7 +76,7 @@ export function withResultCheck(
   })
   return {
     find: (site, request) => functions.find(site, request),
-    connect: functions.connect,
+    connect: handler => functions.connect(handler),
     request(site, route, request) {
       const done = check.begin(site.label, request)
       const answer = functions.request(site, route, request)
