@@ -4,7 +4,7 @@
 // must notice), reports that it holds the site, and every block of the site that was damaged on its disk is intact
 // again.
 
-import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Disks } from './disks.ts'
 import type { Published, Replica, TestedEdge } from './network.ts'
@@ -21,6 +21,8 @@ export interface HonestyOptions {
   readonly disks: Disks
   /** Returns the fault that the edge has at present. */
   readonly suffers: (edge: TestedEdge) => string | undefined
+  /** Returns the roots that the edge holds, or undefined if it does not answer. The default asks for its status. */
+  readonly heldBy?: (edge: TestedEdge) => Promise<readonly string[] | undefined>
 }
 
 export interface Honesty {
@@ -30,7 +32,14 @@ export interface Honesty {
   dependOn(edge: TestedEdge): Promise<readonly string[]>
 }
 
-export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOptions): Honesty {
+export function createHonesty({
+  edges,
+  sites,
+  liars,
+  disks,
+  suffers,
+  heldBy = askForRoots,
+}: HonestyOptions): Honesty {
   const returnedAt = new Map<TestedEdge, number>()
   const isBack = (edge: TestedEdge): boolean =>
     performance.now() - (returnedAt.get(edge) ?? Number.NEGATIVE_INFINITY) >= returnMs
@@ -40,10 +49,10 @@ export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOp
   }
   /** Returns for each version the problem of the edge's copy, or undefined. */
   const flaws = async (edge: TestedEdge, needed: readonly Replica[]): Promise<(string | undefined)[]> => {
-    const view = flaw(edge) === undefined ? await statusOf(edge) : undefined
+    const held = flaw(edge) === undefined ? await heldBy(edge) : undefined
     const problemOf = async ({ root, blocks }: Replica): Promise<string | undefined> => {
-      if (view === undefined) return flaw(edge) ?? 'does not answer'
-      if (!view.content.holds.includes(root)) return 'lacks it'
+      if (held === undefined) return flaw(edge) ?? 'does not answer'
+      if (!held.includes(root)) return 'lacks it'
       return (await disks.isSound(edge, blocks)) ? flaw(edge) : 'has damaged blocks'
     }
     return Promise.all(needed.map(problemOf))
@@ -75,7 +84,7 @@ export function createHonesty({ edges, sites, liars, disks, suffers }: HonestyOp
   }
 }
 
-/** Returns undefined if the edge does not answer. */
-function statusOf(edge: TestedEdge): Promise<EdgeStatus | undefined> {
-  return callEdge(edge, edgeApi.status, { timeoutMs: answerMs }).catch(() => undefined)
+async function askForRoots(edge: TestedEdge): Promise<readonly string[] | undefined> {
+  const status = await callEdge(edge, edgeApi.status, { timeoutMs: answerMs }).catch(() => undefined)
+  return status?.content.holds
 }
