@@ -7,15 +7,15 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..')
-/** Files with failed tests of the last run, which the next run starts with. */
+/** This lists the files that failed in the last run. The next run starts with them. */
 export const failedFile = join(root, 'node_modules', '.cache', 'inxt', 'failed-tests.json')
 
 export type Kind = 'unit' | 'e2e'
 
 const e2ePattern = /^test\/(e2e|conformance)\//
-/** They use one devnet (test/e2e/suite-devnet.ts). */
+/** These files share one devnet (test/e2e/suite-devnet.ts). */
 const sharing = ['main-path', 'https', 'origin', 'browser', 'publishing'].map(e2eFile)
-/** Longest first, so that no long file runs alone at the end. */
+/** The longest files start first, so that no long file runs alone at the end. */
 const longest = [
   'ansible',
   'main-path',

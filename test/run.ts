@@ -21,12 +21,13 @@ import { commitOf } from '../base/io/version.ts'
 import { isBuildCurrent } from '../cli/current-build.mjs'
 import { failedFile, type Kind, kindOf, processesOf, root, soakFile, testFiles } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
+import { searchPath } from './tools.ts'
 
 const testMs = 600_000
 /** Most end-to-end tests wait for networks to form. */
 const processesPerCore = 2
 const runMs = 45 * 60_000
-/** Failed files that are run a second time. More are not the fault of a busy machine. */
+/** Up to this many failed files are run a second time. A busy machine does not explain more. */
 const repeatedMax = 3
 
 const { values, positionals } = parseArgs({
@@ -40,6 +41,8 @@ const { values, positionals } = parseArgs({
 const kinds = positionals.filter((word): word is Kind => word === 'unit' || word === 'e2e')
 const paths = positionals.filter(word => !kinds.includes(word as Kind))
 const files = testFiles(paths).filter(file => kinds.length === 0 || kinds.includes(kindOf(file)))
+
+process.env['PATH'] = searchPath
 
 if (files.length === 0) {
   console.error(

@@ -53,9 +53,12 @@ const packages = {
 
 export type Tool = keyof typeof packages
 
+/** Debian installs servers in /usr/sbin, which only a login as root has in its PATH. */
+export const searchPath = `${process.env['PATH']}${delimiter}/usr/sbin`
+
 export function hasProgram(program: string): boolean {
   if (program.startsWith('/')) return existsSync(program)
-  return (process.env['PATH'] ?? '').split(delimiter).some(folder => existsSync(join(folder, program)))
+  return searchPath.split(delimiter).some(folder => existsSync(join(folder, program)))
 }
 
 export function missingPackages(tools = Object.keys(packages) as readonly Tool[]): string[] {

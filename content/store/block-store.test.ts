@@ -248,7 +248,7 @@ describe('the folder', () => {
     const folder = newFolder()
     await mkdir(folder)
     const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=256k', 'tmpfs', folder])
-    if (mounted.status !== 0) return context.skip('mounting a small file system needs root')
+    if (mounted.status !== 0) return context.skip('needs root, to mount a small file system')
     context.after(() => spawnSync('umount', [folder]))
     const store = await openFolder(folder)
     const blocks = pages(100)
