@@ -71,7 +71,11 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const [program, ...words] = testMachines.inside(size)
     const { code, stderr } = await ran(program!, [...words, 'nft', '-f', rules])
     assert.equal(code, 0, stderr)
-    network = await openTestbedNetwork(testMachines, size, stack, { 'content.replicas': replicas })
+    network = await openTestbedNetwork(testMachines, size, stack, {
+      'content.replicas': replicas,
+      // An edge that counts as dead leaves its sites to another one. No stall of a busy machine lasts this long.
+      'membership.suspicionAlpha': 50,
+    })
     home = network.edges[size - 1]!
   })
   after(() => stack.disposeAsync())
@@ -87,29 +91,21 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const { peer } = await homeStatus()
     const peers = [peer, ...(await Promise.all(others.map(edgeView))).map(view => view.peer)]
     const name = 'mysite'
-    // An edge that was doubted for a moment, as on a busy machine, leaves its part to the third one, which keeps it.
-    // Then no edge is left that must request the site from others, and another version is published.
-    let outsider: EdgeView | undefined
-    let page = randomBytes(0)
-    for (let attempt = 1; outsider === undefined; attempt++) {
-      page = randomBytes(600_000)
-      await writeFile(join(folder, 'page.bin'), page)
-      const root = await writeSiteFor(peer, peers)
-      await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
-      const without = await until(`the home edge and ${replicas} others hold it`, 120_000, async () => {
-        const missing = (await Promise.all(others.map(edgeView))).filter(({ holds }) => !holds.includes(root))
-        const isHeldAtHome = (await homeStatus()).holds.includes(root)
-        if (isHeldAtHome && missing.length <= others.length - replicas) return missing
-        throw new Error(`held at home: ${isHeldAtHome}, by ${others.length - missing.length} others`)
-      })
-      outsider = without[0]
-      assert.ok(outsider !== undefined || attempt < 8, `all edges hold each of ${attempt} versions`)
-    }
+    const page = randomBytes(600_000)
+    await writeFile(join(folder, 'page.bin'), page)
+    const root = await writeSiteFor(peer, peers)
+    await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
+    const [reader] = await until(`the home edge and ${replicas} others hold it`, 120_000, async () => {
+      const missing = (await Promise.all(others.map(edgeView))).filter(({ holds }) => !holds.includes(root))
+      const isHeldAtHome = (await homeStatus()).holds.includes(root)
+      if (isHeldAtHome && missing.length <= others.length - replicas) return missing
+      throw new Error(`held at home: ${isHeldAtHome}, by ${others.length - missing.length} others`)
+    })
+    assert.ok(reader !== undefined, 'one edge does not hold the site')
     const { address, dnsPort } = others[0]!
     const named = await digShort(address, dnsPort, `${name}.${network.suffix}`, 'A')
     assert.ok(named.length > 0 && !named.includes(home.address), named.join(', '))
     // The reader's edge loses its way to every other holder.
-    const reader = outsider
     await testMachines.partition([[reader.number, home.number]])
     const { body } = await until('the page arrives', 90_000, async () => {
       const got = await fetchSite(reader, `${name}.${network.suffix}`, '/page.bin').catch(() => undefined)
