@@ -123,7 +123,7 @@ function print(
   const { record, proof, why, block } = shown
   const { owner, delegate, zoneDelegate, expiresAt, sequence, contenthash, zonehash } = record
   const line = (what: string, text: string): void =>
-    terminal.line(`  ${terminal.paint('dim', what.padEnd(10))}${text}`)
+    terminal.line(`  ${terminal.paint('dim', what.padEnd(9))} ${text}`)
   terminal.line()
   line('name', name.shown === name.label ? name.label : `${name.label} (${name.shown})`)
   if (reservedLabels.has(name.label)) line('owner', 'none: the name is reserved for the network')
