@@ -90,13 +90,38 @@ describe('docs', () => {
     assert.deepEqual(broken, [])
   })
 
+  test('every link to a section names one of its headings', () => {
+    const anchorsOf = (page: string): string[] =>
+      [...readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
+        heading!
+          .toLowerCase()
+          .replaceAll(/[^\w -]/g, '')
+          .replaceAll(' ', '-'),
+      )
+    const broken = pages.flatMap(page =>
+      [...readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^)#:\s]*)#([^)]+)\)/g)]
+        .filter(([, file, anchor]) => !anchorsOf(file ? join(dirname(page), file) : page).includes(anchor!))
+        .map(([, file, anchor]) => `${page} → ${file}#${anchor}`),
+    )
+    assert.deepEqual(broken, [])
+  })
+
+  test('the index links to every page of the manual', () => {
+    const index = readFileSync(join(root, 'docs', 'README.md'), 'utf8')
+    const names = pages.flatMap(page => /^docs\/(?!README|decisions)(.*)/.exec(page)?.[1] ?? [])
+    assert.deepEqual(
+      names.filter(name => !index.includes(`](${name})`)),
+      [],
+    )
+  })
+
   test('every file that a page names in code exists', () => {
     const problems: string[] = []
     for (const page of pages) {
       const text = readFileSync(join(root, page), 'utf8')
       const folders = [
         'base|config|resolver|edge|content|overlay|registry-contract|daemon',
-        'client|sim|cli|loadtests|deploy|examples|docs|test',
+        'services|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
       ].join('|')
       for (const [, path] of text.matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+\\.\\w+)\``, 'g'))) {
         if (!existsSync(join(root, path!))) problems.push(`${page}: ${path}`)
