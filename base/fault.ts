@@ -47,6 +47,10 @@ export const faultCodes = {
     'Another process uses this data folder.',
     'Stop that process, or choose another folder with --data.',
   ],
+  'state/copied': [
+    'Another running edge has the identity of this one. One of the two data folders is a copy.',
+    'Stop the other edge first, or delete identity.pem in the copy to make it a new edge.',
+  ],
   'store/full': ['The store has no free space left.', 'Raise store.bytesMax, or publish less.'],
   'content/missing': [
     'No reachable provider has this content.',
@@ -55,6 +59,10 @@ export const faultCodes = {
   'content/mismatch': [
     'The received bytes do not match the requested hash.',
     'Nothing to do: the bytes were rejected and another provider is tried.',
+  ],
+  'content/denied': [
+    'The operator of this edge refuses to store and serve this content.',
+    'Use another edge. Operators list such content in content.denyLists.',
   ],
   'content/unsupported': [
     'This type of content is not supported.',
@@ -119,6 +127,10 @@ export const faultCodes = {
   'publish/timeout': [
     'The network did not confirm in time.',
     'Run the same command again. It continues where it stopped.',
+  ],
+  'publish/too-few-copies': [
+    'The name was not changed, because the site would be lost with one edge.',
+    'Run the command again when more edges work. --copies 1 accepts a single copy.',
   ],
   'publish/conflict': [
     'Another publication changed the name at the same time.',

@@ -13,6 +13,7 @@ const repeatable: ReadonlySet<FaultCode> = new Set([
   'net/limited',
   'chain/unreachable',
   'publish/timeout',
+  'publish/too-few-copies',
 ])
 
 /** `words` are the arguments of the program. */

@@ -13,6 +13,7 @@ import {
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
 import { addressesOf, type Network, type NetworkEdge } from './network-profile.ts'
+import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints } from './wallet/chain-access.ts'
 
 /** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a root. */
@@ -115,18 +116,24 @@ export async function withRegisteredEdges(network: Network): Promise<Network> {
   }
 }
 
-/** Throws Fault content/missing unless an edge stores all of the content with this root. */
+/** Throws Fault content/missing unless enough edges store all of the content with this root. */
 export async function requireStored(chain: OpenChain, root: string): Promise<void> {
   const edges = (await edgesInRegistry(chain)).slice(0, askedMax)
+  const needed = copiesNeeded(edges.length)
+  let copies = 0
   const isStored = async (edge: NetworkEdge): Promise<void> => {
     const { holders } = await callEdge(edge, edgeApi.holders, { params: { cid: root } })
-    if (holders.length === 0)
-      throw new Fault('content/missing', `${edge.address} knows no edge that stores it`)
+    copies = Math.max(copies, holders.length)
+    if (holders.length < needed) throw new Fault('content/missing', `${edge.address} knows too few copies`)
   }
   await Promise.any(edges.map(isStored)).catch(cause => {
-    throw new Fault('content/missing', `no edge stores ${root}`, {
-      hint: 'Publish the content first, or use --force to point the name to it anyway.',
-      cause,
-    })
+    throw new Fault(
+      'content/missing',
+      copies === 0 ? `no edge stores ${root}` : `only ${copies} of ${needed} edges store ${root}`,
+      {
+        hint: 'Publish the content first, or use --force to point the name to it anyway.',
+        cause,
+      },
+    )
   })
 }

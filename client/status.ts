@@ -1,6 +1,6 @@
 // The state of a network as its edges report it.
 
-import { type EdgeStatus, edgeApi } from '../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, type ProblemKind } from '../base/api/edge.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import type { Network, NetworkEdge } from './network-profile.ts'
@@ -28,11 +28,18 @@ export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readon
   return requireLive(await edgeReports(network)).map(({ edge }) => edge)
 }
 
-/** The reports of edges that answered. Fault net/unreachable if none did. */
+/**
+ * Returns the edges that answered, without those that have a wrong clock. Those with a full disk come last. Throws
+ * Fault net/unreachable if none answered.
+ */
 export function requireLive(
   reports: readonly EdgeReport[],
 ): (EdgeReport & { readonly status: EdgeStatus })[] {
   const live = reports.flatMap(({ edge, status }) => (status === undefined ? [] : [{ edge, status }]))
+  const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean =>
+    status.problems?.some(problem => problem.kind === kind) ?? false
+  const fit = live.filter(report => !has('clock', report))
+  if (fit.length > 0) return fit.sort((a, b) => Number(has('disk', a)) - Number(has('disk', b)))
   if (live.length > 0) return live
   throw new Fault('net/unreachable', `none of the ${reports.length} edges answers`, {
     hint: 'Is the devnet running? Start it with `inxt devnet`.',

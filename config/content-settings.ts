@@ -1,6 +1,6 @@
 // Settings of content: storage, replication, and the transfer of blocks between edges.
 
-import { gib, mib, type SettingDefinition } from './setting-definition.ts'
+import { gib, mib, path, type SettingDefinition } from './setting-definition.ts'
 
 export const contentSettings = {
   'store.bytesMax': {
@@ -45,6 +45,13 @@ export const contentSettings = {
     max: 1024 * gib,
     description: 'Maximum size of a site that this edge stores.',
     advice: 'Keep it below a fifth of store.bytesMax, so that one site never fills the edge.',
+  },
+  'content.denyLists': {
+    ...path,
+    description:
+      'Files or URLs with the names, domains and CIDs that this edge refuses, separated by commas.',
+    advice:
+      'The IPFS denylist format is accepted. Files are read when they change, and URLs every ten minutes.',
   },
   'content.hedgeMs': {
     default: 400,

@@ -30,6 +30,7 @@ export const reloadableSettings = [
   'certificates.checkIntervalMs',
   'certificates.handshakeWaitMs',
   'store.bytesMax',
+  'content.denyLists',
   'clients.map',
 ] as const satisfies readonly SettingName[]
 

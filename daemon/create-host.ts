@@ -22,6 +22,7 @@ import {
 } from './dns/edge-authorization.ts'
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
+import type { Health } from './health/health.ts'
 import { createClientLimits } from './http/api-rate-limits.ts'
 import { createGrantCheck } from './http/check-grant.ts'
 import type { Network } from './live-network.ts'
@@ -34,6 +35,7 @@ export interface HostParts {
   readonly events: EdgeEvents
   readonly network: Network
   readonly content: ContentPart
+  readonly health: Health
   readonly reputation: Reputation
   readonly clients: EdgeSelector
   readonly payments: PaymentPart
@@ -57,6 +59,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     clock: realClock,
     date: Date.now,
+    isClockRight: () => parts.health.isClockRight(),
     every(intervalMs, what, task) {
       stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))
     },
@@ -127,6 +130,7 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
       const [a, b] = [overlay.coordinateOf(from), overlay.coordinateOf(to)]
       return a && b && distanceMs(a.base.point, b.base.point)
     },
+    storesValuesOf: (peer, label) => network.withdrawals.storesValuesOf(peer, label),
     countryOf,
     scoreOf: peer => reputation.of(peer).score,
     draws: reputation.draws,

@@ -35,6 +35,8 @@ import { createPendingCheck } from './dns/edge-authorization.ts'
 import { openDomains } from './domains/domains.ts'
 import type { EdgeContext, ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
+import { refuseTwin } from './health/find-twin.ts'
+import { Health } from './health/health.ts'
 import { openHttp } from './http/http.ts'
 import { receiptRoute } from './http/receipt-route.ts'
 import { createCidSubdomains } from './http/roots-with-subdomain.ts'
@@ -126,28 +128,30 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
 async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Overlay> {
   const core = await joinNetwork(context)
   const naming = await openNaming(context, core)
-  const health = watchHealth(context, core, naming)
-  lifecycle.status = health.status
+  const reports = reportStatus(context, core, naming)
+  lifecycle.status = reports.status
   const sites = await openSites(context, core, naming)
-  await openListeners(context, { ...core, ...naming, ...health, ...sites })
-  await registerEdge(context, core.chain, core.overlay)
+  await openListeners(context, { ...core, ...naming, ...reports, ...sites })
+  await registerEdge(context, core.chain, core.overlay, core.health.problems)
   return core.overlay
 }
 
 type Core = Awaited<ReturnType<typeof joinNetwork>>
 type Naming = Awaited<ReturnType<typeof openNaming>>
-type Parts = Core & Naming & ReturnType<typeof watchHealth> & Awaited<ReturnType<typeof openSites>>
+type Parts = Core & Naming & ReturnType<typeof reportStatus> & Awaited<ReturnType<typeof openSites>>
 
 /** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
 async function joinNetwork(context: ServiceContext) {
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const proofs = createProofs(context, chain, await openHeaders(context, chain))
+  await awaitNames(context, chain)
+  await refuseTwin(context, chain.follower.registry)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   const network = createNetwork(events, chain.follower, overlay)
   const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
-  await awaitNames(context, chain)
+  const health = await Health.open(context, { network, chain, content })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinThroughRegistry(events, chain.follower, overlay)
   events.on('chain', publishNames(context, network, proofs))
@@ -162,7 +166,7 @@ async function joinNetwork(context: ServiceContext) {
     sign: overlay.sign,
     ownLoad: createLoadMeter(context),
   })
-  return { events, chain, overlay, network, reputation, content, clients }
+  return { events, chain, overlay, network, reputation, content, health, clients }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
@@ -199,10 +203,15 @@ async function openNaming(context: ServiceContext, { events, network, content }:
   }
 }
 
-function watchHealth(context: ServiceContext, { network, content, reputation }: Core, naming: Naming) {
+function reportStatus(
+  context: ServiceContext,
+  { network, content, reputation, health }: Core,
+  naming: Naming,
+) {
   const reachability = observePorts(context, network, reputation.reports)
   const status = createStatus(context, network, content, {
     closedPorts: reachability.own,
+    problems: () => health.problems.list(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
     domains: naming.domains.status,
     zones: () => naming.ownerZones.status(),
@@ -240,6 +249,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
         reputationOf: parts.reputation.of,
       }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
+      ...parts.health.routes,
       ...reverseConnectionRoute(content.suppliers),
     },
     preview: parts.previews?.add,

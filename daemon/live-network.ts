@@ -9,9 +9,11 @@ import { realClock } from '../base/io/clock.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
 import { createNamedRoots, type NamedRoots } from '../content/replication/named-roots.ts'
+import { Withdrawals } from '../overlay/health/withdrawals.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
+import type { Changes } from '../registry-contract/names/registry.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst } from './live-edges.ts'
@@ -29,6 +31,8 @@ export interface Network {
   members(): readonly LiveEdge[]
   /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
   exclude(reason: 'ports' | 'reputation', peers: ReadonlySet<PeerId>): void
+  /** What edges have given up, this one included. Whoever changes it calls `changed`. */
+  readonly withdrawals: Withdrawals
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
   /** The canonical CID that a name points to; undefined if it points to none. */
@@ -37,11 +41,15 @@ export interface Network {
   readonly named: Omit<NamedRoots, 'refresh'>
   /** Adds roots that names point to in other ways: their zones. */
   addReferences(roots: () => Iterable<string>): void
-  /** The edges responsible for a root. */
+  /** Returns the edges that should store a root. Edges with a full disk, and those that deny the root, are skipped. */
   responsibleEdges(root: string, countMax: number): readonly LiveEdge[]
   /** Nearest first as seen from this edge, itself included. Edges with a similar round trip alternate. */
   nearest(edges: readonly LiveEdge[], countMax: number): readonly LiveEdge[]
   onChange(action: () => void): void
+  /** Calls the subscribers of `onChange`. */
+  changed(): void
+  /** Calls `action` with each change of the registry. */
+  onChain(action: (changes: Changes) => void): void
   /** Load of edges as of the last exchange (selection/load-exchange.ts). */
   readonly loads: Map<PeerId, EdgeLoad>
   /** Live edges that hold a complete root, this one included, nearest first. */
@@ -54,6 +62,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
   let serving: readonly LiveEdge[] | undefined
   let alive: readonly LiveEdge[] | undefined
   const exclusions = createExclusions()
+  const withdrawals = new Withdrawals()
   const others: (() => Iterable<string>)[] = []
   const named = createNamedRoots({
     *labels() {
@@ -84,7 +93,9 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
     liveEdges() {
       if (serving !== undefined) return serving
       const members = network.members()
-      const reachable = members.filter(({ peer }) => !exclusions.has(peer))
+      const reachable = members.filter(
+        ({ peer }) => !exclusions.has(peer) && !withdrawals.of(peer)?.hasWrongClock,
+      )
       return (serving = reachable.length === 0 ? members : reachable)
     },
     members() {
@@ -96,6 +107,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
     exclude(reason, peers) {
       if (exclusions.set(reason, peers)) events.emit('network')
     },
+    withdrawals,
     self: () => network.liveEdges().find(({ peer }) => peer === overlay.peer),
     name: label => registry.lookup(label, Date.now()),
     rootOf,
@@ -105,7 +117,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
       named.refresh()
     },
     responsibleEdges(root, countMax) {
-      const edges = network.liveEdges()
+      const edges = network.liveEdges().filter(({ peer }) => withdrawals.storesRoot(peer, root))
       const peers = rendezvous(
         root,
         edges.map(({ peer }) => peer),
@@ -115,6 +127,8 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
     },
     nearest: (edges, countMax) => nearestFirst(edges, ({ peer }) => overlay.rttMs(peer), turn++, countMax),
     onChange: action => void events.on('network', action),
+    changed: () => void events.emit('network'),
+    onChain: action => void events.on('chain', action),
     loads: new Map(),
     async providers(cid) {
       const records = await overlay.records.get(providerKey(cid))

@@ -1,6 +1,6 @@
 // What an edge says of itself at /inxt/status: nothing of clients, all of it cheap to read.
 
-import type { EdgeStatus } from '../base/api/edge.ts'
+import type { EdgeProblem, EdgeStatus } from '../base/api/edge.ts'
 import { realClock } from '../base/io/clock.ts'
 import { programVersion } from '../base/io/version.ts'
 import { formatCid } from '../content/dag/cid.ts'
@@ -15,6 +15,7 @@ import type { Network } from './live-network.ts'
 export interface PartStatus {
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
+  readonly problems: () => readonly EdgeProblem[]
   readonly domains: () => EdgeStatus['domains']
   readonly zones: () => readonly ZoneStatus[]
   /** Undefined without HTTPS. */
@@ -43,6 +44,7 @@ export function createStatus(
       redisPort: edgeContext.settings['redis.port'],
       closedPorts: parts.closedPorts(),
       isExcluded: parts.isExcluded(),
+      problems: parts.problems(),
       chain: {
         height,
         healthy,
@@ -60,6 +62,7 @@ export function createStatus(
         bytesMax,
         siteBytesMax,
         siteBlocksMax: siteBlocksMax(siteBytesMax),
+        deniedSites: content.denied.sites().size,
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

@@ -8,12 +8,21 @@ import type { BodyPart } from '../base/file-part.ts'
 import type { OriginAnswer, OriginRequest } from './proxy/origin-messages.ts'
 import type { Field, Handler, Source, Tunnel } from './semantics/message.ts'
 
+interface ServedVersion {
+  readonly root: string
+  readonly sequence: number
+  /** The root that the name points to, if this edge cannot fetch it and serves an earlier version. */
+  readonly unreachable?: string
+}
+
 export interface Sites {
   /**
    * The content of a registry label; 'unknown' for a label without an owner, 'empty' for one without content, 'unpaid'
-   * for one whose owner owes this edge too much.
+   * for one whose owner owes this edge too much, 'denied' for one that the operator refuses.
    */
-  find(label: string): { readonly root: string; readonly sequence: number } | 'unknown' | 'empty' | 'unpaid'
+  find(label: string): ServedVersion | 'unknown' | 'empty' | 'unpaid' | 'denied'
+  /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */
+  pending?(label: string): Promise<void> | undefined
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
 }

@@ -54,6 +54,7 @@ const statusOf: Record<FaultCode, number> = {
   'net/unreachable': 504,
   'net/limited': 429,
   'store/full': 507,
+  'content/denied': 451,
   'content/missing': 404,
   'content/mismatch': 422,
   'content/unsupported': 422,

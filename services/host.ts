@@ -43,6 +43,8 @@ export interface Host {
   readonly clock: Clock
   /** Returns the system time in ms since the epoch, for dates that other machines read. */
   date(): number
+  /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
+  isClockRight(): boolean
   /** The edge unwinds this stack when it stops. */
   readonly stack: AsyncDisposableStack
   /** Repeats `task` until the edge stops. Runs never overlap. An error is logged as "`what` failed". */
@@ -128,6 +130,8 @@ export interface Peers {
   rttMs(peer: PeerId, client?: ClientPrefix): number | undefined
   /** Predicts the round trip between any two edges. */
   rttBetweenMs(from: PeerId, to: PeerId): number | undefined
+  /** False for an edge that has a full disk or denies the site. */
+  storesValuesOf(peer: PeerId, label: string): boolean
   countryOf(peer: PeerId): string | undefined
   /** Returns the reputation, from 0 to 1. */
   scoreOf(peer: PeerId): number

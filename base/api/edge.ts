@@ -51,6 +51,20 @@ const overlayStatus = v.object({
   }),
 })
 
+export const problemKinds = ['clock', 'disk', 'twin', 'stale'] as const
+export type ProblemKind = (typeof problemKinds)[number]
+
+const problem = v.object({
+  kind: about(v.string(), 'It is `clock`, `disk`, `twin` or `stale`.'),
+  what: v.string(),
+  hint: v.string(),
+})
+export type EdgeProblem = Infer<typeof problem>
+
+/** An edge announces at most this many sites, and as many roots. */
+export const withdrawnMax = 5000
+const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
+
 const edgeStatus = v.object({
   peer: v.string(),
   address: v.string(),
@@ -66,6 +80,10 @@ const edgeStatus = v.object({
   isExcluded: about(
     v.optional(v.boolean()),
     'Other edges received wrong data, so DNS does not name this edge.',
+  ),
+  problems: about(
+    v.optional(v.array(problem)),
+    'What is wrong with the edge, and what its operator should do.',
   ),
   chain: v.object({
     height: v.number(),
@@ -101,6 +119,7 @@ const edgeStatus = v.object({
     bytesMax: v.number(),
     siteBytesMax: v.optional(v.number()),
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
+    deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
     holds: about(texts, 'The roots whose content is stored completely.'),
   }),
   domains: about(
@@ -190,6 +209,24 @@ export const edgeApi = defineRoutes({
     summary: 'Returns the state of the edge and its view of the network. It contains nothing about clients.',
     caller: 'page',
     response: edgeStatus,
+  },
+  condition: {
+    method: 'GET',
+    path: '/inxt/condition',
+    summary: 'Returns the time of the edge, and the work that other edges must not give it.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 200 },
+    response: v.object({
+      peer: v.string(),
+      now: about(nonNegative, 'The system time in ms since the epoch.'),
+      withdrawal: v.object({
+        hasWrongClock: v.boolean(),
+        hasFullDisk: v.boolean(),
+        deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
+        incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
+        deniedRoots: about(withdrawn, 'The roots that it does not store.'),
+      }),
+    }),
   },
   edges: {
     method: 'GET',

@@ -11,6 +11,7 @@ import { createTerminal, type Terminal } from '../terminal.ts'
 export interface PublishingOptions extends AccountOptions {
   yes: boolean
   timeout: number
+  copies?: number
   json: boolean
 }
 
@@ -22,6 +23,7 @@ export function sessionOptions(
   return {
     network: { ...network, walletFile: walletFileOf(options, network) },
     deadlineMs: options.timeout * 1000,
+    copies: options.copies,
     onProgress: terminal.onProgress,
     passphrase: promptFor(options),
     confirm: cost =>

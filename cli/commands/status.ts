@@ -2,6 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
@@ -94,6 +95,9 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
       ]
     }),
   )
+  for (const { edge, status } of reports)
+    for (const { what } of status?.problems ?? [])
+      terminal.line(`  ${terminal.paint('yellow', `edge ${edge.number}:`)} ${printableText(what)}`)
 }
 
 function isRunning(pid: number): boolean {

@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { sizeBytes } from '../../services/hosting/compose-values.ts'
 import {
   collect,
+  copiesOption,
   example,
   onChain,
   onNetwork,
@@ -29,12 +30,9 @@ function size(text: string): number {
 }
 
 function changing(command: Command): Command {
-  return spending(command).option(
-    '--timeout <seconds>',
-    'time limit for each step without progress',
-    wholeNumber,
-    180,
-  )
+  return spending(command)
+    .option(...copiesOption)
+    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 180)
 }
 
 export function addHosting(program: Command): void {

@@ -62,6 +62,12 @@ export function withWallet(command: Command): Command {
   ])
 }
 
+export const copiesOption = [
+  '--copies <count>',
+  'edges that must store the version before the name changes (default: 2, or 1 in a network of one edge)',
+  wholeNumber,
+] as const
+
 /** For commands that send transactions. */
 export function spending(command: Command): Command {
   return withWallet(onChain(command)).option('--yes', 'accept the cost without a prompt', false)

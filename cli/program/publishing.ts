@@ -1,7 +1,16 @@
 // `inxt publish` and the commands for the versions of a site.
 
 import type { Command } from 'commander'
-import { collect, example, onChain, spending, wholeNumber, withJson, withWallet } from './options.ts'
+import {
+  collect,
+  copiesOption,
+  example,
+  onChain,
+  spending,
+  wholeNumber,
+  withJson,
+  withWallet,
+} from './options.ts'
 
 export const siteWords = [
   '[name]',
@@ -10,12 +19,9 @@ export const siteWords = [
 
 /** For commands that wait until the edges have a version. */
 function publishing(command: Command): Command {
-  return spending(command).option(
-    '--timeout <seconds>',
-    'time limit for each step without progress',
-    wholeNumber,
-    120,
-  )
+  return spending(command)
+    .option(...copiesOption)
+    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }
 
 function selecting(command: Command): Command {

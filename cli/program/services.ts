@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import { durationMs } from '../commands/service/parse-duration.ts'
-import { collect, example, onNetwork, spending, wholeNumber, withJson } from './options.ts'
+import { collect, copiesOption, example, onNetwork, spending, wholeNumber, withJson } from './options.ts'
 
 const load = () => import('../commands/service/register.ts')
 const nameWords = ['<name>', 'name of the service, as people read it'] as const
@@ -14,12 +14,9 @@ const allowWords = [
 const underOption = ['--under <domain>', 'site, or a domain below it, such as lab.mysite'] as const
 
 function changing(command: Command): Command {
-  return spending(command).option(
-    '--timeout <seconds>',
-    'time limit for each step without progress',
-    wholeNumber,
-    120,
-  )
+  return spending(command)
+    .option(...copiesOption)
+    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }
 
 export function addServices(program: Command): void {

@@ -1,7 +1,7 @@
 // `inxt zone`: DNS zones with DNSSEC signatures by keys of their owner.
 
 import type { Command } from 'commander'
-import { collect, example, onNetwork, wholeNumber, withJson } from './options.ts'
+import { collect, copiesOption, example, onNetwork, wholeNumber, withJson } from './options.ts'
 
 function withKeys(command: Command, isZoneRequired = true): Command {
   const named = isZoneRequired
@@ -49,6 +49,7 @@ function publishing(command: Command): Command {
     )
     .option('--no-places', 'do not sign addresses of edges; the zone file contains the addresses')
     .option('--as-is', 'publish the file unchanged', false)
+    .option(...copiesOption)
     .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }
 

@@ -15,7 +15,8 @@ import { type Imported, importSite } from './hash-folder.ts'
 import { type OwnedName, ownName } from './point-name.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { requireNotReserved } from './reserved-labels.ts'
-import { type StoredSite, signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
+import type { StoredSite } from './store-copies.ts'
+import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface FolderRequest extends SessionOptions, SelectionOptions {
   readonly folder: string
@@ -63,11 +64,11 @@ export async function withStoredFolder<T>(
   const { name, imported, edges } = await importFor(request)
   const summary = summaryOf(name, imported)
   await using session = await openSession(request, edges)
-  const { account, monitor, steps, deadlineMs } = session
+  const { account, monitor, steps, deadlineMs, copies } = session
   const owned = await ownName(account, name, isLive ? imported.root : undefined, session.confirm, steps)
   const { root } = summary
   const grant = await signGrant(account.wallet, name, root)
-  const stored = await uploadMissingBlocks({ imported, grant, root, deadlineMs }, monitor, steps)
+  const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
   await request.onStored?.({ name, root })
   return await action({ session, owned, root: imported.root, grant, summary: { ...summary, ...stored } })
 }

@@ -6,7 +6,8 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { type FolderRequest, type FolderSummary, withStoredFolder } from './hash-and-upload.ts'
 import { type Session, siteUrls } from './publication-session.ts'
-import { type StoredSite, whenRegistered } from './upload-missing-blocks.ts'
+import type { StoredSite } from './store-copies.ts'
+import { whenRegistered } from './upload-missing-blocks.ts'
 
 export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite {
   /** By HTTPS if the edges use the usual port, otherwise by HTTP. */

@@ -10,6 +10,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
+import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
 import { hashFiles } from './hash-folder.ts'
 import { ownName } from './point-name.ts'
@@ -20,13 +21,8 @@ import {
   type Session,
   type SessionOptions,
 } from './publication-session.ts'
-import {
-  awaitHolders,
-  type StoredSite,
-  signGrant,
-  tryNextCodes,
-  uploadMissingBlocks,
-} from './upload-missing-blocks.ts'
+import { type StoredSite, storeCopies } from './store-copies.ts'
+import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface SwitchRequest extends SessionOptions, SelectionOptions {
   /** Label of the site. */
@@ -59,36 +55,36 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
 }
 
 async function ensureStored(session: Session, request: SwitchRequest, cid: CID): Promise<StoredSite> {
-  const { account, monitor, steps, deadlineMs } = session
+  const { account, monitor, steps, deadlineMs, copies } = session
   const root = formatCid(cid)
   const grant = await signGrant(account.wallet, request.name, root)
-  let last: unknown
-  for (const edge of monitor.live().slice(0, edgesAsked)) {
-    try {
-      await steps.step(`${edge.address} stores all of ${root}`, () =>
-        callEdge(edge, publisherApi.complete, {
-          authorization: grant,
-          timeoutMs: fetchTimeoutMs,
-          signal: monitor.signalOf(edge),
-        }),
-      )
-      const holders = await awaitHolders(edge, { root, deadlineMs }, monitor, steps)
-      return { uploadedTo: edge.address, uploadedBlocks: 0, holders }
-    } catch (error) {
-      if (!isFault(error) || !tryNextCodes.has(error.code)) throw error
-      last = error
-    }
+  let misses = 0
+  const fetchAt = async (edge: NetworkEdge): Promise<number> => {
+    const call = { authorization: grant, timeoutMs: fetchTimeoutMs, signal: monitor.signalOf(edge) }
+    if (misses === edgesAsked) throw new Fault('content/missing', `${edge.address} was not asked`)
+    await steps
+      .step(`${edge.address} stores all of ${root}`, () => callEdge(edge, publisherApi.complete, call))
+      .catch(error => {
+        if (isFault(error, 'content/missing')) misses++
+        throw error
+      })
+    return 0
   }
-  if (request.folder === undefined) {
-    throw new Fault('content/missing', `no edge stores ${root} any more`, {
-      hint: 'Name a folder with the files of that version: --folder PATH uploads them again.',
-      cause: last,
-    })
+  try {
+    return await storeCopies({ root, copies, deadlineMs }, monitor, steps, fetchAt)
+  } catch (cause) {
+    if (misses === 0 || isFault(cause, 'publish/too-few-copies')) throw cause
+    if (request.folder === undefined) {
+      throw new Fault('content/missing', `no edge stores ${root} any more`, {
+        hint: 'Name a folder with the files of that version: --folder PATH uploads them again.',
+        cause,
+      })
+    }
   }
   const imported = await hashFiles(await scanFolder(request.folder, request))
   if (formatCid(imported.root) !== root) {
     const what = `${request.folder} contains ${formatCid(imported.root)}, not ${root}`
     throw new Fault('input/invalid', what, { hint: 'Check out the files of that version first.' })
   }
-  return uploadMissingBlocks({ imported, grant, root, deadlineMs }, monitor, steps)
+  return uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
 }

@@ -12,11 +12,14 @@ import { type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { awaitBlock, awaitRoot, type Resolution } from './confirm-by-dns.ts'
 import { type Account, type ConfirmCost, type OwnedName, pointName, requirePointed } from './point-name.ts'
 import { collectReceipts, type Receipts } from './receipts.ts'
+import { copiesNeeded } from './store-copies.ts'
 
 export interface SessionOptions {
   readonly network: Network
   /** For each wait: replication, confirmation. */
   readonly deadlineMs?: number
+  /** The number of edges that must store a version before the name changes. The default is 2, or 1 with one edge. */
+  readonly copies?: number | undefined
   readonly onProgress?: OnProgress
   /** Returns the pass phrase of the wallet if its file is encrypted. */
   readonly passphrase?: (walletFile: string) => Promise<string>
@@ -36,6 +39,7 @@ export interface Session extends AsyncDisposable {
   readonly allEdges: readonly NetworkEdge[]
   readonly steps: Steps
   readonly deadlineMs: number
+  readonly copies: number
   readonly confirm: ConfirmCost
 }
 
@@ -44,6 +48,7 @@ const defaultDeadlineMs = 120_000
 /** Faults: config/unreadable, chain/*, wallet/locked. */
 export async function openSession(options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Session> {
   const { network, passphrase = noPassphrase, confirm = noConsent, openWallet } = options
+  const copies = copiesNeeded(network.edges.length, options.copies)
   await using stack = new AsyncDisposableStack()
   const monitor = stack.use(monitorEdges(edges))
   const addresses = await addressesOf(network)
@@ -62,6 +67,7 @@ export async function openSession(options: SessionOptions, edges: readonly Netwo
     allEdges: network.edges,
     steps,
     deadlineMs,
+    copies,
     confirm,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   }

@@ -38,7 +38,13 @@ describe('a zone that edges would refuse is not published', () => {
     test(what, async () => {
       const zone = join(folder, what)
       if (text !== undefined) await writeFile(zone, text)
-      const at = { chain: untouchable<OpenChain>(), account: untouchable<Account>(), live: [], deadlineMs: 1 }
+      const at = {
+        chain: untouchable<OpenChain>(),
+        account: untouchable<Account>(),
+        live: [],
+        copies: 1,
+        deadlineMs: 1,
+      }
       const publication = publishZone({ zone, places: undefined }, 'name', at, createSteps())
       await assert.rejects(
         publication,

@@ -52,17 +52,23 @@ export interface ZonePublication {
 export async function publishZone(
   files: ZoneFiles,
   name: string,
-  at: { chain: OpenChain; account: Account; live: readonly NetworkEdge[]; deadlineMs: number },
+  at: {
+    chain: OpenChain
+    account: Account
+    live: readonly NetworkEdge[]
+    copies: number
+    deadlineMs: number
+  },
   steps: Steps,
 ): Promise<ZonePublication> {
   const { apex, serial, bytes } = await validateFiles(files)
-  const { chain, account, live, deadlineMs } = at
+  const { chain, account, live, copies, deadlineMs } = at
   const { wallet, registrar } = account
   using monitor = monitorEdges(live)
   return await withFolder(files, async imported => {
     const root = formatCid(imported.root)
     const grant = await signGrant(wallet, name, root)
-    const stored = await uploadMissingBlocks({ imported, grant, root, deadlineMs }, monitor, steps)
+    const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
     const transaction = await steps.step(`point ${name} to this version of its zone`, async () => {
       const zonehash = hashOf(imported)
       const before = await readName(chain.reader, chain.addresses, name)

@@ -4,7 +4,7 @@
 
 import { type FolderRequest, type FolderSummary, withStoredFolder } from './hash-and-upload.ts'
 import { goLive, type LiveVersion } from './publication-session.ts'
-import type { StoredSite } from './upload-missing-blocks.ts'
+import type { StoredSite } from './store-copies.ts'
 
 export type PublishRequest = FolderRequest
 

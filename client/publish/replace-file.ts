@@ -47,10 +47,10 @@ export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion 
   }
   const imported: Imported = { root: cid, blocks, ruleNotes: [], ...nothing }
   await using session = await openSession(request, edges)
-  const { account, confirm, monitor, steps, deadlineMs } = session
+  const { account, confirm, monitor, steps, deadlineMs, copies } = session
   const owned = await ownName(account, name, cid, confirm, steps)
   const root = formatCid(cid)
   const grant = await signGrant(account.wallet, name, root)
-  await uploadMissingBlocks({ imported, grant, root, deadlineMs }, monitor, steps)
+  await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
   return { root, ...(await goLive(session, owned, cid)) }
 }

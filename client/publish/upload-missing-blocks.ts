@@ -1,12 +1,10 @@
 // The second pass over a folder: uploads the blocks that an edge lacks, and waits until enough edges store the site.
 //
-// Blocks that the edge has (from another version, another site or an interrupted upload) are not sent. If the edge
-// fails before others store the site, the next edge gets the blocks that it lacks.
+// Blocks that the edge has (from another version, another site or an interrupted upload) are not sent.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
-import { isEdgeFailure } from '../../base/api/response.ts'
-import { Fault, type FaultCode, isFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Block } from '../../content/dag/block.ts'
@@ -17,60 +15,27 @@ import type { EdgeMonitor } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
 import { type Imported, readBlocks } from './hash-folder.ts'
+import { type CopiesRequest, type StoredSite, storeCopies } from './store-copies.ts'
 
-export interface UploadRequest {
+export interface UploadRequest extends CopiesRequest {
   readonly imported: Imported
-  readonly root: string
-  /** Authorization header. */
+  /** The value of the Authorization header. */
   readonly grant: string
-  /** Limit for the replication without progress. */
-  readonly deadlineMs: number
 }
 
-export interface StoredSite {
-  readonly uploadedTo: string
-  readonly uploadedBlocks: number
-  /** Addresses of the edges that store all of it. */
-  readonly holders: readonly string[]
-}
-
-/** The edge is unreachable, full, or so full that it evicted the first blocks before the last arrived. Try another. */
-export const tryNextCodes: ReadonlySet<FaultCode> = new Set([
-  'net/unreachable',
-  'store/full',
-  'content/missing',
-])
 /** Bytes per CAR stream: large compared with a round trip, and small enough to be sent again. */
 const streamBytes = 4 * 1024 * 1024
-/** Edges that must store a complete site before its name points to it. */
-const holdersMin = 2
 const uploadTimeoutMs = 600_000
 /** Time for the edge to read the block with a new registration. */
 const registrationDelayMaxMs = 15_000
-/** Without a live edge that has the site, replication cannot finish after this time. */
-const sourceLostMs = 3000
 
-/** Faults: publish/refused, publish/timeout, and that of the last edge if every edge fails. */
-export async function uploadMissingBlocks(
+/** Throws the Faults of `storeCopies`. */
+export function uploadMissingBlocks(
   request: UploadRequest,
   monitor: EdgeMonitor,
   steps: Steps,
 ): Promise<StoredSite> {
-  const tried = new Set<NetworkEdge>()
-  let last: unknown = new Fault('net/unreachable', 'no edge answers')
-  for (;;) {
-    const edge = monitor.live().find(edge => !tried.has(edge))
-    if (edge === undefined) throw last
-    tried.add(edge)
-    try {
-      const uploadedBlocks = await uploadTo(edge, request, monitor.signalOf(edge), steps)
-      const holders = await awaitHolders(edge, request, monitor, steps)
-      return { uploadedTo: edge.address, uploadedBlocks, holders }
-    } catch (error) {
-      if (!isFault(error) || !tryNextCodes.has(error.code)) throw error
-      last = error
-    }
-  }
+  return storeCopies(request, monitor, steps, edge => uploadTo(edge, request, monitor.signalOf(edge), steps))
 }
 
 async function uploadTo(
@@ -181,54 +146,6 @@ async function sendBlocks(
   })
   await flush()
   await sending
-}
-
-/** Waits until enough edges store all of the content. Fault net/unreachable if no live edge has it any more. */
-export function awaitHolders(
-  source: NetworkEdge,
-  { root, deadlineMs }: Pick<UploadRequest, 'root' | 'deadlineMs'>,
-  monitor: EdgeMonitor,
-  steps: Steps,
-): Promise<string[]> {
-  const wanted = Math.min(holdersMin, monitor.live().length)
-  const title = wanted === 1 ? 'the edge stores all of it' : `at least ${wanted} edges store all of it`
-  return steps.bar(title, wanted, async advance => {
-    let [progressAt, sourceAt] = [performance.now(), performance.now()]
-    let bytes = monitor.storedBytes()
-    let known = 0
-    for (;;) {
-      const holders = await liveHolders(source, root, monitor)
-      if (holders.length > known) advance(holders.length - known)
-      known = Math.max(known, holders.length)
-      if (holders.length >= Math.min(wanted, monitor.live().length)) return holders.sort()
-      const now = performance.now()
-      if (holders.length > 0 || !monitor.signalOf(source).aborted) sourceAt = now
-      if (monitor.storedBytes() !== bytes) {
-        bytes = monitor.storedBytes()
-        progressAt = now
-      }
-      if (now > sourceAt + sourceLostMs)
-        throw new Fault('net/unreachable', `${source.address} failed before other edges stored the site`)
-      if (now > progressAt + deadlineMs)
-        throw new Fault('publish/timeout', `only ${holders.length} of ${wanted} edges store ${root}`)
-      await delay(50)
-    }
-  })
-}
-
-/** As the first edge that answers knows them. Also edges that only other edges can reach. */
-async function liveHolders(source: NetworkEdge, root: string, monitor: EdgeMonitor): Promise<string[]> {
-  const live = monitor.live()
-  for (const edge of [source, ...live.filter(edge => edge !== source)]) {
-    try {
-      const request = { params: { cid: root }, timeoutMs: 3000, signal: monitor.signalOf(edge) }
-      const { holders } = await callEdge(edge, edgeApi.holders, request)
-      return holders.map(({ address }) => address).filter(address => !monitor.hasFailed(address))
-    } catch (error) {
-      if (!isEdgeFailure(error)) throw error
-    }
-  }
-  return []
 }
 
 /** Authorizes the upload of `root` for a name of the wallet. */

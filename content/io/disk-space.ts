@@ -1,6 +1,7 @@
 // Keeps a reserve free on the disk of the block store. Without it the store would fill the disk, and the edge could no
 // longer write its other files, or start again.
 
+import { statfsSync } from 'node:fs'
 import { readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -11,8 +12,19 @@ const reserveShare = 0.1
 /** Free bytes on the disk of `folder` above the reserve; negative if the reserve is in use. */
 export async function spareBytes(folder: string): Promise<number> {
   const { bsize, blocks, bavail } = await statfs(folder)
-  return bsize * bavail - Math.min(reserveBytesMax, reserveShare * bsize * blocks)
+  return bsize * bavail - reserveOf(bsize * blocks)
 }
+
+/**
+ * Whether less than a quarter of the reserve is left. The store never uses the reserve, so something else has filled
+ * the disk. A disk that `wasFull` needs half of the reserve, so that the answer does not alternate.
+ */
+export function isDiskFull(folder: string, wasFull = false): boolean {
+  const { bsize, blocks, bavail } = statfsSync(folder)
+  return bsize * bavail < reserveOf(bsize * blocks) / (wasFull ? 2 : 4)
+}
+
+const reserveOf = (diskBytes: number): number => Math.min(reserveBytesMax, reserveShare * diskBytes)
 
 /**
  * Deletes the oldest stored blocks until the reserve is free; edges fetch what they need again. For the start, before

@@ -48,6 +48,7 @@ export interface DiskStore extends BlockStore {
    * Writes down which files are verified, so that the next process need not hash them again. Throws `state/unwritten`.
    */
   saveVerified(): Promise<void>
+  pinnedBy(cid: CID): readonly CID[]
 }
 
 /** Lists the folder before it returns. Throws `config/unreadable` if the folder cannot be created or listed. */
@@ -140,6 +141,7 @@ function createStore(
     pin: (root, cid) => eviction.pin(formatCid(root), formatCid(cid)),
     pinStored: (root, blocks) => eviction.pinStored(formatCid(root), blocks),
     unpin: root => eviction.unpin(formatCid(root)),
+    pinnedBy: cid => eviction.ownersOf(formatCid(cid)).map(root => parseCid(root)),
     usage: eviction.usage,
     saveVerified: verified.save,
   }

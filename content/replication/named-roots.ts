@@ -17,6 +17,8 @@ export interface NamedRootsOptions {
 
 export interface NamedRoots extends Iterable<string> {
   has(root: string): boolean
+  /** Returns the number of names that point to a root, plus one if it is among the other roots. */
+  referencesTo(root: string): number
   /** Calls `subscriber` with each root that is added (`isNamed`) or removed. */
   onChange(subscriber: (root: string, isNamed: boolean) => void): void
   /** Reads these names again. */
@@ -61,6 +63,7 @@ export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOpti
   let readAt = now()
   return {
     has: root => counts.has(root) || otherRoots.has(root),
+    referencesTo: root => (counts.get(root) ?? 0) + Number(otherRoots.has(root)),
     *[Symbol.iterator]() {
       yield* counts.keys()
       for (const root of otherRoots) if (!counts.has(root)) yield root

@@ -48,6 +48,8 @@ export type PinnedSitesOptions = {
   /** Maximum size of one root. */
   readonly blocksMax: number
   readonly bytesMax: number
+  /** Whether a site is stored without this block and those below it. May throw to end the fetch. */
+  readonly skips?: (root: CID, cid: CID) => boolean
 }
 
 export interface PinnedSites {
@@ -186,6 +188,7 @@ async function fetchAll(
     onBlock(size)
   }
   const visit = async (cid: CID, totalBytes: number): Promise<Uint8Array | undefined> => {
+    if (options.skips?.(root, cid)) return undefined
     const isAdded = store.pin(root, cid)
     const sizeBytes = cid.code === rawCodec ? await store.sizeBytes(cid) : undefined
     if (sizeBytes !== undefined) {

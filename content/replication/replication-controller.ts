@@ -1,17 +1,18 @@
 // Decides which sites this edge stores. The list is computed anew whenever something changes, and then applied.
 //
-// A root is stored for one of four reasons:
+// A root is stored for one of five reasons:
 //   assigned      a name refers to it, and this edge is responsible for it by rendezvous hashing: a few edges store
 //                 every site, whoever reads it
 //   uploaded      its owner uploaded it here, and the chain may refer to it soon; this expires
 //   cached        a reader requested it here, a name still refers to it, and there is spare space: edges with readers
 //                 become providers, so popular sites have many
 //   unreferenced  a name referred to it recently: readers can finish the version that they began, while there is space
+//   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts)
 // A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A failed fetch is
 // retried after a pause, so that sites without providers do not delay the others.
 
 import type { CID } from 'multiformats/cid'
-import { type Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { Meter } from '../../base/meter.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
@@ -27,6 +28,10 @@ export type ReplicationOptions = {
   readonly named: Roots
   /** The named roots that this edge is responsible for. */
   readonly assigned: Roots & Iterable<string>
+  /** Returns the earlier versions that are served in place of newer ones. */
+  readonly fallbacks?: () => Roots
+  /** Roots that are never stored, and roots that are stored without their denied blocks. */
+  readonly denied?: { hasRoot(root: string): boolean; partialRoots(): Roots }
   /** Announces to other edges that `root` is complete here, or being fetched. */
   readonly announce: (root: string, isComplete: boolean) => void
   /** Withdraws the announcement. */
@@ -71,7 +76,8 @@ const pauseFactorMax = 8
 const unreferencedShareMax = 0.75
 
 export function createReplicationController(options: ReplicationOptions): ReplicationController {
-  const { pinnedSites, meter, named, assigned } = options
+  const { pinnedSites, meter, named, assigned, denied } = options
+  const isWhole = (root: string): boolean => !denied?.partialRoots().has(root)
   const { announce, retract } = createAnnouncements(options)
   const uploaded = new Map<string, number>() // the expiry of each root
   const cached = createCachedSites(options)
@@ -90,7 +96,7 @@ export function createReplicationController(options: ReplicationOptions): Replic
       if (isFault(error, 'store/full')) cached.makeRoom(key, assigned.has(key) || uploaded.has(key))
       throw error
     }
-    announce(key, true)
+    announce(key, isWhole(key))
   }
 
   const start = (root: string, now: number, task: () => Promise<void>): void => {
@@ -105,11 +111,14 @@ export function createReplicationController(options: ReplicationOptions): Replic
     running.set(root, done)
   }
 
+  let fallbacks: Roots | undefined
   const hasReason = (root: string): boolean =>
-    [uploaded, unreferenced, assigned].some(roots => roots.has(root)) || (cached.has(root) && named.has(root))
+    !denied?.hasRoot(root) &&
+    ([uploaded, unreferenced, assigned, fallbacks].some(roots => roots?.has(root)) ||
+      (cached.has(root) && named.has(root)))
   const toFetch = (): string[] =>
     [...assigned, ...[...cached.all(), ...uploaded.keys()].filter(root => named.has(root))].filter(
-      root => !running.has(root) && !pinnedSites.isComplete(parseCid(root)),
+      root => !running.has(root) && !pinnedSites.isComplete(parseCid(root)) && hasReason(root),
     )
 
   const release = async (root: string): Promise<void> => {
@@ -126,6 +135,8 @@ export function createReplicationController(options: ReplicationOptions): Replic
       } finally {
         uploads.end(root)
       }
+      if (!isWhole(formatCid(root)))
+        throw new Fault('content/denied', `a part of ${formatCid(root)} is on the deny list of this edge`)
     },
     siteRequested: cached.add,
     reconcile(now) {
@@ -133,11 +144,12 @@ export function createReplicationController(options: ReplicationOptions): Replic
       uploads.expire(now)
       unreferenced.update(now)
       cached.update()
+      fallbacks = options.fallbacks?.()
       for (const root of pinnedSites.roots().pinned.map(formatCid)) {
         if (!running.has(root) && !hasReason(root)) start(root, now, () => release(root))
       }
       for (const root of pinnedSites.roots().complete.map(formatCid))
-        if (hasReason(root)) announce(root, true)
+        if (hasReason(root)) announce(root, isWhole(root))
       for (const root of schedule.due(toFetch(), now)) {
         if (running.size >= fetchesMax) break
         if (running.has(root)) continue

@@ -7,6 +7,7 @@
 export interface BlocksInUse {
   get(key: string): Uint8Array | undefined
   set(key: string, bytes: Uint8Array): void
+  delete(key: string): void
   size(): number
 }
 
@@ -32,6 +33,7 @@ export function createBlocksInUse(): BlocksInUse {
       references.set(key, { buffer: new WeakRef(buffer), byteOffset, length })
       collected.register(buffer, key)
     },
+    delete: key => void references.delete(key),
     size: () => references.size,
   }
 }

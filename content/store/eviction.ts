@@ -34,6 +34,7 @@ export interface EvictionPolicy {
   remove(key: string): boolean
   /** Removes a block whose bytes are lost, even if it is pinned. Its pins stay. Returns their owners. */
   lose(key: string): readonly string[]
+  ownersOf(key: string): readonly string[]
   /** All blocks, in no order. */
   keys(): string[]
   /** Returns true if the block was not pinned before. */
@@ -107,6 +108,7 @@ export function createEvictionPolicy(options: { bytesMax: number; grainBytes: nu
       unpinned.unmark(key)
       return pins.ownersOf(key)
     },
+    ownersOf: pins.ownersOf,
     keys: () => [...unpinned.keys(), ...pinned.entries.keys()],
     pin,
     pinStored: (owner, keys) => pinFound(keys, find, key => pin(owner, key)),

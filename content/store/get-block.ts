@@ -71,6 +71,8 @@ export type Blocks = {
   local(cid: CID): Promise<Uint8Array | undefined>
   /** Verifies and stores a block. Throws as `Store.put`. */
   put(block: Block): Promise<void>
+  /** Removes a block from memory. */
+  forget(cid: CID): void
   usage(): { memoryBytes: number; memoryEntries: number; fetching: number }
 }
 
@@ -147,6 +149,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     inMemory: here.inMemory,
     local: async cid => (await here.find(cid))?.bytes ?? warmupBlock(cid),
     put: here.put,
+    forget: here.forget,
     usage: () => ({ ...here.usage(), fetching: fetches.size() }),
   }
 }
@@ -227,6 +230,10 @@ function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
       return { bytes, source: fromDisk }
     },
     write,
+    forget(cid: CID): void {
+      memory.delete(formatCid(cid))
+      inUse.delete(formatCid(cid))
+    },
     keep({ cid, bytes }: Block, isCommon: boolean): Promise<void> {
       remember(cid, bytes)
       return write({ cid, bytes }, isCommon)

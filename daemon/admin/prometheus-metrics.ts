@@ -3,7 +3,7 @@
 // Each value is read from the status when Prometheus requests it, so metrics cost nothing between two requests.
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
-import type { EdgeStatus } from '../../base/api/edge.ts'
+import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { renamedMetrics } from './renamed-metrics.ts'
 
@@ -34,6 +34,7 @@ const gauges: readonly [name: string, help: string, value: (status: EdgeStatus) 
   ['inxt_store_bytes_max', 'Limit of the block store', ({ content }) => content.bytesMax],
   ['inxt_store_blocks', 'Blocks in the store', ({ content }) => content.blocks],
   ['inxt_sites_stored', 'Sites that are stored completely', ({ content }) => content.holds.length],
+  ['inxt_sites_denied', 'Sites that the deny list refuses', ({ content }) => content.deniedSites ?? null],
   ['inxt_domains', 'Custom domains that are served', ({ domains }) => domains.served],
   ['inxt_domains_failing', 'Custom domains with a problem', ({ domains }) => domains.problems.length],
   ['inxt_zones', 'Zones of owners that are served', ({ zones }) => zones.served],
@@ -84,6 +85,16 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
       if (status === undefined) return
       const { version, commit } = status
       this.set({ version, ...(commit && { commit }) }, 1)
+    },
+  })
+  new Gauge({
+    name: 'inxt_problem',
+    help: '1 while the edge has a wrong clock, a full disk, a twin, or a site whose version it cannot fetch',
+    labelNames: ['kind'],
+    registers,
+    collect() {
+      for (const kind of status === undefined ? [] : problemKinds)
+        this.set({ kind }, Number(status!.problems?.some(problem => problem.kind === kind) ?? false))
     },
   })
   for (const [name, help, value] of gauges) {

@@ -1,12 +1,14 @@
-// Keeps the entry of the edge in the EdgeRegistry: creates it at the first start, updates it when the edge has moved.
+// Keeps the entry of the edge in the EdgeRegistry: creates it at the first start, updates it when the edge has moved,
+// and restores it after a twin that replaced it has stopped.
 //
 // An edge without funds or without an endpoint still serves, and retries until it is registered.
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { passphraseVariable } from '../../base/io/environment-variables.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { configuredPassphrase } from '../../base/io/passphrase.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -15,12 +17,13 @@ import { registerInProcess } from '../../registry-contract/io/wallet/spawn-regis
 import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { entryElsewhere, findRunning } from '../health/find-twin.ts'
+import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
 import { edgePlaceOf } from './edge-endpoint.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
-  /** By the edge's own key. */
   readonly sign: SignByEdge
 }
 
@@ -36,10 +39,59 @@ export async function registerEdge(
   context: EdgeContext,
   chain: ChainPart,
   identity: EdgeIdentity,
+  problems: Problems,
 ): Promise<void> {
-  const { log, stack } = context
   const stopped = new AbortController()
-  stack.defer(async () => stopped.abort())
+  context.stack.defer(async () => stopped.abort())
+  const update = (): Promise<void> => updateEntry(context, chain, identity, stopped)
+  await update()
+  watchEntry(context, chain, identity, { problems, update })
+}
+
+const watchMs = 2000
+/** A server that replaces this one has this long to start. */
+const restoreMs = 20_000
+const restoreMsMax = 3_600_000
+
+/** Reports an entry that was this edge's and now names another address, and restores it when nothing runs there. */
+function watchEntry(
+  { settings, log, stack }: EdgeContext,
+  { follower: { registry } }: ChainPart,
+  { publicKey }: EdgeIdentity,
+  { problems, update }: { problems: Problems; update: () => Promise<void> },
+): void {
+  let wasHere = entryElsewhere(settings, registry, publicKey) === undefined
+  let restoreAt: number | undefined
+  // The pause grows, so that two twins that cannot see each other do not spend their funds on the entry.
+  let pauseMs = restoreMs
+  const check = async (): Promise<void> => {
+    const entry = entryElsewhere(settings, registry, publicKey)
+    if (entry === undefined) {
+      wasHere = true
+      restoreAt = undefined
+      problems.set('twin', undefined)
+    }
+    if (entry === undefined || !wasHere) return
+    problems.set('twin', `another server with the identity of this edge has registered ${entry.address}`)
+    if (restoreAt === undefined || (await findRunning(entry, registry))) restoreAt = realClock.now() + pauseMs
+    if (realClock.now() < restoreAt) return
+    log.warn({ address: entry.address }, 'nothing runs at the registered address: restoring the entry')
+    pauseMs = Math.min(2 * pauseMs, restoreMsMax)
+    restoreAt = undefined
+    await update()
+  }
+  stack.defer(
+    startInterval(watchMs, check, error => log.error({ what: String(error) }, 'restoring the entry failed')),
+  )
+}
+
+async function updateEntry(
+  context: EdgeContext,
+  chain: ChainPart,
+  identity: EdgeIdentity,
+  stopped: AbortController,
+): Promise<void> {
+  const { log } = context
   const place = edgePlaceOf(context.settings, `0x${toHex(identity.publicKey)}`)
   if (isCurrent(chain, place)) return
   const key = await operatorKey(context, chain.addresses)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { listedMax } from '../../base/api/peers.ts'
+import { isFault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -11,6 +12,8 @@ import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
 import { readParts } from '../../content/dag/read-file.ts'
 import { type GetOnPath, resolvePath } from '../../content/dag/resolve-path.ts'
+import type { DeniedContent } from '../../content/deny/denied-content.ts'
+import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-blocks.ts'
 import type { Gateway } from '../../content/fetch/gateway-interface.ts'
 import type { Provider } from '../../content/fetch/provider-lookup.ts'
 import {
@@ -29,6 +32,7 @@ import {
   createReplicationController,
   type ReplicationController,
 } from '../../content/replication/replication-controller.ts'
+import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
 import { type Blocks, createBlocks, type Source } from '../../content/store/get-block.ts'
 import type { Content } from '../../edge/dependencies.ts'
@@ -37,13 +41,16 @@ import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, nearestStable } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { evidenceOf, type Reputation } from '../reputation/reputation.ts'
+import { DenyListEnforcer } from './enforce-deny-list.ts'
 import { createAnnouncer, createProviders, providerOf } from './find-providers.ts'
+import { followVersions } from './follow-versions.ts'
+import { loadDenyList } from './load-deny-list.ts'
 
 /** With this many complete providers, the nearest one is queried. With fewer, responsible edges are queried first. */
 const coldBelow = 2
 /** Interval at which replication is reconciled without a change: for retries and expired uploads. */
 const reconcileMs = 2000
-/** Until a new version of a site is fetched by the edges that lack it. */
+/** The edges that lack a new version of a site fetch it after this delay. */
 const startDelayMs = 1000
 
 export interface ContentPart {
@@ -53,18 +60,25 @@ export interface ContentPart {
   readonly suppliers: ReverseConnections
   readonly pinnedSites: PinnedSites
   readonly replication: ReplicationController
+  readonly versions: ServedVersions
+  readonly denied: DeniedContent
+  /** Calls `action` when another deny list is in force. */
+  readonly onDenyListChange: (action: () => void) => void
   /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */
   readonly isResponsible: (root: string) => boolean
 }
 
-/** Faults: config/unreadable. */
+/** Faults: config/unreadable, config/invalid. */
 export async function openContent(
   context: EdgeContext,
   network: Network,
   reputation: Pick<Reputation, 'of' | 'observe' | 'suspect'>,
 ): Promise<ContentPart> {
   const { settings, folder, meter, stack, log } = context
-  const store = await openDiskStore({
+  const enforcer = new DenyListEnforcer(context, network)
+  const { denied } = enforcer
+  await loadDenyList(context, list => enforcer.apply(list))
+  const disk = await openDiskStore({
     folder: join(folder, 'blocks'),
     get bytesMax() {
       return settings['store.bytesMax']
@@ -76,6 +90,7 @@ export async function openContent(
       for (const root of roots) pinnedSites.blockLost(parseCid(root))
     },
   })
+  const store = guardStore(disk, denied)
   stack.defer(() =>
     store
       .saveVerified()
@@ -88,7 +103,12 @@ export async function openContent(
   })
   stack.defer(async () => gateway.close())
   const suppliers = createReverseConnections()
-  const blocks = openBlocks(context, network, reputation, { store, gateway, suppliers })
+  const unguarded = openBlocks(context, network, reputation, { store, gateway, suppliers })
+  const guarded = guardBlocks(unguarded, denied, cid => enforcer.erase(cid))
+  const blocks = reportFailures(guarded, (error, root, cid) => {
+    if (isFault(error, 'content/missing')) versions.blockMissing(root, cid)
+    else if (isFault(error, 'content/denied') && !denied.hasRoot(root)) denied.markPartial(root)
+  })
   const bytesMax = settings['content.siteBytesMax']
   const rootsFile = createPinnedRootsFile(join(folder, 'sites.json'), fault =>
     log.warn({ what: fault.message }, 'the list of sites is damaged: they are assigned again'),
@@ -100,10 +120,20 @@ export async function openContent(
     windowBlocks: 2 * listedMax,
     blocksMax: siteBlocksMax(bytesMax),
     bytesMax,
+    skips(root, cid) {
+      if (!denied.hasBlock(cid)) return false
+      // An upload is refused as a whole, so that its publisher learns why.
+      if (root.equals(cid) || !network.named.has(formatCid(root))) throw deniedFault(formatCid(cid))
+      denied.markPartial(formatCid(root))
+      return true
+    },
   })
   await pinnedSites.restore()
-  const assigned = assignRoots(network, settings['content.replicas'])
-  const replication = startReplication(context, network, { store, pinnedSites, assigned })
+  const isStored = (root: string): boolean => pinnedSites.isComplete(parseCid(root)) && !denied.hasRoot(root)
+  const versions = await followVersions(context, network, guarded, isStored)
+  enforcer.guard({ store, blocks: unguarded, pinnedSites, versions })
+  const assigned = assignRoots(network, settings['content.replicas'], denied)
+  const replication = startReplication(context, network, { store, pinnedSites, assigned, denied, versions })
   const bytesPerS = settings['store.scrubBytesPerS']
   const positionFile = join(folder, 'scrubbed')
   if (bytesPerS > 0) {
@@ -113,7 +143,36 @@ export async function openContent(
   prefetchNewVersions(context, network, blocks)
   log.info({ ...store.usage(), sites: pinnedSites.roots().complete.length }, 'the store is open')
   const isResponsible = (root: string): boolean => assigned.has(root)
-  return { store, blocks, gateway, suppliers, pinnedSites, replication, isResponsible }
+  const onDenyListChange = (action: () => void): void => enforcer.onChange(action)
+  return {
+    store,
+    blocks,
+    gateway,
+    suppliers,
+    pinnedSites,
+    replication,
+    versions,
+    denied,
+    onDenyListChange,
+    isResponsible,
+  }
+}
+
+/** Reports the blocks of sites that could not be read. Requests of peers do not count: they may name any block. */
+function reportFailures(blocks: Blocks, report: (error: unknown, root: string, cid: string) => void): Blocks {
+  const reported = (bytes: Promise<Uint8Array>, root: CID, cid: CID): Promise<Uint8Array> =>
+    bytes.catch(error => {
+      report(error, formatCid(root), formatCid(cid))
+      throw error
+    })
+  return {
+    ...blocks,
+    get: (cid, context) =>
+      context?.root === undefined || context.isForPeer
+        ? blocks.get(cid, context)
+        : reported(blocks.get(cid, context), context.root, cid),
+    getOfSite: (cid, request) => reported(blocks.getOfSite(cid, request), request.root, cid),
+  }
 }
 
 function openBlocks(
@@ -223,9 +282,25 @@ function prefetchNewVersions({ stack, meter }: EdgeContext, network: Network, bl
   })
 }
 
-/** The named roots that this edge is assigned. A change of the live edges is applied in slices. */
-function assignRoots(network: Network, replicas: number): ReadonlySet<string> {
-  const assigned = new AssignedRoots({ self: network.overlay.peer, replicas, all: network.named })
+type Assigned = Iterable<string> & { has(root: string): boolean }
+
+/** Returns the named roots that this edge is assigned. A change of the live edges is applied in slices. */
+function assignRoots(network: Network, replicas: number, denied: DeniedContent): Assigned {
+  const { withdrawals, overlay } = network
+  const assigned = new AssignedRoots({ self: overlay.peer, replicas, all: network.named })
+  /** The few roots that some edge denies have other responsible edges, and are decided one by one. */
+  let exceptions: ReadonlyMap<string, boolean> = new Map()
+  function* findExceptions(): Generator<void> {
+    const found = new Map<string, boolean>()
+    for (const root of [...withdrawals.deniedRoots()].filter(network.named.has)) {
+      const responsible = network.responsibleEdges(root, replicas)
+      // If too few edges store all of a site, those that deny only a part of it store the rest.
+      const isNeeded = responsible.length < replicas && denied.partialRoots().has(root)
+      found.set(root, isNeeded || responsible.some(({ peer }) => peer === overlay.peer))
+      yield
+    }
+    exceptions = found
+  }
   for (const root of network.named) assigned.add(root)
   network.named.onChange((root, isNamed) => (isNamed ? assigned.add(root) : assigned.delete(root)))
   let isRunning = false
@@ -236,24 +311,33 @@ function assignRoots(network: Network, replicas: number): ReadonlySet<string> {
     isRunning = true
     while (isDue) {
       isDue = false
-      await runInSlices(assigned.setEdges(network.liveEdges().map(({ peer }) => peer)))
+      const storing = network.liveEdges().filter(({ peer }) => !withdrawals.of(peer)?.hasFullDisk)
+      await runInSlices(assigned.setEdges(storing.map(({ peer }) => peer)))
+      await runInSlices(findExceptions())
     }
     isRunning = false
   }
   network.onChange(() => void update())
   void update()
-  return assigned.roots
+  return {
+    has: root => exceptions.get(root) ?? assigned.roots.has(root),
+    *[Symbol.iterator]() {
+      for (const root of assigned.roots) if (!exceptions.has(root)) yield root
+      for (const [root, isAssigned] of exceptions) if (isAssigned) yield root
+    },
+  }
 }
 
 function startReplication(
   context: EdgeContext,
   network: Network,
-  parts: Pick<ContentPart, 'store' | 'pinnedSites'> & { assigned: ReadonlySet<string> },
+  parts: Pick<ContentPart, 'store' | 'pinnedSites' | 'denied' | 'versions'> & { assigned: Assigned },
 ): ReplicationController {
   const { settings, meter, stack } = context
   const replication = createReplicationController({
     ...parts,
     named: network.named,
+    fallbacks: () => parts.versions.fallbacks(),
     ...createAnnouncer(context, network),
     uploadTtlMs: settings['content.uploadTtlMs'],
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],
@@ -288,13 +372,14 @@ const peerRequestsFactor = 4
 const arrivalsMax = 1000
 
 type ContentSource = Pick<ContentPart, 'blocks' | 'isResponsible'> & {
+  readonly denied?: DeniedContent
   readonly replication: Pick<ReplicationController, 'siteRequested'>
 }
 
 /** The content that the HTTP pipeline serves. */
 export function contentFor(
   { meter, settings }: Pick<EdgeContext, 'meter' | 'settings'>,
-  { blocks, replication, isResponsible }: ContentSource,
+  { blocks, replication, isResponsible, denied }: ContentSource,
 ): Content {
   const fetchForPeer = createPeerFetch({
     blocks,
@@ -322,6 +407,11 @@ export function contentFor(
   }
   return {
     async resolve(root, path, signal) {
+      const refuse = (): never => {
+        denied?.markPartial(root)
+        throw deniedFault(`/${path}`)
+      }
+      if (denied?.hasPath(root, path)) refuse()
       const site = parseCid(root)
       let source: Source | undefined
       const onSource = (from: Source): void => {
@@ -337,6 +427,7 @@ export function contentFor(
       const found = await resolvePath(get, site, path, decode)
       switch (found.kind) {
         case 'file':
+          if (denied?.hasBlock(found.cid)) refuse()
           if (source !== undefined && source.from !== 'memory') arrivals.set(formatCid(found.cid), source)
           return { kind: 'file', cid: formatCid(found.cid), sizeBytes: found.sizeBytes }
         case 'directory':

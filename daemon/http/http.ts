@@ -9,6 +9,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
+import type { ServedVersion } from '../../content/replication/served-versions.ts'
 import type { Routes, Sites } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import { createIngress } from '../../edge/ingress.ts'
@@ -16,12 +17,14 @@ import { defaultLimits, type HttpLimits } from '../../edge/io/http-limits.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { HttpServer } from '../../edge/io/server.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
+import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Service } from '../../services/host.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
+import type { Health } from '../health/health.ts'
 import { httpThreads } from '../io/http-threads.ts'
 import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -44,6 +47,7 @@ import type { UploadsOptions } from './upload-routes.ts'
 export interface HttpSources {
   readonly network: Network
   readonly content: ContentPart
+  readonly health: Pick<Health, 'guard'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
   /** The site that a domain is bound to. */
@@ -84,6 +88,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       return name && [name.owner, name.delegate]
     },
     preview: sources.preview,
+    isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),
     ...content,
     certificate: async (host, question) => {
       if (certificates !== undefined) return certificates.sealedFor(host, question)
@@ -101,6 +106,9 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
+  const served = contentFor(context, content)
+  const versions = new SiteVersions(served)
+  content.onDenyListChange(() => versions.clear())
   const ingress = createIngress({
     suffixes: [settings['edge.suffix']],
     // Load balancers and health checks may use the address where the edge listens.
@@ -109,17 +117,19 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     pull: openOrigins(context, sources.origins, services.application),
     functions: services.functions,
     findTunnelled: services.tunnels?.find,
-    content: contentFor(context, content),
-    routes: {
+    content: served,
+    versions,
+    routes: sources.health.guard({
       ...routes,
       ...sources.routes,
       ...sources.payments.routes,
       ...services.routes,
       ...createPortCheck(),
       ...registryRoutes,
-    },
+    }),
     gateway: {
       dags: dagsOver(content.blocks.local),
+      denied: (cid, path) => (content.denied.has(cid, path) ? 'legal' : undefined),
       sign: sources.sign,
       ...(subdomains && { isServed: subdomains.isServed }),
     },
@@ -140,6 +150,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   }
   const { serve, changed } = httpThreads(settings, common)
   network.onChange(changed)
+  content.onDenyListChange(changed)
   sources.onDomainsChange(changed)
   sources.payments.onChange(changed)
   await listen(context, sources, serve)
@@ -168,12 +179,14 @@ async function listen(
 }
 
 /** The root of each name, cached until the registry changes or the second ends, because names expire with time. */
-function sitesOf(network: Network, { labelOf: bound, payments }: HttpSources): Sites {
-  const known = new Map<string, { root: string; sequence: number }>()
+function sitesOf(network: Network, { labelOf: bound, payments, content }: HttpSources): Sites {
+  const known = new Map<string, ServedVersion>()
   let second = 0
   network.onChange(() => known.clear())
+  content.onDenyListChange(() => known.clear())
   return {
     ...(bound && { labelOfDomain: bound }),
+    pending: label => content.versions.pending(label),
     find(label) {
       const now = Math.floor(realClock.now() / 1000)
       if (now !== second) known.clear()
@@ -182,10 +195,10 @@ function sitesOf(network: Network, { labelOf: bound, payments }: HttpSources): S
       if (before !== undefined) return before
       const name = network.name(label)
       if (name === undefined) return 'unknown'
-      const root = network.rootOf(name)
-      if (root === undefined) return 'empty'
+      if (content.denied.sites().has(label)) return 'denied'
+      const site = content.versions.find(label)
+      if (site === undefined) return 'empty'
       if (payments.isRefused(name.owner)) return 'unpaid'
-      const site = { root, sequence: name.sequence }
       known.set(detachedString(label), site)
       return site
     },

@@ -16,8 +16,10 @@ import type { Network } from '../live-network.ts'
 interface ReceiptOptions {
   readonly chainId: number
   readonly suffix: string
-  /** The version that a name points to; undefined without one. */
-  readonly versionOf: (label: string) => { readonly root: string; readonly sequence: number } | undefined
+  /** Returns the version that this edge serves, or undefined if it serves none. */
+  readonly versionOf: (
+    label: string,
+  ) => Promise<{ readonly root: string; readonly sequence: number } | undefined>
   /** The newest block that was read; undefined before the first. */
   readonly head: () => Receipt['block'] | undefined
   readonly storesAll: (root: string) => boolean
@@ -30,8 +32,8 @@ interface ReceiptOptions {
 function createReceiptRoute(options: ReceiptOptions): Routes {
   const { chainId, suffix, versionOf, head, storesAll, publicKey, sign, now } = options
   const peerKey = `0x${toHex(publicKey)}`
-  const receiptFor = (label: string): Receipt => {
-    const [version, block] = [versionOf(label), head()]
+  const receiptFor = async (label: string): Promise<Receipt> => {
+    const [version, block] = [await versionOf(label), head()]
     if (version === undefined || block === undefined)
       throw new Fault('name/invalid', `this edge serves no site named ${label}`)
     const { root, sequence } = version
@@ -53,16 +55,15 @@ function createReceiptRoute(options: ReceiptOptions): Routes {
 export function receiptRoute(
   { settings }: EdgeContext,
   chainId: number,
-  { follower, overlay, name, rootOf }: Network,
-  { pinnedSites }: Pick<ContentPart, 'pinnedSites'>,
+  { follower, overlay }: Network,
+  { pinnedSites, versions, denied }: Pick<ContentPart, 'pinnedSites' | 'versions' | 'denied'>,
 ): Routes {
   return createReceiptRoute({
     chainId,
     suffix: settings['edge.suffix'],
-    versionOf(label) {
-      const entry = name(label)
-      const root = entry && rootOf(entry)
-      return root === undefined ? undefined : { root, sequence: entry!.sequence }
+    async versionOf(label) {
+      await versions.pending(label)
+      return denied.sites().has(label) ? undefined : versions.find(label)
     },
     head: follower.registry.head,
     storesAll: root => pinnedSites.isComplete(parseCid(root)),

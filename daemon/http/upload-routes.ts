@@ -9,6 +9,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { readCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Upload } from '../../content/replication/replicate-upload.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
@@ -27,6 +28,8 @@ export interface UploadsOptions extends GrantCheckOptions {
   readonly invite: (upload: Upload, authorization: string) => void
   /** Serves a root under its CID before a name refers to it; undefined if this edge does not. */
   readonly preview: ((name: string, root: string) => { readonly expiresAt: number }) | undefined
+  /** Whether the operator refuses this name or root. */
+  readonly isDenied?: (name: string, root: string) => boolean
   readonly siteBytesMax: number
   /** How long content is stored that no name refers to yet. */
   readonly uploadTtlMs: number
@@ -39,7 +42,20 @@ const fetchesMax = 2
 /** Blocks of an upload that are written at a time: each pause for the disk costs a change of threads. */
 const writtenBytesMax = 4 * 1024 * 1024
 
-export function createUploadRoutes(options: UploadsOptions, granted: GrantCheck): Routes {
+function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): GrantCheck {
+  return {
+    ...granted,
+    async check(request) {
+      const caller = await granted.check(request)
+      if (isDenied?.(caller.grant.name, caller.grant.root))
+        throw deniedFault(`this version of ${caller.grant.name}`)
+      return caller
+    },
+  }
+}
+
+export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): Routes {
+  const granted = withoutDenied(check, options)
   const { store, replication, steadyNow } = options
   const quota = createUploadQuota(options)
   const fetch = createFetch(options, quota)

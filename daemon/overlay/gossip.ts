@@ -32,6 +32,8 @@ export interface Gossip {
   rttMs(peer: PeerId): number | undefined
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void
+  /** Makes all members read the condition of this edge again. */
+  refresh(): void
   /** Announces that this peer leaves, so that others stop naming it. */
   leave(): void
   /** Joins through these edges as well as those of `overlay.bootstrap`. */
@@ -101,6 +103,7 @@ export async function openGossip(
     coordinates,
     rttMs,
     blame: peer => driver.run(membership.reportUnreachable(peer, realClock.now())),
+    refresh: () => driver.run(membership.refresh(realClock.now())),
     join(addresses) {
       if (membership.live().length === 0)
         driver.run(membership.join([...bootstrap, ...addresses], realClock.now()))

@@ -37,6 +37,8 @@ export interface Overlay {
   coordinateOf(peer: PeerId): Coordinate | undefined
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void
+  /** Makes all members read the condition of this edge again. */
+  refresh(): void
   /**
    * Announces that this peer leaves. No edge names it any more, itself included; its records and connections
    * stay.
@@ -106,6 +108,7 @@ export async function openOverlay(
     rttMs,
     coordinateOf: peer => coordinates.of(peer, realClock.now()),
     blame,
+    refresh: gossip.refresh,
     leave,
     join: joinThrough,
     records: grid.records,

@@ -1,4 +1,5 @@
-// The serving edges that the owner of a site admits (resolver/selection/edge-policy.ts).
+// The serving edges that the owner of a site admits (resolver/selection/edge-policy.ts), without those that have
+// withdrawn from the site (overlay/health/withdrawals.ts).
 
 import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
@@ -15,7 +16,7 @@ const sitesMax = 200
 
 const noPrices: ReturnType<EdgePrices> = new Map()
 
-/** By the label of a site; undefined if its owner admits all edges. */
+/** Returns the edges of a site by its label, or undefined if all edges serve it. */
 export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 
 /** Prices of edges in INXT wei, by their key; the same map until they change. */
@@ -35,7 +36,10 @@ export function openAdmission(
     const name = network.name(label)
     const root = name && network.rootOf(name)
     const policy = root === undefined ? undefined : policyOf(label, root)
-    return policy && admittedBy(policy)
+    const admitted = policy && admittedBy(policy)
+    if (!network.withdrawals.concerns(label)) return admitted
+    const isCutOff = 2 * network.members().length <= network.follower.registry.edges().length
+    return network.withdrawals.serving(label, admitted ?? network.liveEdges(), isCutOff)
   }
   return { admittedTo, countryOf: peer => countries().get(peer) }
 }

@@ -49,7 +49,7 @@ export interface GatewayOptions {
    */
   readonly isServed?: (root: string) => boolean
   /** Content that the operator refuses to serve: 'gone' is answered with 410, 'legal' with 451. */
-  readonly denied?: (cid: string) => 'gone' | 'legal' | undefined
+  readonly denied?: (cid: string, path?: string) => 'gone' | 'legal' | undefined
   /**
    * Signs a block for an edge that requests it with `Inxt-Sign`; the result is sent as `Inxt-Statement`. Undefined if
    * this edge signs nothing now.

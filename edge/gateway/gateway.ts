@@ -74,8 +74,8 @@ async function answer(
     const why = cids.map(cid => denied?.(cid)).find(found => found !== undefined)
     return why && refusal.denied(why)
   }
-  const deniedRoot = isForbidden([root])
-  if (deniedRoot !== undefined) return deniedRoot
+  const why = denied?.(root, path)
+  if (why !== undefined) return refusal.denied(why)
   if (dags === undefined && (format.form === 'car' || path !== '')) return refusal.blocksOnly()
   try {
     const isBlock = format.form === 'raw' && path === ''

@@ -1,28 +1,43 @@
 // Finds the site of a host name, or answers with a page that explains why there is none.
 //
 // The look-up is synchronous, in a snapshot of the registry: scanners ask for many unknown names, which must not cause
-// network traffic.
+// network traffic. It waits only just after a publication, until the edge knows whether it can fetch the new version.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { Fault } from '../../base/fault.ts'
 import type { Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, required } from '../request-context.ts'
 import type { IngressResponse } from '../semantics/message.ts'
 import { resolveHost } from '../sites/host-names.ts'
+import { faultPage } from './handle-faults.ts'
 
 export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep {
   const bound = (host: string) => sites.labelOfDomain?.(host)
-  return (context, next) => {
+  const step: IngressStep = (context, next) => {
     const { host } = required(context, 'authority')
     const target = resolveHost(host, suffixes, bound)
     if (target.kind === 'foreign') return misdirected(host)
     if (target.kind === 'unknown') return notRegistered(host)
     const { label } = target
+    const pending = sites.pending?.(label)
+    if (pending !== undefined) return pending.then(() => step(context, next))
     const found = sites.find(label)
     if (found === 'unknown') return notRegistered(host, label)
     if (found === 'empty') return notPublished(host, label)
     if (found === 'unpaid') return notPaid(host)
-    return next({ ...context, site: { label, ...found } })
+    if (found === 'denied')
+      return faultPage(new Fault('content/denied', `${host} is on the deny list of this edge`))
+    const { root, sequence, unreachable } = found
+    const answer = next({ ...context, site: { label, root, sequence } })
+    return unreachable === undefined ? answer : andThen(answer, response => markStale(response, unreachable))
   }
+  return step
+}
+
+/** The representation is left out, because HTTP threads would repeat it without the mark. */
+function markStale({ representation: _, ...response }: IngressResponse, root: string): IngressResponse {
+  return { ...response, fields: [...response.fields, ['X-Inxt-Stale', root]] }
 }
 
 function misdirected(host: string): IngressResponse {

@@ -49,6 +49,8 @@ const timeoutCodes: readonly FaultCode[] = ['net/unreachable', 'chain/unreachabl
 
 export function faultPage(fault: Fault): IngressResponse {
   const [what, meaning, hint] = fault.lines()
+  if (fault.code === 'content/denied')
+    return errorPage({ status: 451, title: 'This edge refuses the content', what, meaning, hint })
   const late = timeoutCodes.includes(fault.code)
   const title = late ? 'The content did not arrive in time' : 'The content is not available at the moment'
   const retry: Field[] =

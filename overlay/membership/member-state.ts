@@ -84,6 +84,12 @@ export class MemberState {
     this.#self = signMember({ ...this.#self, status: 'left' }, this.#options.sign)
   }
 
+  /** Raises the incarnation of this peer, which other members see as `refreshed`. */
+  refresh(): void {
+    this.#self = signMember({ ...this.#self, incarnation: this.#self.incarnation + 1 }, this.#options.sign)
+    this.#updates.add(this.#self)
+  }
+
   /**
    * `source` is the sender of the frame. It is undefined for updates from anti-entropy, which also carry old
    * updates.

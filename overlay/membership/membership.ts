@@ -22,7 +22,7 @@ import { FailureDetector } from './failure-detector.ts'
 import { emit, FrameBuilder, type MembershipEffect } from './frame-builder.ts'
 import { frameBytes, frameBytesMax, type Message } from './frame-format.ts'
 import { Awareness } from './local-health.ts'
-import type { Member } from './member.ts'
+import { incarnationMax, type Member } from './member.ts'
 import { MemberState } from './member-state.ts'
 import type { MembershipEvent, Refusal } from './membership-event.ts'
 import type { MembershipOptions, MembershipTuning } from './membership-options.ts'
@@ -118,6 +118,14 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     if (this.#hasLeft()) return []
     this.#state.leave()
     return this.#announceSelf(2)
+  }
+
+  /** Raises the incarnation, which tells all members that something about this peer has changed. */
+  refresh(now: number): MembershipEffect[] {
+    if (this.#hasLeft() || this.self().incarnation >= incarnationMax) return []
+    this.#frames.tick(now)
+    this.#state.refresh()
+    return this.#announceSelf(1)
   }
 
   /**

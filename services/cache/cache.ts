@@ -39,6 +39,8 @@ export async function openCache(host: Host, protect: (store: ValueStore) => Valu
     self: peers.self,
     now: host.date,
     edgesOf,
+    stores: (edge, space) => peers.storesValuesOf(edge, labelOfSpace(space)),
+    isClockRight: host.isClockRight,
     rttMs: peers.rttMs,
     onReplaced: () => copies.changed(),
     ask: exchange.ask,

@@ -73,6 +73,19 @@ test('every edge reads what any edge wrote, the newest version wins, and a delet
   for (const reader of names) assert.equal(await textAt(reader, 'key'), undefined)
 })
 
+test('a home that missed a write gets it later', async () => {
+  const { live, edges, textAt } = await network(3)
+  const writer = edges.get('edge-0')!
+  await writer.put('site', 'other', utf8('x'), plain)
+  await writer.copyToNewHomes()
+  live.delete('edge-1')
+  await writer.put('site', 'key', utf8('missed'), plain)
+  live.add('edge-1')
+  await writer.copyToNewHomes()
+  live.clear()
+  assert.equal(await textAt('edge-1', 'key'), 'missed')
+})
+
 test('homes that die cost no value; those that replace them receive all', async () => {
   const { clock, names, live, known, edges, stores, textAt, asked } = await network(6)
   await edges.get('edge-0')!.put('site', 'key', utf8('kept'), plain)

@@ -19,9 +19,13 @@ export interface ReplicatedValuesOptions {
   readonly self: string
   /** The edges that serve a site; may change at any time. */
   readonly edgesOf: (site: string) => readonly string[]
+  /** False for an edge that has withdrawn from storing the values of a site. It still uses them through the homes. */
+  readonly stores?: (edge: string, site: string) => boolean
+  /** With a wrong clock, this edge would write versions that are out of order, so it refuses every request. */
+  readonly isClockRight?: () => boolean
   /** Round trip to an edge in ms; undefined if unknown. */
   readonly rttMs?: (edge: string) => number | undefined
-  /** Called when this edge had to store a value in place of its homes: `copyToNewHomes` gives it to them. */
+  /** Called when a home has missed a value of this edge: `copyToNewHomes` gives it to that home. */
   readonly onReplaced?: () => void
   /** Where `incompleteSites` are kept while the process does not run. */
   readonly formerHomes?: Pick<FormerHomesOptions, 'restored' | 'onChange'>
@@ -61,7 +65,7 @@ export class ReplicatedValues {
   readonly #changes = new CombinedWrites()
   readonly #silentUntil = new Map<string, number>()
   /** The homes that have all values of a site from this edge. */
-  readonly #copiedTo = new Map<string, ReadonlySet<string>>()
+  readonly #copiedTo = new Map<string, Set<string>>()
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
     max: sitesMax,
   })
@@ -82,6 +86,7 @@ export class ReplicatedValues {
 
   /** The value if it is in the memory of this edge. */
   peek(site: string, key: string): StoredValue | undefined {
+    if (this.#options.isClockRight?.() === false) return undefined
     if (this.placeOf(site) < 0) return this.#copies.get(valueId(site, key))
     return this.#store.peek(site, key)
   }
@@ -113,6 +118,7 @@ export class ReplicatedValues {
 
   /** Also a deleted value. */
   async #read(site: string, key: string): Promise<StoredValue | undefined> {
+    this.#requireClock()
     let isAnswered = false
     let fault: unknown
     for (const home of this.#homesOf(site)) {
@@ -181,6 +187,7 @@ export class ReplicatedValues {
 
   /** Keys without deleted ones. Fault net/unreachable. */
   async list(site: string, range: { prefix: string; after: string; countMax: number }): Promise<KeyPage> {
+    this.#requireClock()
     const answers = await this.#askAll(site, { kind: 'list', site, range })
     const newest = new Map<string, ListedKey>()
     /** Behind it, an edge may have keys that it did not list. */
@@ -225,13 +232,15 @@ export class ReplicatedValues {
       const homes = this.#homesOf(site)
       // Its edges are not known yet.
       if (homes.length === 0) isComplete = false
-      const known = this.#copiedTo.get(site) ?? new Set()
-      const copied = new Set(homes.filter(home => known.has(home)))
-      for (const home of homes.filter(home => home !== self && !known.has(home))) {
-        if (await this.#copyTo(home, site)) copied.add(home)
-        else isComplete = false
-      }
+      const copied = this.#copiedTo.get(site) ?? new Set()
       this.#copiedTo.set(site, copied)
+      for (const home of homes.filter(home => home !== self && !copied.has(home))) {
+        // The mark comes first, so that a write that fails during the copy can remove it.
+        copied.add(home)
+        if (await this.#copyTo(home, site)) continue
+        copied.delete(home)
+        isComplete = false
+      }
     }
     return isComplete
   }
@@ -331,7 +340,10 @@ export class ReplicatedValues {
       this.#silentUntil.delete(home)
       return answer
     } catch (error) {
-      if (isFault(error, 'net/unreachable')) this.#silentUntil.set(home, now() + silentMs)
+      if (!isFault(error, 'net/unreachable')) throw error
+      this.#silentUntil.set(home, now() + silentMs)
+      if (question.kind === 'put' && this.#copiedTo.get(question.site)?.delete(home))
+        this.#options.onReplaced?.()
       throw error
     }
   }
@@ -349,7 +361,18 @@ export class ReplicatedValues {
   }
 
   #isSilent(home: string): boolean {
-    return (this.#silentUntil.get(home) ?? 0) > this.#options.now()
+    return this.#isAhead(this.#silentUntil.get(home) ?? 0, silentMs)
+  }
+
+  /** Whether a deadline that was set `spanMs` ahead is still to come. It is over if the clock was set back since. */
+  #isAhead(untilAt: number, spanMs: number): boolean {
+    const leftMs = untilAt - this.#options.now()
+    return leftMs > 0 && leftMs <= spanMs
+  }
+
+  #requireClock(): void {
+    if (this.#options.isClockRight?.() === false)
+      throw new Fault('net/unreachable', 'the clock of this edge is wrong; use another edge')
   }
 
   #isOver({ expiresAt }: StoredValue): boolean {
@@ -358,16 +381,22 @@ export class ReplicatedValues {
 
   /** In the order that all edges agree on. Computed once a second, because it takes a hash for each edge. */
   #rankedHomesOf(site: string): readonly string[] {
-    const { edgesOf, now } = this.#options
+    const { edgesOf, stores, now } = this.#options
     const known = this.#homes.get(site)
-    if (known !== undefined && known.untilAt > now()) return known.homes
-    const homes = rendezvous(site, edgesOf(site), homesMax)
+    if (known !== undefined && this.#isAhead(known.untilAt, homesMs)) return known.homes
+    const edges = edgesOf(site)
+    const storing = edges.filter(edge => stores?.(edge, site) ?? true)
+    const homes = rendezvous(site, storing.length > 0 ? storing : edges, homesMax)
+    // An edge that is no home misses the writes from now on.
+    const copied = this.#copiedTo.get(site)
+    for (const edge of copied ?? []) if (!homes.includes(edge)) copied!.delete(edge)
     this.#homes.set(site, { homes, untilAt: now() + homesMs })
     return homes
   }
 
   /** Microseconds, so that two writes of one edge never have the same version. */
   #nextVersion(): number {
+    this.#requireClock()
     this.#lastVersion = Math.max(this.#lastVersion + 1, Math.floor(1000 * this.#options.now()))
     return this.#lastVersion
   }

@@ -4,8 +4,12 @@
 //
 // `npm run chaos -- --neighbours [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs]`: other
 // clients misuse the edges instead (neighbours/run.ts).
+//
+// `npm run chaos -- --table [--only PATTERN]`: three edges with the `internet` preset meet the faults of an operator,
+// one after the other (table/events.ts).
 
 import { parseArgs } from 'node:util'
+import { enterPrivateNetwork } from '../private-network.ts'
 import { reportText } from './report.ts'
 import { openRun, runFaults } from './run.ts'
 
@@ -17,12 +21,18 @@ const { values } = parseArgs({
     readers: { type: 'string', default: '10' },
     size: { type: 'string', default: '1' },
     neighbours: { type: 'boolean', default: false },
+    table: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
     rate: { type: 'string', default: '1' },
     quiet: { type: 'string', default: '0.2' },
     costs: { type: 'boolean', default: false },
   },
 })
+if (values.table) {
+  enterPrivateNetwork()
+  const { runTable } = await import('./table/run.ts')
+  process.exit((await runTable(new RegExp(values.only))) ? 0 : 1)
+}
 if (values.neighbours) {
   const { runInNamespace } = await import('./neighbours/namespace.ts')
   process.exit(

@@ -185,7 +185,7 @@ export function viewOf(edge: Pick<TestedEdge, 'address' | 'httpPort'>): Promise<
 /**
  * A file system in memory for one edge; false if the machine does not allow it, and the folder is a normal one.
  */
-function openDisk(folder: string, bytes: number, stack: AsyncDisposableStack): boolean {
+export function openDisk(folder: string, bytes: number, stack: AsyncDisposableStack): boolean {
   mkdirSync(folder, { recursive: true })
   const { status } = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])
   if (status !== 0) return false

@@ -7,7 +7,7 @@
 import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { type EdgeStatus, edgeApi, type PortsResponse } from '../../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, type PortsResponse, type ProblemKind } from '../../../base/api/edge.ts'
 import { readResponse } from '../../../base/api/response.ts'
 import type { QueryOf } from '../../../base/api/route.ts'
 import { targetOf } from '../../../base/api/route.ts'
@@ -15,11 +15,14 @@ import { isFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
+import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
+import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import { createReader } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import {
@@ -91,23 +94,17 @@ function checkAddress({ settings }: CheckContext): CheckResult {
   )
 }
 
-/** Ethereum's blocks are 12 s apart, and signatures of edges may be a few minutes off. */
-const clockMsMax = 60_000
+/** Without other edges, only a clock that is behind shows: the newest block of an idle chain may be old. */
+const behindChainMsMax = 60_000
 
 async function checkClock({ chain, others }: CheckContext): Promise<CheckResult> {
   const name = 'clock'
-  const aheadOfUs = (await chain.reader.now()) * 1000 - Date.now()
-  if (aheadOfUs > clockMsMax)
-    return failed(
-      name,
-      `the clock is ${Math.round(aheadOfUs / 1000)} s behind the chain`,
-      'Start a time service.',
-    )
-  const started = await Promise.any(others.slice(0, 3).map(edge => callEdge(edge, edgeApi.status))).catch(
-    () => undefined,
-  )
-  const isBehind = started !== undefined && started.startedAt > Date.now() + clockMsMax
-  if (isBehind) return failed(name, 'the clock is behind that of other edges', 'Start a time service.')
+  const hint = 'Start a time service.'
+  const errorMs = await compareClocks(others, chain.rpc)
+  if (errorMs) return failed(name, clockErrorText(errorMs), hint)
+  const behindMs = (await chain.reader.now()) * 1000 - Date.now()
+  if (behindMs > behindChainMsMax)
+    return failed(name, `the clock is ${Math.round(behindMs / 1000)} s behind the chain`, hint)
   return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))
 }
 
@@ -262,26 +259,39 @@ async function checkPorts({ settings, others }: CheckContext): Promise<CheckResu
 const dataHint =
   'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
 
+/** Returns nothing if one of the edge's problems explains why DNS does not name it. */
+function checkNamed({
+  closedPorts = [],
+  isExcluded,
+  serving,
+  address,
+  problems = [],
+}: EdgeStatus): CheckResult[] {
+  const name = 'reachability'
+  if (closedPorts.length > 0)
+    return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
+  if (isExcluded)
+    return [
+      failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint),
+    ]
+  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
+  if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
+  return [failed(name, 'DNS does not name this edge', 'It must be registered: see funds, and its log.')]
+}
+
 /** The status of a running edge, as the edge reports it. */
 function checkRunning(status: EdgeStatus): CheckResult[] {
-  const closed = status.closedPorts ?? []
+  const { problems = [] } = status
   const { healthy, height } = status.chain
   return [
     ok('edge', `runs, version ${status.version}`),
     healthy
       ? ok('chain', `block ${height}`)
       : warning('chain', `not followed since block ${height}`, 'The edge serves the names that it knows.'),
-    closed.length > 0
-      ? failed('reachability', `other edges cannot reach ${closed.join(', ')}`, openHint)
-      : status.isExcluded
-        ? failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint)
-        : status.serving.includes(status.address)
-          ? ok('reachability', 'DNS names this edge')
-          : failed(
-              'reachability',
-              'DNS does not name this edge',
-              'It must be registered: see funds, and its log.',
-            ),
+    ...problems.map(({ kind, what, hint }) =>
+      (kind === 'stale' ? warning : failed)(kind, printableText(what), printableText(hint)),
+    ),
+    ...checkNamed(status),
   ]
 }
 
@@ -319,11 +329,12 @@ export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
       throw error
     }
   }
+  const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
   return [
     checkAddress(context),
     ...(status === undefined ? await checkPorts(context) : checkRunning(status)),
-    await attempt('clock', () => checkClock(context)),
-    await attempt('disk', () => checkDisk(context)),
+    ...(isReported('clock') ? [] : [await attempt('clock', () => checkClock(context))]),
+    ...(isReported('disk') ? [] : [await attempt('disk', () => checkDisk(context))]),
     await attempt('endpoint', () => checkEndpoint(context)),
     await attempt('funds', () => checkFunds(context)),
     await checkFunctions(context),

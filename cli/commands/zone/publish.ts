@@ -22,6 +22,7 @@ import {
   type ZonePublication,
 } from '../../../client/publish/publish-zone.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
+import { copiesNeeded } from '../../../client/publish/store-copies.ts'
 import { registeredEdges } from '../../../client/publish/zone-edges.ts'
 import { liveEdges } from '../../../client/status.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -56,6 +57,7 @@ export interface PublishOptions extends Omit<SignOptions, 'zone'>, NetworkOption
   /** Publishes FILE unchanged: it was signed elsewhere, or is unsigned. */
   readonly asIs: boolean
   readonly timeout: number
+  readonly copies?: number
 }
 
 interface PublishSession {
@@ -146,7 +148,8 @@ async function publish(
   const { name, chain, live, terminal } = session
   const account = await openOwner(chain, name)
   const report = isToSign ? await sign(file, session, options) : undefined
-  const at = { chain, account, live, deadlineMs: options.timeout * 1000 }
+  const copies = copiesNeeded(session.network.edges.length, options.copies)
+  const at = { chain, account, live, copies, deadlineMs: options.timeout * 1000 }
   printPublication(await publishZone(filesOf(file, options), name, at, terminal), report, options.json)
 }
 

@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { isUrl, openListDownloads } from '../../../base/io/download-lists.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -14,7 +15,6 @@ import { type ListCounts, readBlockList, readHosts } from '../../../resolver/rec
 import { foldCase, type Name, rootName } from '../../../resolver/wire/name.ts'
 import { readMaster } from '../../../resolver/zone/parse-zone-file.ts'
 import { type Rrset, setsByOwner } from '../../../resolver/zone/rrset.ts'
-import { isUrl, openListDownloads } from './download-block-lists.ts'
 
 /** TTL of the user's own records that state none. */
 const ownTtlS = 60

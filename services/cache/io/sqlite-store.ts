@@ -3,9 +3,11 @@
 // What `put` and `swap` have confirmed survives the end of the process. A power cut may lose the last seconds, which
 // other edges still have.
 
+import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
-import { type DatabaseOptions, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
+import { type DatabaseOptions, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
+import { isDiskFull } from '../../../content/io/disk-space.ts'
 import {
   type KeyRange,
   type ListedKey,
@@ -96,7 +98,13 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
   const failedWrite = (cause: unknown): never => {
     space.forget()
     if (!isEnvironmental(cause)) throw cause
-    throw new Fault('store/full', `the value cannot be written: ${(cause as Error).message}`, { cause })
+    // A limit of the operator refuses the write. A broken or full disk only takes this edge out of it.
+    const isLimit = isFull(cause) && !isDiskFull(dirname(options.path))
+    throw new Fault(
+      isLimit ? 'store/full' : 'net/unreachable',
+      `the value cannot be written: ${(cause as Error).message}`,
+      { cause },
+    )
   }
   const file: SqliteStore = {
     get(site, key) {

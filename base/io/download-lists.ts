@@ -1,22 +1,21 @@
-// Lists that others publish on the web. A copy on this machine is read like any other file, and renewed each day.
+// Lists that others publish on the web. A copy on this machine is read like any other file, and renewed regularly.
 //
-// The resolver does not wait for a download: it may be the one that looks up the host.
+// Nothing waits for a download: a resolver may be the one that looks up the host.
 
 import { hash } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault, isFault } from '../../../base/fault.ts'
-import { writeWhole } from '../../../base/io/file.ts'
-import { createHttpClient, type HttpClient } from '../../../base/io/http-client.ts'
-import { startInterval } from '../../../base/io/interval.ts'
-import type { Log } from '../../../base/io/log.ts'
+import { Fault, isFault } from '../fault.ts'
+import { writeWhole } from './file.ts'
+import { createHttpClient, type HttpClient } from './http-client.ts'
+import { startInterval } from './interval.ts'
+import type { Log } from './log.ts'
 
 export interface ListDownloads extends Disposable {
-  /** The file that contains the list; `place` itself if it is a file. */
-  fileOf(place: string): string
+  /** The file that contains the list; `source` itself if it is a file. */
+  fileOf(source: string): string
 }
 
-const renewedEveryMs = 86_400_000
 /** Also after a failure, such as a start without a network. */
 const checkedEveryMs = 60_000
 const firstMs = 500
@@ -24,19 +23,20 @@ const bytesMax = 64 * 1024 * 1024
 const limits = { bytesMax, connectMs: 10_000, idleMs: 20_000, totalMs: 120_000 }
 const redirectsMax = 5
 
-export function isUrl(place: string): boolean {
-  return /^https?:\/\//i.test(place)
+export function isUrl(source: string): boolean {
+  return /^https?:\/\//i.test(source)
 }
 
 /** Faults: state/unwritten, store/full. */
 export async function openListDownloads(
-  places: readonly string[],
+  sources: readonly string[],
   folder: string,
   log: Log,
+  renewedEveryMs = 86_400_000,
 ): Promise<ListDownloads> {
-  const urls = places.filter(isUrl)
-  const fileOf = (place: string): string =>
-    isUrl(place) ? join(folder, `${hash('sha256', place).slice(0, 32)}.txt`) : place
+  const urls = sources.filter(isUrl)
+  const fileOf = (source: string): string =>
+    isUrl(source) ? join(folder, `${hash('sha256', source).slice(0, 32)}.txt`) : source
   for (const url of urls) if ((await stateOf(fileOf(url))) === undefined) await writeWhole(fileOf(url), '')
   const client = createHttpClient({ connectionsMax: 2 })
   const failed = new Set<string>()
@@ -78,15 +78,15 @@ function stateOf(file: string) {
 
 /** Fault net/unreachable. */
 async function download(client: HttpClient, url: string): Promise<Uint8Array> {
-  let place = url
+  let current = url
   for (let left = redirectsMax; left > 0; left--) {
-    const response = await client.request(place, limits).catch(cause => {
+    const response = await client.request(current, limits).catch(cause => {
       throw new Fault('net/unreachable', `${url}: ${cause.message}`, { cause })
     })
     const next = response.status >= 300 && response.status < 400 ? response.headers.location : undefined
-    const target = next === undefined ? undefined : URL.parse(next, place)
-    if (target?.protocol === 'https:' || (target?.protocol === 'http:' && place.startsWith('http:'))) {
-      place = target.href
+    const target = next === undefined ? undefined : URL.parse(next, current)
+    if (target?.protocol === 'https:' || (target?.protocol === 'http:' && current.startsWith('http:'))) {
+      current = target.href
       continue
     }
     if (response.status !== 200)

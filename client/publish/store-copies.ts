@@ -1,0 +1,141 @@
+// Makes sure that enough edges store a version before a name points to it.
+//
+// One edge gets the version and asks others to copy it. If that edge refuses, fails, or finds no other edge that makes
+// a copy, the next edge gets the version from the publisher. So one sick edge stops no publication, and each edge
+// without a copy has given its reason.
+
+import { edgeApi } from '../../base/api/edge.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { EdgeMonitor } from '../io/edge-monitor.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import type { Steps } from '../progress.ts'
+
+export interface CopiesRequest {
+  readonly root: string
+  /** The number of edges that must store the version. */
+  readonly copies: number
+  /** The wait for copies ends after this time without progress. */
+  readonly deadlineMs: number
+}
+
+export interface StoredSite {
+  readonly uploadedTo: string
+  readonly uploadedBlocks: number
+  /** The addresses of the edges that store all of it. */
+  readonly holders: readonly string[]
+}
+
+/** Registered edges count, also those that do not answer: a partition must not lower the number. */
+export function copiesNeeded(registeredEdges: number, wanted?: number): number {
+  if (wanted === undefined) return Math.max(1, Math.min(2, registeredEdges))
+  if (Number.isInteger(wanted) && wanted >= 1 && wanted <= registeredEdges) return wanted
+  throw new Fault(
+    'input/invalid',
+    `--copies must be from 1 to ${registeredEdges}, the number of edges, not ${wanted}`,
+  )
+}
+
+const failuresMax = 8
+/** The next edge gets the version if no copy exists after this time plus that of the upload. */
+const patienceMs = 10_000
+/** Edges that have just started may not know each other yet. */
+const aloneMs = 3000
+
+/**
+ * `send` makes one edge store the version, and returns the number of uploaded blocks. Faults: publish/too-few-copies,
+ * and that of an edge if none accepts the version.
+ */
+export async function storeCopies(
+  request: CopiesRequest,
+  monitor: EdgeMonitor,
+  steps: Steps,
+  send: (edge: NetworkEdge) => Promise<number>,
+): Promise<StoredSite> {
+  const copies = new Copies(request, monitor, steps)
+  let first: Omit<StoredSite, 'holders'> | undefined
+  let source: NetworkEdge | undefined
+  for (const edge of monitor.live()) {
+    if (copies.failures.size === failuresMax) break
+    if (monitor.hasFailed(edge.address) || copies.holders().includes(edge.address)) continue
+    const startedAt = performance.now()
+    try {
+      const uploadedBlocks = await send(edge)
+      if (first === undefined || monitor.hasFailed(first.uploadedTo))
+        first = { uploadedTo: edge.address, uploadedBlocks }
+    } catch (error) {
+      if (!isFault(error)) throw error
+      copies.failures.set(edge.address, error)
+      continue
+    }
+    source = edge
+    const untilAt = 2 * performance.now() - startedAt + patienceMs
+    if (await copies.wait(edge, untilAt)) return { ...first, holders: copies.holders() }
+  }
+  const failures = [...copies.failures.values()]
+  if (first === undefined || source === undefined)
+    throw failures.find(({ code }) => code !== 'net/unreachable') ?? failures[0] ?? noEdge()
+  // Edges that only other edges can reach may still be copying.
+  if (await copies.wait(source, Number.POSITIVE_INFINITY)) return { ...first, holders: copies.holders() }
+  const reasons =
+    failures.length > 0 ? failures.map(({ message }) => message) : ['the other edges cannot be reached']
+  const what = `only ${copies.holders().length} of ${request.copies} edges store ${request.root}`
+  throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'))
+}
+
+const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')
+
+class Copies {
+  /** The edges that did not accept the version, by their address. */
+  readonly failures = new Map<string, Fault>()
+  readonly #request: CopiesRequest
+  readonly #monitor: EdgeMonitor
+  readonly #steps: Steps
+  readonly #holders = new Set<string>()
+
+  constructor(request: CopiesRequest, monitor: EdgeMonitor, steps: Steps) {
+    this.#request = request
+    this.#monitor = monitor
+    this.#steps = steps
+  }
+
+  holders(): string[] {
+    return [...this.#holders].filter(address => !this.#monitor.hasFailed(address)).sort()
+  }
+
+  /** Waits while other edges may copy the version from `source`, which stores it. Returns whether enough have. */
+  wait(source: NetworkEdge, untilAt: number): Promise<boolean> {
+    const { copies, root, deadlineMs } = this.#request
+    const signal = this.#monitor.signalOf(source)
+    this.#holders.add(source.address)
+    const title = copies === 1 ? 'the edge stores all of it' : `at least ${copies} edges store all of it`
+    const waited = this.#steps.bar(title, copies, async advance => {
+      const startedAt = performance.now()
+      let [progressAt, bytes, shown] = [startedAt, this.#monitor.storedBytes(), 0]
+      for (let pauseMs = 20; ; pauseMs = Math.min(1.2 * pauseMs, 500)) {
+        const call = { params: { cid: root }, timeoutMs: 3000, signal }
+        const found = await callEdge(source, edgeApi.holders, call).catch(withoutFault)
+        for (const { address } of found?.holders ?? []) this.#holders.add(address)
+        const count = Math.min(copies, this.holders().length)
+        if (count > shown) advance(count - shown)
+        shown = Math.max(shown, count)
+        if (count === copies) return true
+        const now = performance.now()
+        if (this.#monitor.storedBytes() !== bytes) [progressAt, bytes] = [now, this.#monitor.storedBytes()]
+        const isOver = signal.aborted || now > Math.min(untilAt, progressAt + deadlineMs)
+        // The Fault marks the step as failed.
+        if (isOver || (now > startedAt + aloneMs && (await this.#isAlone(source))))
+          throw new Fault('publish/too-few-copies', title)
+        await delay(pauseMs)
+      }
+    })
+    return waited.catch(error => withoutFault(error) ?? false)
+  }
+
+  /** Whether `source` knows no further edge that could make a copy. */
+  async #isAlone(source: NetworkEdge): Promise<boolean> {
+    const status = await callEdge(source, edgeApi.status, { timeoutMs: 3000 }).catch(withoutFault)
+    return status?.serving.every(address => this.#holders.has(address) || this.failures.has(address)) ?? false
+  }
+}

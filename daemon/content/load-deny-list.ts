@@ -1,0 +1,77 @@
+// Reads the operator's deny lists from files and URLs, and reads them again when one of them changes.
+//
+// If a list cannot be read later, the previous rules stay in force. The copy of a downloaded list is kept in the data
+// folder, so that its rules hold from the first request after a restart.
+
+import { mkdir, readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileText } from '../../base/bytes.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../base/fault.ts'
+import { isUrl, type ListDownloads, openListDownloads } from '../../base/io/download-lists.ts'
+import { unreadable } from '../../base/io/file.ts'
+import { watchFiles } from '../../base/io/file-watcher.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { DenyList } from '../../content/deny/deny-list.ts'
+import type { EdgeContext } from '../edge-context.ts'
+
+const bytesMax = 64 * 1024 * 1024
+const renewMs = 600_000
+
+/** Calls `apply` with the first list before it resolves. Faults: config/unreadable, config/invalid. */
+export async function loadDenyList(
+  { settings, folder, log, stack, onReload }: EdgeContext,
+  apply: (list: DenyList) => Promise<void>,
+): Promise<void> {
+  const copies = join(folder, 'deny-lists')
+  const serialise = createKeyedMutex()
+  let downloads: ListDownloads | undefined
+  let sources: readonly string[] = []
+  let watcher: Disposable | undefined
+  stack.defer(() => {
+    downloads?.[Symbol.dispose]()
+    watcher?.[Symbol.dispose]()
+  })
+
+  const load = async (): Promise<void> => {
+    const wanted = settings['content.denyLists'].split(',').filter(Boolean)
+    if (wanted.join() !== sources.join()) {
+      if (wanted.some(isUrl)) await mkdir(copies, { recursive: true })
+      const opened = await openListDownloads(wanted, copies, log, renewMs)
+      downloads?.[Symbol.dispose]()
+      downloads = opened
+      sources = wanted
+      // The watcher must know the files before they are read and before the first download ends.
+      watcher?.[Symbol.dispose]()
+      watcher = await watchFiles(wanted.map(opened.fileOf), reload, log)
+    }
+    const list = new DenyList()
+    for (const source of sources) {
+      // The rest of a URL may contain a key.
+      const name = isUrl(source) ? `the list from ${URL.parse(source)?.host}` : source
+      const [rules, errors] = [list.size, list.errors.length]
+      await runInSlices(list.add(await readList(downloads!.fileOf(source)), name))
+      if (list.size === rules && list.errors.length > errors)
+        throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)
+    }
+    for (const what of list.errors) log.error({ what }, 'a line of a deny list is invalid and has no effect')
+    await apply(list)
+    if (sources.length > 0) log.info({ rules: list.size }, 'the deny list is in force')
+  }
+  const reload = (): void => {
+    serialise('', load).catch(error =>
+      log.error({ what: String(error) }, 'the deny list cannot be loaded; the previous rules stay in force'),
+    )
+  }
+  await serialise('', load)
+  onReload(reload)
+}
+
+async function readList(file: string): Promise<string> {
+  try {
+    if ((await stat(file)).size <= bytesMax) return fileText(await readFile(file))
+  } catch (cause) {
+    throw unreadable(file, cause)
+  }
+  throw new Fault('config/invalid', `the deny list ${file} is larger than ${bytesMax} bytes`)
+}

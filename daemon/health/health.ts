@@ -1,0 +1,182 @@
+// Watches the clock, the disk and the sites of this edge, and tells other edges what it has withdrawn from.
+//
+// When its withdrawal changes, an edge raises its incarnation. Gossip carries that to every member, which then reads
+// the edge's condition over HTTP. A healthy network therefore sends almost nothing. Records of the P-Grid were rejected
+// for this purpose, because an edge with a wrong clock cannot publish any.
+
+import { edgeApi, withdrawnMax } from '../../base/api/edge.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { isDiskFull } from '../../content/io/disk-space.ts'
+import type { Route, Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { clockErrorText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
+import { ReadSchedule } from '../../overlay/health/read-schedule.ts'
+import type { Withdrawal } from '../../overlay/health/withdrawals.ts'
+import type { ChainPart } from '../chain/chain.ts'
+import type { ContentPart } from '../content/content.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import { type LiveEdge, withPeer } from '../live-edges.ts'
+import type { Network } from '../live-network.ts'
+import { compareClocks } from './compare-clocks.ts'
+import { Problems } from './problems.ts'
+
+const turnMs = 1000
+/** Every member sends one request for each announcement. */
+const announceMs = 3000
+/** While the clock is wrong or in doubt, a vote is repeated after this time. */
+const voteMs = 2000
+const timeoutMs = 3000
+const sitesNamedMax = 5
+
+interface Parts {
+  readonly network: Network
+  readonly chain: ChainPart
+  readonly content: Pick<ContentPart, 'denied' | 'versions'>
+}
+
+export class Health {
+  readonly problems: Problems
+  readonly #folder: string
+  readonly #parts: Parts
+  readonly #schedule = new ReadSchedule()
+  /** The difference between the system clock and the monotonic one at the last vote. Setting the clock changes it. */
+  #votedDriftMs = driftMs()
+  #votedAt = 0
+  #isClockInDoubt = false
+  #announcedAt = 0
+  #isAnnounced = true
+
+  private constructor({ folder, log }: EdgeContext, parts: Parts) {
+    this.problems = new Problems(log)
+    this.#folder = folder
+    this.#parts = parts
+  }
+
+  /** Resolves after the first checks, so that an edge with a wrong clock writes no value. */
+  static async open(context: EdgeContext, parts: Parts): Promise<Health> {
+    const health = new Health(context, parts)
+    await health.#vote()
+    await health.#checkSelf()
+    const onError = (err: unknown): void => context.log.error({ err }, 'checking the health of edges failed')
+    for (const task of [() => health.#checkSelf(), () => health.#checkClock(), () => health.#readOthers()])
+      context.stack.defer(startInterval(turnMs, task, onError))
+    return health
+  }
+
+  get routes(): Routes {
+    const { overlay } = this.#parts.network
+    return serve(edgeApi.condition, () => ({
+      peer: overlay.peer,
+      now: Date.now(),
+      withdrawal: this.#withdrawal(),
+    }))
+  }
+
+  /** An edge with a wrong clock cannot check the expiry of a grant. Its Fault makes commands try the next edge. */
+  guard(routes: Routes): Routes {
+    const guarded = (route: Route): Route => ({
+      ...route,
+      answer: request =>
+        this.isClockRight()
+          ? route.answer(request)
+          : Promise.reject(new Fault('net/unreachable', 'the clock of this edge is wrong')),
+    })
+    return Object.fromEntries(
+      Object.entries(routes).map(([key, route]) => [
+        key,
+        route.definition.caller === 'publisher' ? guarded(route) : route,
+      ]),
+    )
+  }
+
+  /** False from the moment at which the clock is set, until other edges have confirmed the new time. */
+  isClockRight(): boolean {
+    return !this.problems.has('clock') && !this.#wasClockSet()
+  }
+
+  #wasClockSet(): boolean {
+    return Math.abs(driftMs() - this.#votedDriftMs) > clockToleranceMs
+  }
+
+  async #checkClock(): Promise<void> {
+    const isInDoubt = this.#isClockInDoubt || this.problems.has('clock')
+    if (this.#wasClockSet() || (isInDoubt && realClock.now() >= this.#votedAt + voteMs)) await this.#vote()
+  }
+
+  async #vote(): Promise<void> {
+    const { network, chain } = this.#parts
+    const isOther = ({ peer }: LiveEdge): boolean => peer !== network.overlay.peer
+    const members = network.members().filter(isOther)
+    const voters =
+      members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
+    const [drift, wasSet] = [driftMs(), this.#wasClockSet()]
+    this.#isClockInDoubt = false
+    const errorMs = await compareClocks(voters, chain.endpoints[0]!)
+    // Without a vote, the verdict holds until somebody sets the clock.
+    if (errorMs !== undefined || wasSet)
+      this.problems.set('clock', errorMs ? clockErrorText(errorMs) : undefined)
+    this.#votedAt = realClock.now()
+    this.#votedDriftMs = drift
+    this.#publish()
+  }
+
+  async #checkSelf(): Promise<void> {
+    const isFull = isDiskFull(this.#folder, this.problems.has('disk'))
+    this.problems.set('disk', isFull ? `the disk of ${this.#folder} is full` : undefined)
+    const labels = this.#parts.content.versions.unreachableSites().map(({ label }) => label)
+    const named = `${labels.slice(0, sitesNamedMax).join(', ')}${labels.length > sitesNamedMax ? ' and more' : ''}`
+    this.problems.set(
+      'stale',
+      labels.length > 0 ? `no edge delivers the present version of ${named}` : undefined,
+    )
+    this.#publish()
+  }
+
+  #publish(): void {
+    const { network } = this.#parts
+    if (network.withdrawals.set(network.overlay.peer, this.#withdrawal())) {
+      this.#isAnnounced = false
+      network.changed()
+    }
+    if (this.#isAnnounced || realClock.now() < this.#announcedAt + announceMs) return
+    this.#isAnnounced = true
+    this.#announcedAt = realClock.now()
+    network.overlay.refresh()
+  }
+
+  #withdrawal(): Withdrawal {
+    const { network, content } = this.#parts
+    const { denied, versions } = content
+    const partial = [...denied.partialRoots()].filter(network.named.has)
+    const lost = versions.unreachableSites().filter(({ isStale }) => !isStale)
+    const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
+    const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
+    return {
+      hasWrongClock: this.problems.has('clock'),
+      hasFullDisk: this.problems.has('disk'),
+      deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
+      incompleteSites: incomplete.sort().slice(0, withdrawnMax),
+      deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
+    }
+  }
+
+  async #readOthers(): Promise<void> {
+    const { network } = this.#parts
+    const { due, gone } = this.#schedule.next(network.overlay.routable(), realClock.now())
+    if (gone.filter(peer => network.withdrawals.set(peer, undefined)).length > 0) network.changed()
+    const read = async ({ id, incarnation }: (typeof due)[number]): Promise<void> => {
+      const edge = network.members().find(({ peer }) => peer === id)
+      const answer = edge && (await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault))
+      if (answer?.peer !== id) return
+      this.#schedule.succeeded(id, incarnation)
+      if (Math.abs(Date.now() - answer.now) > clockToleranceMs) this.#isClockInDoubt = true
+      if (network.withdrawals.set(id, answer.withdrawal)) network.changed()
+    }
+    await Promise.all(due.map(read))
+  }
+}
+
+const driftMs = (): number => Date.now() - realClock.now()

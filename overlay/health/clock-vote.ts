@@ -1,0 +1,29 @@
+// Decides whether this machine's clock is wrong, from the times that other edges report.
+//
+// This clock has a vote too, so it is wrong only if most of all clocks differ from it in the same direction. One edge
+// with a wrong clock therefore never makes another one withdraw. A tie, as between two edges, goes to the side that is
+// nearer to the time of the chain's newest block. That time cannot decide alone, because an idle chain's is old.
+
+/** Grants, records and messages between edges tolerate at least twice this difference. */
+export const clockToleranceMs = 30_000
+
+/**
+ * `offsetsMs` say by how much this clock is ahead of each other one, and `chainOffsetMs` says so for the newest block.
+ * Returns by how much this clock is ahead (negative if behind), 0 if it is right, and 'tie' if the chain is needed.
+ */
+export function clockErrorMs(offsetsMs: readonly number[], chainOffsetMs?: number): number | 'tie' {
+  const ahead = offsetsMs.filter(ms => ms > clockToleranceMs)
+  const behind = offsetsMs.filter(ms => ms < -clockToleranceMs)
+  const against = (ahead.length > behind.length ? ahead : behind).toSorted((a, b) => a - b)
+  const votes = offsetsMs.length + 1
+  if (2 * against.length < votes) return 0
+  const errorMs = against[against.length >> 1]!
+  if (2 * against.length > votes) return errorMs
+  if (chainOffsetMs === undefined) return 'tie'
+  return Math.abs(chainOffsetMs - errorMs) < Math.abs(chainOffsetMs) ? errorMs : 0
+}
+
+export function clockErrorText(errorMs: number): string {
+  const direction = errorMs > 0 ? 'ahead of' : 'behind'
+  return `the clock is ${Math.round(Math.abs(errorMs) / 1000)} s ${direction} the clocks of other edges`
+}

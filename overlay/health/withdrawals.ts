@@ -1,0 +1,98 @@
+// What each edge says that it cannot or will not do, so that other edges give that work to the rest.
+//
+// An edge speaks only for itself, and can only give up work. Its statement therefore needs no proof, and costs it no
+// reputation.
+
+import type { PeerId } from '../peer-id.ts'
+
+export interface Withdrawal {
+  /** With a wrong clock, the edge does nothing for the network. */
+  readonly hasWrongClock: boolean
+  /** With a full disk, the edge serves readers and is given nothing to store. */
+  readonly hasFullDisk: boolean
+  /** The labels of sites that its operator denies. */
+  readonly deniedSites: readonly string[]
+  /** The labels of sites that it cannot serve completely. It is named for them only if no other edge is left. */
+  readonly incompleteSites: readonly string[]
+  /** The roots that it does not store. */
+  readonly deniedRoots: readonly string[]
+}
+
+const lists = ['deniedSites', 'incompleteSites', 'deniedRoots'] as const
+type List = (typeof lists)[number]
+type Edge = { readonly peer: PeerId }
+
+export class Withdrawals {
+  readonly #byPeer = new Map<PeerId, Withdrawal>()
+  readonly #peers: Record<List, Map<string, Set<PeerId>>> = {
+    deniedSites: new Map(),
+    incompleteSites: new Map(),
+    deniedRoots: new Map(),
+  }
+  #serving = new WeakMap<readonly Edge[], Map<string, readonly Edge[]>>()
+
+  /** Returns whether anything has changed. Undefined ends the withdrawal. */
+  set(peer: PeerId, given: Withdrawal | undefined): boolean {
+    const before = this.#byPeer.get(peer)
+    const after = given && isAny(given) ? given : undefined
+    if (textOf(before) === textOf(after)) return false
+    for (const list of lists) {
+      const index = this.#peers[list]
+      for (const key of before?.[list] ?? []) {
+        index.get(key)?.delete(peer)
+        if (index.get(key)?.size === 0) index.delete(key)
+      }
+      for (const key of after?.[list] ?? []) index.set(key, (index.get(key) ?? new Set<PeerId>()).add(peer))
+    }
+    if (after === undefined) this.#byPeer.delete(peer)
+    else this.#byPeer.set(peer, after)
+    this.#serving = new WeakMap()
+    return true
+  }
+
+  of(peer: PeerId): Withdrawal | undefined {
+    return this.#byPeer.get(peer)
+  }
+
+  /** Returns the roots that some edge does not store. */
+  deniedRoots(): Iterable<string> {
+    return this.#peers.deniedRoots.keys()
+  }
+
+  storesRoot(peer: PeerId, root: string): boolean {
+    return !this.#byPeer.get(peer)?.hasFullDisk && !this.#peers.deniedRoots.get(root)?.has(peer)
+  }
+
+  storesValuesOf(peer: PeerId, label: string): boolean {
+    return !this.#byPeer.get(peer)?.hasFullDisk && !this.#peers.deniedSites.get(label)?.has(peer)
+  }
+
+  /** Whether any edge has withdrawn from the site. */
+  concerns(label: string): boolean {
+    return this.#peers.deniedSites.has(label) || this.#peers.incompleteSites.has(label)
+  }
+
+  /**
+   * Returns those of `edges` that DNS may name for a site, as the same array until something changes. `isCutOff` says
+   * that most edges are out of reach: one of them may serve the site, so no incomplete edge is named.
+   */
+  serving<E extends Edge>(label: string, edges: readonly E[], isCutOff: boolean): readonly E[] {
+    const byLabel = this.#serving.get(edges) ?? new Map<string, readonly Edge[]>()
+    const known = byLabel.get(label)
+    if (known !== undefined) return known as readonly E[]
+    const willing = edges.filter(({ peer }) => !this.#peers.deniedSites.get(label)?.has(peer))
+    const complete = willing.filter(({ peer }) => !this.#peers.incompleteSites.get(label)?.has(peer))
+    const serving = complete.length > 0 || isCutOff ? complete : willing
+    this.#serving.set(edges, byLabel.set(label, serving))
+    return serving
+  }
+}
+
+function isAny(withdrawal: Withdrawal): boolean {
+  return withdrawal.hasWrongClock || withdrawal.hasFullDisk || lists.some(list => withdrawal[list].length > 0)
+}
+
+function textOf(withdrawal: Withdrawal | undefined): string {
+  if (withdrawal === undefined) return ''
+  return [withdrawal.hasWrongClock, withdrawal.hasFullDisk, ...lists.map(list => withdrawal[list])].join(' ')
+}

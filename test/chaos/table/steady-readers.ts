@@ -1,0 +1,158 @@
+// Readers that load a page again and again, as browsers behind a caching resolver do, and check what they get.
+//
+// A reader asks the name servers in random order until one gives addresses, keeps them for their TTL, and tries the
+// next address only if a connection cannot be opened. A page is two files. Each must belong to a published version, and
+// to the newest one unless the response says otherwise.
+
+import { get, type IncomingHttpHeaders } from 'node:http'
+import { delay } from '../../../base/io/clock.ts'
+import { realRandom } from '../../../base/io/secure-random.ts'
+import { addressText } from '../../../base/ip-address.ts'
+import { shuffle } from '../../../base/random.ts'
+import { queryDns } from '../../../resolver/io/dns-client.ts'
+import { types } from '../../../resolver/wire/codes.ts'
+import { edgeMachines, type Lab, spareMachine } from './lab.ts'
+
+export interface Counts {
+  pages: number
+  /** Pages with a file of an earlier version, which the response declared. */
+  stale: number
+  /** Pages that were in flight at an edge when it was killed, or that were requested while no edge ran. */
+  killed: number
+  readonly failures: string[]
+}
+
+export interface Answer {
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  readonly body: string
+}
+
+const readers = 6
+const pauseMs = 500
+const connectMs = 3000
+const responseMs = 10_000
+/** A killed process has closed its connections after this time. */
+const killMs = 1000
+
+export const siteFiles = (version: number): Record<string, string> => ({
+  'index.html': `version ${version}\n`,
+  'data.txt': `version ${version}\n`.repeat(40_000),
+})
+
+/** Resolves to undefined if no connection can be opened. */
+export function request(address: string, host: string, path: string): Promise<Answer | undefined> {
+  return new Promise((resolve, reject) => {
+    let isConnected = false
+    const fail = (error: Error): void => (isConnected ? reject(error) : resolve(undefined))
+    const options = {
+      host: address,
+      path,
+      headers: { host },
+      agent: false,
+      signal: AbortSignal.timeout(responseMs),
+    }
+    const sent = get(options, response => {
+      const { statusCode: status = 0, headers } = response
+      response.toArray().then(parts => resolve({ status, headers, body: `${Buffer.concat(parts)}` }), fail)
+    })
+    const timer = setTimeout(() => isConnected || sent.destroy(), connectMs)
+    sent.on('socket', socket => socket.once('connect', () => (isConnected = true)))
+    sent.on('error', fail).on('close', () => clearTimeout(timer))
+  })
+}
+
+/** Returns no addresses if the server fails or does not answer. */
+export async function resolveAt(
+  server: string,
+  name: string,
+): Promise<{ addresses: string[]; ttlS: number }> {
+  const answer = await queryDns({ server, port: 53, name, type: types.A, timeoutMs: 1000 }).catch(
+    () => undefined,
+  )
+  const records = answer?.answers ?? []
+  const addresses = records.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : []))
+  return { addresses, ttlS: records[0]?.ttlS ?? 0 }
+}
+
+export class SteadyReaders implements AsyncDisposable {
+  /** No response may be older than this version without saying so. */
+  newest = 0
+  counts: Counts = { pages: 0, stale: 0, killed: 0, failures: [] }
+  readonly #lab: Lab
+  readonly #host: string
+  readonly #stopped = new AbortController()
+  readonly #loops: readonly Promise<void>[]
+
+  constructor(lab: Lab, host: string) {
+    this.#lab = lab
+    this.#host = host
+    this.#loops = Array.from({ length: readers }, () => this.#read())
+  }
+
+  /** Returns the counts since the last call. */
+  take(): Counts {
+    const { counts } = this
+    this.counts = { pages: 0, stale: 0, killed: 0, failures: [] }
+    return counts
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort()
+    await Promise.all(this.#loops)
+  }
+
+  async #read(): Promise<void> {
+    let cached = { addresses: [] as string[], untilAt: 0 }
+    for (const { signal } = this.#stopped; !signal.aborted; await delay(pauseMs, signal)) {
+      const wasDown = this.#lab.running().length === 0
+      if (performance.now() >= cached.untilAt) cached = await this.#resolve()
+      const outcome = await this.#loadPage(shuffle(realRandom, cached.addresses))
+      const isDown = wasDown || this.#lab.running().length === 0
+      this.counts.pages++
+      if (outcome === 'stale' || outcome === 'killed') this.counts[outcome]++
+      else if (outcome === 'unreachable' && isDown) this.counts.killed++
+      else if (outcome !== 'good') this.counts.failures.push(outcome)
+    }
+  }
+
+  async #resolve(): Promise<{ addresses: string[]; untilAt: number }> {
+    for (const machine of shuffle(realRandom, [...edgeMachines, spareMachine])) {
+      const { addresses, ttlS } = await resolveAt(this.#lab.bed.address(machine), this.#host)
+      if (addresses.length > 0) return { addresses, untilAt: performance.now() + 1000 * ttlS }
+    }
+    return { addresses: [], untilAt: 0 }
+  }
+
+  /** Returns 'good', 'stale', 'killed', 'unreachable', or what was wrong. */
+  async #loadPage(addresses: readonly string[]): Promise<string> {
+    let outcome = 'good'
+    for (const file of Object.keys(siteFiles(0))) {
+      const found = await this.#loadFile(addresses, file)
+      if (found === 'stale') outcome = found
+      else if (found !== 'good') return found
+    }
+    return outcome
+  }
+
+  async #loadFile(addresses: readonly string[], file: string): Promise<string> {
+    for (const address of addresses) {
+      const [startedAt, newest] = [performance.now(), this.newest]
+      try {
+        const answer = await request(address, this.#host, file === 'index.html' ? '/' : `/${file}`)
+        if (answer === undefined) continue
+        if (answer.status !== 200) return `${address} answered ${answer.status} for ${file}`
+        const version = Number(/\d+/.exec(answer.body.slice(0, 20)))
+        if (answer.body !== siteFiles(version)[file]) return `${address} sent wrong bytes for ${file}`
+        if (answer.headers['x-inxt-stale'] !== undefined) return 'stale'
+        return version >= newest ? 'good' : `${address} sent version ${version} instead of ${newest}`
+      } catch (error) {
+        const wasKilled = this.#lab.kills.some(
+          kill => kill.address === address && kill.at > startedAt - killMs,
+        )
+        return wasKilled ? 'killed' : `${address} did not send ${file}: ${error}`
+      }
+    }
+    return 'unreachable'
+  }
+}

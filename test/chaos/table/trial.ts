@@ -1,0 +1,134 @@
+// What the events of the table share: a lab with one site, its readers, its publisher and a client of its values.
+
+import assert from 'node:assert/strict'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createClient } from '@redis/client'
+import type { ProblemKind } from '../../../base/api/edge.ts'
+import { delay } from '../../../base/io/clock.ts'
+import { until } from '../../e2e/devnet.ts'
+import { Lab, type Outcome, type Preset, redisPort } from './lab.ts'
+import { request, SteadyReaders, siteFiles } from './steady-readers.ts'
+
+export const site = 'steady'
+export const host = `${site}.inxt`
+export const deadlineMs = 120_000
+
+export class Trial {
+  readonly lab: Lab
+  readonly readers: SteadyReaders
+  readonly #timeShare: number
+  readonly #password: string
+  #version = 0
+  #writes = 0
+
+  private constructor(lab: Lab, password: string, timeShare: number) {
+    this.lab = lab
+    this.readers = new SteadyReaders(lab, host)
+    this.#password = password
+    this.#timeShare = timeShare
+  }
+
+  /** `timeShare` shortens the times for which a fault lasts. */
+  static async open(preset: Preset, timeShare: number, stack: AsyncDisposableStack): Promise<Trial> {
+    const lab = await Lab.open(preset, stack)
+    succeeds(await publishFiles(lab, site, siteFiles(0)))
+    const { urls } = JSON.parse(succeeds(await lab.inxt(['redis', site, '--json'])))
+    const trial = new Trial(lab, decodeURIComponent(new URL(urls[0]).password), timeShare)
+    stack.use(trial.readers)
+    return trial
+  }
+
+  /** Lets the readers meet the present state. */
+  last(seconds: number): Promise<void> {
+    return delay(1000 * seconds * this.#timeShare)
+  }
+
+  /** Publishes the next version of the site, from the hub or from a machine. */
+  async publish(words: readonly string[] = [], machine?: number): Promise<Outcome> {
+    const version = ++this.#version
+    const outcome = await publishFiles(this.lab, site, siteFiles(version), words, machine)
+    // An edge that the publisher does not reach reads the chain a moment later.
+    if (outcome.code === 0 && machine === undefined) this.readers.newest = version
+    return outcome
+  }
+
+  async untilStored(machines: readonly number[]): Promise<void> {
+    await until(`edges ${machines} serve and store the newest version`, deadlineMs, async () => {
+      for (const machine of machines) {
+        const answer = await request(this.lab.bed.address(machine), host, '/')
+        assert.equal(answer?.headers['x-inxt-stale'], undefined)
+        const receipt = await request(
+          this.lab.bed.address(machine),
+          this.lab.bed.address(machine),
+          `/inxt/receipts/${site}`,
+        )
+        assert.ok(JSON.parse(receipt!.body).storesAll)
+      }
+      return true
+    })
+  }
+
+  /** Waits until the status, the log, the metrics and `inxt doctor` of an edge name a problem. */
+  async untilNamed(machine: number, kind: ProblemKind, cause: RegExp): Promise<void> {
+    await until(`edge ${machine} reports its ${kind}`, deadlineMs, async () =>
+      (await this.lab.status(machine)).problems?.find(
+        problem => problem.kind === kind && cause.test(problem.what),
+      ),
+    )
+    assert.match(await this.lab.log(machine), cause)
+    assert.ok((await this.lab.metrics(machine)).includes(`inxt_problem{kind="${kind}"} 1`))
+    assert.match((await this.lab.doctor(machine)).text, cause)
+  }
+
+  /** Sends one command of the Redis protocol to an edge. */
+  async redis(machine: number, ...words: string[]): Promise<unknown> {
+    const socket = { host: this.lab.bed.address(machine), port: redisPort, reconnectStrategy: false as const }
+    const client = createClient({ socket, username: site, password: this.#password }).on('error', () => {})
+    try {
+      return await (await client.connect()).sendCommand(words)
+    } finally {
+      if (client.isOpen) client.destroy()
+    }
+  }
+
+  /** Overwrites ten keys at an edge, and returns their new value. */
+  async write(machine: number): Promise<string> {
+    const value = `${++this.#writes}`.padEnd(8000, '.')
+    for (const key of keys) assert.equal(await this.redis(machine, 'SET', key, value), 'OK')
+    return value
+  }
+
+  async untilRead(machines: readonly number[], value: string): Promise<void> {
+    await until(`edges ${machines} read the last values`, deadlineMs, async () => {
+      for (const machine of machines) {
+        const values = (await this.redis(machine, 'MGET', ...keys)) as (string | null)[]
+        if (values.some(one => one !== value))
+          throw new Error(
+            `edge ${machine} has ${values.map(one => one?.slice(0, 3))} instead of ${value.slice(0, 3)}`,
+          )
+      }
+      return true
+    })
+  }
+}
+
+const keys = Array.from({ length: 10 }, (_, i) => `key${i}`)
+
+export function succeeds({ code, text }: Outcome): string {
+  assert.equal(code, 0, text)
+  return text
+}
+
+export async function publishFiles(
+  lab: Lab,
+  name: string,
+  files: Readonly<Record<string, string>>,
+  words: readonly string[] = [],
+  machine?: number,
+): Promise<Outcome> {
+  const folder = lab.file(`site-${name}`)
+  await mkdir(folder, { recursive: true })
+  for (const [file, text] of Object.entries(files)) await writeFile(join(folder, file), text)
+  return lab.inxt(['publish', folder, name, '--yes', ...words], machine)
+}
