@@ -19,7 +19,7 @@ import { freshnessOf, type Heuristic } from './response-age.ts'
 import { matches, type Stored, variantNames } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { forbidsStoring, isCookie, storable } from './storable.ts'
-import { type StorageOptions, storeArriving } from './store-arriving.ts'
+import { type Resource, type StorageOptions, storeArriving } from './store-arriving.ts'
 
 export interface CoalescerOptions extends StorageOptions {
   readonly heuristic: Heuristic
@@ -43,6 +43,8 @@ interface StoredOutcome {
   readonly status: number
   /** Cookies for the client whose request was forwarded. */
   readonly cookies: readonly Field[]
+  /** The response was fetched for another request. */
+  readonly collapsed?: true
 }
 
 /** For one client, which must read the body. */
@@ -55,11 +57,9 @@ interface PassedOutcome {
 
 export interface RequestCoalescer {
   /** Rejects with the reason of the request's signal. */
-  fetch(
-    key: string,
-    request: IngressRequest,
-    fetchOrigin: FetchFromOrigin,
-  ): Promise<Outcome & { readonly collapsed: boolean }>
+  fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome>
+  /** Fetches for one request, without the means to share the response. It is still stored if that is allowed. */
+  fetchAlone(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome>
   /** Fetches in the background, unless a request is already in progress. */
   refresh(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<void>
   /**
@@ -113,6 +113,7 @@ interface CoalescerState {
   /** By flight key, until when requests are not coalesced. */
   readonly unshared: Sieve<{ readonly until: number; readonly flightKey: string }>
   completing: number
+  invalidations: number
 }
 
 export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
@@ -120,7 +121,14 @@ export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
     bytesMax: unsharedBytesMax,
     bytesOf: ({ flightKey }) => 2 * flightKey.length,
   })
-  const state: CoalescerState = { options, flights: new Map(), running: new Set(), unshared, completing: 0 }
+  const state: CoalescerState = {
+    options,
+    flights: new Map(),
+    running: new Set(),
+    unshared,
+    completing: 0,
+    invalidations: 0,
+  }
   const { store, meter } = options
   const coalescer: RequestCoalescer = {
     async fetch(key, request, fetchOrigin) {
@@ -143,7 +151,17 @@ export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
       const started = startFlight(state, key, request, fetchOrigin)
       const leave = (): void => leaveFlight(started, request.signal.reason)
       request.signal.addEventListener('abort', leave, { once: true })
-      return { ...(await orAborted(started.outcome, request.signal)), collapsed: false }
+      return orAborted(started.outcome, request.signal)
+    },
+    fetchAlone(key, request, fetchOrigin) {
+      const [requestedAt, invalidations] = [options.now(), state.invalidations]
+      return fetchOrigin({ body: noBody }).then(response =>
+        evaluate(state, new LoneFetch(state, key, invalidations), request, undefined, {
+          response,
+          requestedAt,
+          receivedAt: options.now(),
+        }),
+      )
     },
     async refresh(key, request, fetchOrigin) {
       await fetchUnawaited(state, key, request, fetchOrigin)
@@ -166,11 +184,29 @@ export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
     isUnshared: (key, request) => isUnshared(state, store.flightKey(key, request)),
     invalidate(key) {
       store.remove(key)
+      state.invalidations++
       for (const flight of state.running) if (flight.key === key) flight.outdated = true
       for (const [flightKey, flight] of state.flights) if (flight.outdated) state.flights.delete(flightKey)
     },
   }
   return coalescer
+}
+
+/** Nobody keeps a list of these fetches, so each counts as outdated after any invalidation. */
+class LoneFetch implements Resource {
+  readonly key: string
+  readonly #state: CoalescerState
+  readonly #invalidations: number
+
+  constructor(state: CoalescerState, key: string, invalidations: number) {
+    this.key = key
+    this.#state = state
+    this.#invalidations = invalidations
+  }
+
+  get outdated(): boolean {
+    return this.#state.invalidations !== this.#invalidations
+  }
 }
 
 /** The stored response, if it was cacheable. */
@@ -293,7 +329,7 @@ function startFlight(
 /** Evaluates a response: stores it, shares it, or passes it to one client. */
 function evaluate(
   state: CoalescerState,
-  flight: Flight,
+  flight: Resource,
   request: IngressRequest,
   old: Stored | undefined,
   { response, requestedAt, receivedAt }: TimedResponse,
@@ -344,11 +380,12 @@ function isError(status: number): boolean {
   return status === 500 || (status >= 502 && status <= 504)
 }
 
+/** The listener ends with the signal, which belongs to one request. */
 function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) return Promise.reject(signal.reason)
   return new Promise((resolve, reject) => {
     const leave = (): void => reject(signal.reason)
     signal.addEventListener('abort', leave, { once: true })
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', leave))
+    promise.then(resolve, reject)
   })
 }

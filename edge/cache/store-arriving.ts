@@ -19,7 +19,7 @@ export interface StorageOptions {
   readonly meter: Meter
 }
 
-interface Resource {
+export interface Resource {
   readonly key: string
   /** Set if it was invalidated in the meantime. */
   readonly outdated: boolean

@@ -107,7 +107,7 @@ test('the decoder reads what the encoder writes, with any table size', () => {
       for (const { size, fields } of blocks) {
         if (size !== null) encoder.resize(size)
         for (const list of [fields, fields, blocks[0]!.fields, fields])
-          assert.deepEqual(decoder.decode(encoder.encode(list)).fields, list)
+          assert.deepEqual(decoder.decode(encoder.encode({ fields: list })).fields, list)
       }
     }),
   )

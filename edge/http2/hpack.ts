@@ -5,7 +5,7 @@
 // §4.3), because afterwards the tables of both sides differ.
 
 import { memoized } from '../semantics/memoized.ts'
-import type { Field } from '../semantics/message.ts'
+import { type Field, type IngressResponse, preparedPart } from '../semantics/message.ts'
 import { huffmanDecode } from './huffman.ts'
 import { connectionFields } from './parse-request.ts'
 
@@ -224,6 +224,10 @@ const fixedStatuses = new Map(
   fixed.flatMap(([name, value], i) => (name === ':status' ? [[Number(value), i + 1]] : [])),
 )
 
+/** The header of a response, or trailers without `status`. */
+export type Head = Partial<Pick<IngressResponse, 'status'>> &
+  Pick<IngressResponse, 'fields' | 'representation'>
+
 /**
  * Values are not Huffman-coded. Repeated ones are in the table, and for the others the code would save some 50 bytes of
  * a response and take a tenth of its CPU time.
@@ -245,11 +249,12 @@ export class Encoder {
   }
 
   /** Writes names in lower case, and leaves out fields about the connection (RFC 9113 §8.2.2). */
-  encode(fields: readonly Field[], status?: number): Buffer {
-    let sizeMax = 32
-    for (const field of fields) sizeMax += sizeOf(field)
-    if (slab.length - at < sizeMax) [slab, at] = [Buffer.allocUnsafeSlow(Math.max(slabBytes, sizeMax)), 0]
-    const start = at
+  encode(head: Head): Buffer {
+    const { status, fields } = head
+    const prepared = preparedPart(head)
+    const first = prepared === undefined ? '' : (prepared.encoded.http2 ??= literals(prepared.fields))
+    const skipped = prepared?.fields.length ?? 0
+    const start = reserve(fields, skipped, first.length + 32)
     const { bytesMax } = this.#table
     if (this.#smallestSize < bytesMax) writeInteger(0x20, 5, this.#smallestSize)
     if (this.#smallestSize < bytesMax || this.#announcedSize !== bytesMax) writeInteger(0x20, 5, bytesMax)
@@ -259,7 +264,8 @@ export class Encoder {
       if (index === undefined) this.#field(':status', `${status}`)
       else writeInteger(0x80, 7, index)
     }
-    for (const field of fields) this.#field(field[0], field[1])
+    if (first !== '') at += slab.write(first, at, 'latin1')
+    for (let i = skipped; i < fields.length; i++) this.#field(fields[i]![0], fields[i]![1])
     return slab.subarray(start, at)
   }
 
@@ -293,6 +299,26 @@ export class Encoder {
 const slabBytes = 16 * 1024
 let slab = Buffer.alloc(0)
 let at = 0
+
+/** Makes room for the fields after the `skipped` ones and for `moreBytes`. Returns where they will begin. */
+function reserve(fields: readonly Field[], skipped: number, moreBytes: number): number {
+  let sizeMax = moreBytes
+  for (let i = skipped; i < fields.length; i++) sizeMax += sizeOf(fields[i]!)
+  if (slab.length - at < sizeMax) [slab, at] = [Buffer.allocUnsafeSlow(Math.max(slabBytes, sizeMax)), 0]
+  return at
+}
+
+/** Encodes fields without the dynamic table, so the result is right for every connection. */
+function literals(fields: readonly Field[]): string {
+  const start = reserve(fields, 0, 0)
+  for (const [text, value] of fields) {
+    const { name, index } = encodingOf(text)
+    writeInteger(0, 4, index)
+    if (index === 0) writeText(name)
+    writeText(value)
+  }
+  return slab.toString('latin1', start, at)
+}
 
 function writeInteger(pattern: number, prefixBits: number, value: number): void {
   const mask = (1 << prefixBits) - 1

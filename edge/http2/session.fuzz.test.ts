@@ -41,7 +41,7 @@ test('fuzz: any frames in any chunks, with responses between them, give valid fr
           if (event.kind !== 'request') continue
           assert.ok(!requests.has(event.stream), 'a stream is begun once')
           requests.add(event.stream)
-          session.respond(event.stream, 200, [], false)
+          session.respond(event.stream, { status: 200, fields: [] }, false)
           session.send(event.stream, new Uint8Array(20_000), true)
           session.done()
         }

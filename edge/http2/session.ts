@@ -24,7 +24,7 @@ import {
   windowDefault,
   windowMax,
 } from './frames.ts'
-import { CompressionError, Decoder, Encoder } from './hpack.ts'
+import { CompressionError, Decoder, Encoder, type Head } from './hpack.ts'
 import { isValidField, parseRequest, type RequestHead } from './parse-request.ts'
 import type { SessionEvent, SessionOptions } from './session-interface.ts'
 import { createStream, EndedStreams, type Stream, type StreamEnd, takeData } from './stream.ts'
@@ -102,11 +102,11 @@ export class Session {
     return events
   }
 
-  /** Sends a header, or trailers without `status`. `ends`: no body follows. No effect after a reset. */
-  respond(id: number, status: number | undefined, fields: readonly Field[], ends: boolean): void {
+  /** Sends a header or trailers. `ends`: no body follows. No effect after a reset. */
+  respond(id: number, head: Head, ends: boolean): void {
     const stream = this.#streams.get(id)
     if (stream === undefined || stream.localEnded) return
-    addHeaderFrames(this.#out, id, this.#encoder.encode(fields, status), ends)
+    addHeaderFrames(this.#out, id, this.#encoder.encode(head), ends)
     if (ends) this.#localEnd(stream)
   }
 

@@ -11,7 +11,7 @@ import { noBody } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { isNamed } from '../semantics/message.ts'
+import { isNamed, preparedPart } from '../semantics/message.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
@@ -143,7 +143,7 @@ export class Exchange {
   #checked(response: IngressResponse, request: IngressRequest): IngressResponse {
     this.#settle()
     this.#final = response
-    if (areValid(response.fields)) return response
+    if (areValid(response.fields, preparedPart(response)?.fields.length)) return response
     return this.#serverError(new Error('a header field of the response is not valid'), request)
   }
 

@@ -7,6 +7,7 @@ import { http } from '../../base/io/node-http.ts'
 import type { Head } from '../http1/parse-head.ts'
 import { kindOfName } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
+import { preparedPart } from '../semantics/message.ts'
 
 const { STATUS_CODES } = http
 
@@ -16,13 +17,22 @@ const startLines: Readonly<Record<number, string>> = Object.fromEntries(
 
 /** `ownFields`, about the connection, replace those of `fields`. */
 export function headText(
-  { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,
+  response: Pick<IngressResponse, 'status' | 'fields' | 'representation'>,
   ownFields: string,
 ): string {
-  let text = startLines[status] ?? startLine(status)
-  for (const [name, value] of fields)
-    if (kindOfName(name) !== 'of the connection') text += `${name}: ${value}\r\n`
-  return `${text}${ownFields}\r\n`
+  const { status, fields } = response
+  const prepared = preparedPart(response)
+  const first = prepared === undefined ? '' : (prepared.encoded.http1 ??= linesOf(prepared.fields, 0))
+  return `${startLines[status] ?? startLine(status)}${first}${linesOf(fields, prepared?.fields.length ?? 0)}${ownFields}\r\n`
+}
+
+function linesOf(fields: readonly Field[], skipped: number): string {
+  const lines: string[] = []
+  for (let i = skipped; i < fields.length; i++) {
+    const field = fields[i]!
+    if (kindOfName(field[0]) !== 'of the connection') lines.push(field[0], ': ', field[1], '\r\n')
+  }
+  return lines.join('')
 }
 
 /** The header fields about connection and framing. */

@@ -17,12 +17,14 @@ describe('HTTP/2 connections', () => {
     socket.write(Buffer.concat([preface, settingsFrame({ [settings.initialWindowSize]: windowBytes }), open]))
     return socket
   }
-  const fields = new Encoder().encode([
-    [':method', 'GET'],
-    [':scheme', 'http'],
-    [':path', '/big'],
-    [':authority', 'welcome.inxt'],
-  ])
+  const fields = new Encoder().encode({
+    fields: [
+      [':method', 'GET'],
+      [':scheme', 'http'],
+      [':path', '/big'],
+      [':authority', 'welcome.inxt'],
+    ],
+  })
 
   test('a client that opens many streams and reads nothing costs limited memory, and is disconnected', async () => {
     const { content, state } = bigContent(big)

@@ -107,7 +107,7 @@ export class Http2Connection implements HttpConnection {
 
   #receive(bytes: Buffer): void {
     for (const event of this.#session.receive(bytes, this.#context.clock.now())) this.#handle(event)
-    this.#flush()
+    this.#write()
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.pause()
   }
 
@@ -179,17 +179,17 @@ export class Http2Connection implements HttpConnection {
   /** RFC 9110 §10.1.1: the client sends the body once the handler reads it. */
   #continue(stream: number, fields: readonly Field[]): void {
     if (!fields.some(([key, value]) => key === 'expect' && value.toLowerCase() === '100-continue')) return
-    this.#session.respond(stream, 100, [], false)
+    this.#session.respond(stream, { status: 100, fields: [] }, false)
     this.#flush()
   }
 
   #interim(stream: number, status: number, fields: readonly Field[]): void {
     if (status < 102 || status > 199 || !areValid(fields) || this.#requests.get(stream)?.isHeadSent) return
-    this.#session.respond(stream, status, fields, false)
+    this.#session.respond(stream, { status, fields }, false)
     this.#flush()
   }
 
-  /** Returns false for a response that needs more than one step, and if there is no space. */
+  /** Returns false for a response that needs more than one step, and if there is no space. The caller writes. */
   #sendNow(stream: number, method: string, response: IngressResponse): boolean {
     const { sizeBytes, trailers } = response
     const body = method === 'HEAD' ? undefined : response.body
@@ -200,9 +200,8 @@ export class Http2Connection implements HttpConnection {
     if (this.#socket.writableNeedDrain || this.#session.room(stream) < size) return false
     if (this.#session.untakenBytes + size > togetherBytesMax) return false
     const isEmpty = bytes === undefined || bytes.length === 0
-    this.#session.respond(stream, response.status, response.fields, isEmpty)
+    this.#session.respond(stream, response, isEmpty)
     if (!isEmpty) this.#session.send(stream, bytes, true)
-    this.#flush()
     return true
   }
 
@@ -233,7 +232,7 @@ export class Http2Connection implements HttpConnection {
     const bytes = body ?? new Uint8Array(0)
     const isComplete = bytes instanceof Uint8Array && trailers === undefined
     const isEmpty = isComplete && bytes.length === 0
-    this.#session.respond(stream, response.status, response.fields, isEmpty)
+    this.#session.respond(stream, response, isEmpty)
     if (isEmpty) this.#flush()
     else if (isComplete && (request === undefined || bytes.length === sizeBytes))
       await this.#sendData(stream, bytes, true, request, Math.min(bytes.length, partBytes))
@@ -243,7 +242,7 @@ export class Http2Connection implements HttpConnection {
   async #stream(stream: number, response: IngressResponse, request: Request): Promise<void> {
     const chunks = request.exchange.chunks(response)
     // The first chunk of an event stream may take minutes, and the client needs the header before.
-    setImmediate(() => this.#flush())
+    this.#flush()
     let last: Uint8Array = new Uint8Array(0)
     let missingBytes = response.sizeBytes ?? Number.POSITIVE_INFINITY
     for (let chunk = await chunks.next(); chunk !== undefined; chunk = await chunks.next()) {
@@ -260,7 +259,7 @@ export class Http2Connection implements HttpConnection {
     const trailers = response.trailers?.() ?? []
     const isEnd = trailers.length === 0
     if ((isEnd || last.length > 0) && !(await this.#sendData(stream, last, isEnd, request))) return
-    if (!isEnd) this.#session.respond(stream, undefined, trailers, true)
+    if (!isEnd) this.#session.respond(stream, { fields: trailers }, true)
     this.#flush()
   }
 
@@ -331,11 +330,11 @@ export class Http2Connection implements HttpConnection {
     for (const { wake } of [...this.#requests.values()]) wake?.()
   }
 
-  /** Writes all frames at the end of this turn of the event loop. */
+  /** Writes all frames at the end of this turn of the event loop, in which more origins and files may answer. */
   #flush(): void {
     if (this.#isFlushing) return
     this.#isFlushing = true
-    queueMicrotask(() => {
+    setImmediate(() => {
       this.#isFlushing = false
       this.#write()
     })

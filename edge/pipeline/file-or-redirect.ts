@@ -3,6 +3,7 @@
 // Redirects are revalidated like everything under a name: the next version of a site may have a file where this one has
 // a rule, and a cached 301 would hide it.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { errorPage } from '../error-page.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, type RequestContext, requestedAddress, required } from '../request-context.ts'
@@ -20,40 +21,36 @@ export function fileOrRedirect(
   securityFieldsOf: SecurityFields,
   pull: OriginPull,
 ): IngressStep {
-  const find: IngressStep = async (context, next) => {
+  return (context, next) => {
     const { request } = context
-    const [site, rules] = [required(context, 'site'), required(context, 'rules')]
+    const site = required(context, 'site')
+    const address = addressOf(context)
+    const known = versions.file(site, address)
+    if (known !== undefined) return next({ ...context, file: known })
+    const rules = required(context, 'rules')
     const requested = requestedAddress(context)
     const version = versions.versionOf(site)
-    const located = await locate(
-      { rules, resolve: path => versions.resolve(site.root, path, request) },
-      requested,
-    )
-    if (located.kind === 'origin') return pull(context, located)
-    if (located.kind === 'missing') return missing(located.status, required(context, 'target'))
-    if (located.kind === 'redirect')
-      return emptyResponse(located.status, [
-        ['Location', located.location],
-        ['Cache-Control', revalidate],
-      ])
-    // Anybody can invent any number of paths that lead to an error page.
-    const isKept = located.file.status === 200
-    const file = new SiteFile(
-      { ...located.file, segments: located.file.segments.map(detachedString) },
-      {
+    const resolve = (path: string) => versions.resolve(site.root, path, request)
+    return andThen(locate({ rules, resolve }, requested), located => {
+      if (located.kind === 'origin') return pull(context, located)
+      if (located.kind === 'missing') return missing(located.status, required(context, 'target'))
+      if (located.kind === 'redirect')
+        return emptyResponse(located.status, [
+          ['Location', located.location],
+          ['Cache-Control', revalidate],
+        ])
+      // Anybody can invent any number of paths that lead to an error page.
+      const isKept = located.file.status === 200
+      const file = new SiteFile(located.file, {
         site: { ...site, label: detachedString(site.label) },
         segments: requested.segments,
         changes: rules.headers.find(requested),
         securityFields: securityFieldsOf(request),
         version: isKept && !rules.redirects.isByQuery ? version : undefined,
-      },
-    )
-    if (isKept) versions.keep(file, addressOf(context), version)
-    return next({ ...context, file })
-  }
-  return (context, next) => {
-    const file = versions.file(required(context, 'site'), addressOf(context))
-    return file === undefined ? find(context, next) : next({ ...context, file })
+      })
+      if (isKept) versions.keep(file, address, version)
+      return next({ ...context, file })
+    })
   }
 }
 

@@ -58,17 +58,21 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     if (loops(request.fields, name)) return loopDetected()
     if (now() < backoffUntil)
       return originFailed({ failure: 'down', what: 'it accepted no connection a moment ago' })
-    const sent = await originRequest(context, options)
+    const prepared = originRequest(context, options)
+    const sent = prepared instanceof Promise ? await prepared : prepared
     meter.count('origin.requests')
     let outcome = await origin.request(sent)
-    const isRepeatable = sent.body === undefined && /^(GET|HEAD|OPTIONS|PUT|DELETE)$/.test(request.method)
-    if ('failure' in outcome && outcome.failure === 'broken' && isRepeatable) {
+    if ('failure' in outcome && outcome.failure === 'broken' && isRepeatable(sent)) {
       meter.count('origin.retries')
       outcome = await origin.request(sent)
     }
     recordOutcome(outcome)
     return 'failure' in outcome ? originFailed(outcome) : responseFrom(request, outcome, origin.name)
   }
+}
+
+function isRepeatable({ body, method }: OriginRequest): boolean {
+  return body === undefined && /^(GET|HEAD|OPTIONS|PUT|DELETE)$/.test(method)
 }
 
 /** The request of a visitor as it is sent on. Synchronous if its head tells whether it has a body. */

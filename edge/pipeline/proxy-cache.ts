@@ -64,8 +64,8 @@ function get(state: CacheState, context: RequestContext, next: Next, key: string
   const { request } = context
   const stored = store.find(key, request.fields)
   const use = stored && useOf(stored.freshness, request.fields, now())
-  const fetchOrigin = async (changes: Partial<IngressRequest>) =>
-    next({ ...context, request: withChanges(request, changes) })
+  const fetchOrigin = (changes: Partial<IngressRequest>) =>
+    Promise.resolve(next({ ...context, request: withChanges(request, changes) }))
   if (use === 'fresh' || use === 'stale') {
     meter.count('cache.hits')
     if (use === 'stale') void coalescer.refresh(key, request, fetchOrigin).catch(onBug)
@@ -81,19 +81,16 @@ function get(state: CacheState, context: RequestContext, next: Next, key: string
       return response
     })
   }
-  const personal = isConditional(request) && coalescer.isUnshared(key, request.fields)
-  if (stored === undefined && personal) return bypass(state, context, next, 'bypass')
+  const isAlone = stored === undefined && coalescer.isUnshared(key, request.fields)
+  if (isAlone && isConditional(request)) return bypass(state, context, next, 'bypass')
   meter.count('cache.misses')
   const fwd = use === 'validate' ? 'stale' : store.has(key) ? 'vary-miss' : 'uri-miss'
-  return coalescer.fetch(key, request, fetchOrigin).then(outcome => {
-    const { collapsed } = outcome
-    if (outcome.kind === 'stored') {
-      const how = { fwd, fwdStatus: outcome.status, stored: true, collapsed } as const
-      const answer = fromStored(state, outcome.stored, request, how)
-      return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
-    }
-    const { response } = outcome
-    return withStatus(state, response, { fwd, fwdStatus: response.status, collapsed })
+  return (isAlone ? coalescer.fetchAlone : coalescer.fetch)(key, request, fetchOrigin).then(outcome => {
+    if (outcome.kind === 'passed')
+      return withStatus(state, outcome.response, { fwd, fwdStatus: outcome.response.status })
+    const { status: fwdStatus, collapsed = false } = outcome
+    const answer = fromStored(state, outcome.stored, request, { fwd, fwdStatus, stored: true, collapsed })
+    return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
   })
 }
 

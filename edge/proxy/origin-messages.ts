@@ -107,7 +107,7 @@ const isOfConnection = memoized(name => connectionFields.has(name.toLowerCase())
 export function endToEnd(fields: readonly Field[]): Field[] {
   const connection = fieldValue(fields, 'connection')
   const isUsual = connection === undefined || /^(keep-alive|close)$/i.test(connection)
-  if (isUsual) return fields.filter(([name]) => !isOfConnection(name))
+  if (isUsual) return fields.filter(field => !isOfConnection(field[0]))
   const listed = new Set(connection.split(',').map(name => name.trim().toLowerCase()))
   return fields.filter(([name]) => !isOfConnection(name) && !listed.has(name.toLowerCase()))
 }

@@ -4,6 +4,7 @@
 // known to be a stream, therefore leaves its place to the next request. The places of a site are shared fairly among
 // its clients, so one client cannot take all of them.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
@@ -30,19 +31,18 @@ export function withSlots(
 ): Origin {
   return {
     name: origin.name,
-    async request(request) {
-      const slot = await acquire(request)
-      if (slot === undefined) return { failure: 'busy', what }
-      try {
-        const outcome = await origin.request(request)
-        if ('failure' in outcome || outcome.whole !== undefined) slot.release()
-        else follow(outcome, slot, after)
-        return outcome
-      } catch (error) {
-        slot.release()
-        throw error
-      }
-    },
+    request: request =>
+      Promise.resolve(
+        andThen(acquire(request), slot => {
+          if (slot === undefined) return { failure: 'busy', what } as const
+          const outcome = origin.request(request)
+          outcome.then(known => {
+            if ('failure' in known || known.whole !== undefined) slot.release()
+            else follow(known, slot, after)
+          }, slot.release)
+          return outcome
+        }),
+      ),
   }
 }
 
@@ -63,33 +63,36 @@ export function queueSlots(max: number): AcquireSlot {
   let used = 0
   /** The place goes to the next one that waits. */
   const leave = (): void => {
-    const [next] = waiting
-    if (next === undefined) used--
-    else next()
+    if (waiting.size === 0) used--
+    else waiting.values().next().value!()
   }
-  return async ({ signal }) => {
-    if (used < max) used++
-    else {
-      await new Promise<void>((resolve, reject) => {
-        const stop = (): void => {
-          waiting.delete(start)
-          reject(signal.reason)
-        }
-        const start = (): void => {
-          waiting.delete(start)
-          signal.removeEventListener('abort', stop)
-          resolve()
-        }
-        signal.addEventListener('abort', stop, { once: true })
-        waiting.add(start)
-      })
-    }
+  const slot = (): Slot => {
     let isCounted = true
     const release = (): void => {
       if (isCounted) leave()
       isCounted = false
     }
     return { becomeStream: release, release }
+  }
+  return request => {
+    if (used < max) {
+      used++
+      return slot()
+    }
+    const { signal } = request
+    return new Promise((resolve, reject) => {
+      const stop = (): void => {
+        waiting.delete(start)
+        reject(signal.reason)
+      }
+      const start = (): void => {
+        waiting.delete(start)
+        signal.removeEventListener('abort', stop)
+        resolve(slot())
+      }
+      signal.addEventListener('abort', stop, { once: true })
+      waiting.add(start)
+    })
   }
 }
 

@@ -8,8 +8,7 @@ import type { Field } from './message.ts'
 export type FieldNameKind = 'plain' | 'of the connection' | 'malformed'
 
 const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what must not be there
-const badValue = /[\0-\x08\x0a-\x1f\x7f]|[^\0-\xff]/
+const badValue = /[^\t\x20-\x7e\x80-\xff]/
 const ofConnections = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding'])
 
 export const kindOfName = memoized((name): FieldNameKind => {
@@ -17,8 +16,9 @@ export const kindOfName = memoized((name): FieldNameKind => {
   return ofConnections.has(name.toLowerCase()) ? 'of the connection' : 'plain'
 })
 
-export function areValid(fields: readonly Field[]): boolean {
-  for (const [name, value] of fields)
-    if (kindOfName(name) === 'malformed' || badValue.test(value)) return false
+/** The first `skipped` fields are known to be valid. */
+export function areValid(fields: readonly Field[], skipped = 0): boolean {
+  for (let i = skipped; i < fields.length; i++)
+    if (kindOfName(fields[i]![0]) === 'malformed' || badValue.test(fields[i]![1])) return false
   return true
 }

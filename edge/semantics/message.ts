@@ -73,6 +73,8 @@ export interface Representation {
   readonly isNegotiated: boolean
   /** The fields of a response with content, including the changes of `_headers`. */
   readonly fields: readonly Field[]
+  /** The servers keep `fields` here as each protocol writes them, in Latin-1. */
+  readonly encoded: { http1: string | undefined; http2: string | undefined }
   /** The fields of a 304, except its ETag. */
   readonly notModifiedFields: readonly Field[]
   /** Identifies the site version, if host, scheme and path alone lead to the file while that version is served. */
@@ -101,6 +103,15 @@ export interface IngressResponse {
   readonly representation?: Representation | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel
+}
+
+/** Returns the representation whose `fields` the response begins with. They are valid, and are encoded only once. */
+export function preparedPart({
+  fields,
+  representation,
+}: Pick<IngressResponse, 'fields' | 'representation'>): Representation | undefined {
+  const last = (representation?.fields.length ?? 0) - 1
+  return last >= 0 && fields[last] === representation!.fields[last] ? representation : undefined
 }
 
 /** Synchronous if nothing had to be waited for; such a response is sent in the same turn of the event loop. */

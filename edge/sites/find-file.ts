@@ -4,6 +4,7 @@
 // served by 'about', 'about.html' or 'about/index.html'. A page requested with a missing or extra final slash is
 // redirected, because relative links depend on it. '/about.html' is served directly. Folders are never listed.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { mediaTypeOf } from './media-types.ts'
@@ -38,18 +39,26 @@ type Found = Omit<FoundFile, 'status'>
 const levelsMax = 8
 
 /** Throws the Faults of `resolve`. */
-export async function locate(site: SiteVersion, address: RequestedAddress): Promise<Located> {
+export function locate(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
   const forced = site.rules.redirects.find(address, true)
   if (forced !== undefined) return applyRule(site, address, forced.outcome)
-  const isPossible = await mayHavePage(site, address)
-  const direct = isPossible
-    ? ((await findPage(site, address)) ?? (await findOtherForm(site, address)))
-    : undefined
-  if (direct !== undefined) {
-    if (direct.slash === hasSlash(address)) return { kind: 'file', file: { ...direct.file, status: 200 } }
-    const location = `${formatPath(address.segments, direct.slash)}${address.query}`
-    return { kind: 'redirect', status: 301, location }
+  return andThen(mayHavePage(site, address), isPossible =>
+    isPossible ? pageOrRule(site, address) : ruleOrError(site, address),
+  )
+}
+
+async function pageOrRule(site: SiteVersion, address: RequestedAddress): Promise<Located> {
+  const page = (await findPage(site, address)) ?? (await findOtherForm(site, address))
+  if (page === undefined) return ruleOrError(site, address)
+  if (page.slash === hasSlash(address)) return { kind: 'file', file: { ...page.file, status: 200 } }
+  return {
+    kind: 'redirect',
+    status: 301,
+    location: `${formatPath(address.segments, page.slash)}${address.query}`,
   }
+}
+
+function ruleOrError(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
   const rule = site.rules.redirects.find(address, false)
   return rule === undefined ? notFound(site, address) : applyRule(site, address, rule.outcome)
 }
@@ -58,18 +67,23 @@ export async function locate(site: SiteVersion, address: RequestedAddress): Prom
  * Applications have any number of paths below a folder that the site lacks, such as /api/. One look-up, whose result
  * is kept, rules them all out. A name beyond ASCII may exist in another form (`findOtherForm`).
  */
-async function mayHavePage({ resolve }: SiteVersion, { segments }: RequestedAddress): Promise<boolean> {
+function mayHavePage({ resolve }: SiteVersion, { segments }: RequestedAddress): boolean | Promise<boolean> {
   const [first] = segments
   if (segments.length < 2 || /[^\x20-\x7e]/.test(first!)) return true
-  return (await resolve(first!)).kind === 'directory'
+  return andThen(resolve(first!), ({ kind }) => kind === 'directory')
 }
 
-async function applyRule(site: SiteVersion, address: RequestedAddress, outcome: Outcome): Promise<Located> {
+function applyRule(
+  site: SiteVersion,
+  address: RequestedAddress,
+  outcome: Outcome,
+): Located | Promise<Located> {
   if (outcome.kind !== 'rewrite') return outcome
   const { status, target } = outcome
-  const found = await findPage(site, target)
-  if (found !== undefined) return { kind: 'file', file: { ...found.file, status } }
-  return status === 200 ? notFound(site, address) : { kind: 'missing', status }
+  return findPage(site, target).then((found): Located | Promise<Located> => {
+    if (found !== undefined) return { kind: 'file', file: { ...found.file, status } }
+    return status === 200 ? notFound(site, address) : { kind: 'missing', status }
+  })
 }
 
 /** The file of a path, and whether its canonical URL ends in a slash. */

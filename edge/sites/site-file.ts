@@ -4,7 +4,10 @@
 // content after every block of the chain, so clients revalidate responses; the ETag contains the CID, so that costs a
 // 304. `max-age=0, must-revalidate` is used because some caches treat `no-cache` as `no-store`.
 
+import { assert } from '../../base/fault.ts'
+import { detachedString } from '../semantics/detached-string.ts'
 import { tagOf } from '../semantics/entity-tag.ts'
+import { areValid } from '../semantics/header-validation.ts'
 import type { Field, Representation } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { type Coding, isCompressible } from './accept-encoding.ts'
@@ -49,7 +52,7 @@ export class SiteFile {
     const tag = tagOf(cid)
     const own: Field[] = [
       isLasting ? lastingField : revalidateField,
-      ['X-Ipfs-Path', `/ipfs/${root}${formatPath(found.segments, false)}`],
+      ['X-Ipfs-Path', detachedString(`/ipfs/${root}${formatPath(found.segments, false)}`)],
       ['X-Ipfs-Roots', root === cid ? root : `${root},${cid}`],
       ['X-Inxt-Site', `${label};sequence=${sequence}`],
       ...(status === 200 ? [['ETag', tag] as const, rangesField] : []),
@@ -57,6 +60,7 @@ export class SiteFile {
     ]
     const isKept = ([name]: Field): boolean => changes?.without.has(name.toLowerCase()) !== true
     const fields = [...own.filter(isKept), ...(changes?.set ?? []), ...securityFields.filter(isKept)]
+    assert(areValid(fields), 'the rules of a site allow valid header fields only')
     this.site = site
     this.cid = cid
     this.sizeBytes = sizeBytes
@@ -71,6 +75,7 @@ export class SiteFile {
       mediaType,
       isNegotiated: false,
       fields,
+      encoded: { http1: undefined, http2: undefined },
       notModifiedFields: fields.filter(field => field[0] !== 'ETag' && !isContentType(field)),
       version,
     }
@@ -88,7 +93,8 @@ export class SiteFile {
     if (coding !== 'identity') fields.push(['Content-Encoding', coding])
     const sizeBytes = variant?.bytes.length ?? plain.sizeBytes
     const notModifiedFields = [...plain.notModifiedFields, varyField]
-    const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, notModifiedFields }
+    const encoded = { http1: undefined, http2: undefined }
+    const made = { ...plain, coding, tag, sizeBytes, isNegotiated: true, fields, encoded, notModifiedFields }
     return ((this.#negotiated ??= {})[coding] = made)
   }
 }
@@ -104,5 +110,5 @@ function isContentType([name]: Field): boolean {
 
 /** An estimate of the memory of a representation or of a file with its codings. */
 export function memoryBytesOf({ fields }: Representation): number {
-  return fields.reduce((sum, [, value]) => sum + value.length, 1400)
+  return fields.reduce((sum, [, value]) => sum + 2 * value.length, 1200)
 }

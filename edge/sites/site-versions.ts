@@ -8,7 +8,7 @@ import type { Content, Resolved } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { memoryBytesOf, type Site, type SiteFile } from './site-file.ts'
 
-/** Some 12,000 files. */
+/** Some 10,000 files. */
 const filesBytesMax = 24 * 1024 * 1024
 /** Some 8,000 paths. */
 const pathsBytesMax = 4 * 1024 * 1024

@@ -17,13 +17,13 @@ export const joinedBytesMax = 2 * partBytes + 16 * 1024
 
 let shared: Buffer | undefined
 
-/** The socket may refer to the parts until it has sent them, unless it is encrypted and had nothing left to send. */
+/** The socket may refer to a single part, and to a body after its text, until it has sent them. Others are copied. */
 export function writeParts(socket: Socket, parts: readonly Part[]): void {
   if (parts.length === 1 && typeof parts[0] !== 'string') {
     socket.write(parts[0]!)
     return
   }
-  if (!('encrypted' in socket) && parts.length <= 2) {
+  if (!('encrypted' in socket) && parts.length <= 2 && typeof parts[0] === 'string') {
     socket.cork()
     for (const part of parts) socket.write(part, 'latin1')
     socket.uncork()
