@@ -2,8 +2,7 @@
 //
 // It has no socket and no clock. `receive` returns events; `respond`, `send` and `reset` add frames, which `takeFrames`
 // returns. Errors are handled as the RFC requires: a stream error sends RST_STREAM, a connection error GOAWAY and sets
-// `error`. node:http2 is not used because it hides the frames: it fails seven of the 146 checks of h2spec, has no
-// common budget for floods (flood-limits.ts), and does not show which request a stall belongs to.
+// `error`. Decision 28 says why node:http2 is not used.
 
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import type { Field } from '../semantics/message.ts'

@@ -23,7 +23,8 @@ export function headText(
   const { status, fields } = response
   const prepared = preparedPart(response)
   const first = prepared === undefined ? '' : (prepared.encoded.http1 ??= linesOf(prepared.fields, 0))
-  return `${startLines[status] ?? startLine(status)}${first}${linesOf(fields, prepared?.fields.length ?? 0)}${ownFields}\r\n`
+  const rest = linesOf(fields, prepared?.fields.length ?? 0)
+  return `${startLines[status] ?? startLine(status)}${first}${rest}${ownFields}\r\n`
 }
 
 function linesOf(fields: readonly Field[], skipped: number): string {

@@ -45,6 +45,9 @@ export class HttpRows {
       this.#row('files', '4,000 files around 10 kB, Zipf 0.8, HTTP/2', async at =>
         this.#h2load(at, 'images', await images()),
       ),
+      this.#row('http1', 'the same over HTTP/1.1', async at =>
+        this.#h2load(at, 'images', await images(), ['--h1', '-c4']),
+      ),
       this.#row('disk', '16,000 such files, which the memory cannot hold', async at => {
         const paths = await this.#site('archive', folder => writeImages(folder, 16_000, this.#random))
         return this.#h2load(at, 'archive', paths)
@@ -84,6 +87,11 @@ export class HttpRows {
       this.#row('gigabyte', 'a file of 1 GB, HTTP/2', async at => {
         const url = this.#url('film', await this.#site('film', writeGigabyte))
         return this.#repeated(() => h2load(at, ['-n1', url]))
+      }),
+      this.#row('plain', 'the same over HTTP/1.1 without TLS', async ({ address }) => {
+        const url = `http://film.${this.#network.suffix}:${ports.http}${await this.#site('film', writeGigabyte)}`
+        const words = ['-c', '1', 'curl', '-sf', '-o', '/dev/null', '--connect-to', `::${address}:`, url]
+        return this.#repeated(() => run('taskset', words).then(() => 1))
       }),
     ]
   }
@@ -187,7 +195,7 @@ export class HttpRows {
         `server { listen ${origin}; root ${folder}/sites/images; location /media/ { expires 1h; }
           location /api/ { add_header Cache-Control no-store; return 200 '${'x'.repeat(900)}'; } }`,
       )
-      const listen = `listen ${nginxAddress}:${ports.https} ssl http2`
+      const listen = `listen ${nginxAddress}:${ports.https} ssl http2; listen ${nginxAddress}:${ports.http}`
       const pid = start(
         0,
         'peer',
@@ -208,7 +216,7 @@ export class HttpRows {
   }
 
   /** All connections of one h2load request the same sequence, so each connection has a process of its own. */
-  #h2load(at: Target, site: string, paths: readonly string[]): Drive {
+  #h2load(at: Target, site: string, paths: readonly string[], options = ['-m10']): Drive {
     const urls = paths.map(path => this.#url(site, path))
     return async seconds => {
       const clients = Array.from({ length: 8 }, (_, i) => {
@@ -216,7 +224,9 @@ export class HttpRows {
         writeFileSync(file, zipfSequence(this.#random, urls, 20_000).join('\n'))
         return file
       })
-      const counts = await Promise.all(clients.map(file => h2load(at, ['-m10', `-D${seconds}`, '-i', file])))
+      const counts = await Promise.all(
+        clients.map(file => h2load(at, [...options, `-D${seconds}`, '-i', file])),
+      )
       return counts.reduce((sum, count) => sum + count)
     }
   }
