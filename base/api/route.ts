@@ -6,7 +6,7 @@
 import * as v from 'valibot'
 import type { Infer, Schema } from '../schema.ts'
 
-/** Who may call a route, in the words of the reference page. */
+/** These are the callers that a route may allow, in the words of the reference page. */
 export const callers = {
   page: 'Anybody, including the scripts of any web page.',
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
@@ -17,7 +17,7 @@ export const callers = {
 export type Caller = keyof typeof callers
 export type OpenCaller = 'page' | 'anybody'
 
-/** What a grant permits. */
+/** A grant permits one of these. */
 export type GrantPurpose = 'upload' | 'statistics' | 'logs' | 'secrets' | 'command'
 
 type Access =
@@ -28,7 +28,7 @@ type RequestBody =
   | { readonly method: 'GET'; readonly body?: undefined; readonly bytesMax?: undefined }
   | {
       readonly method: 'POST'
-      /** The schema of a JSON body, or the media type of any other. Without it, the body is ignored. */
+      /** This is the schema of a JSON body, or the media type of any other. Without it, the body is ignored. */
       readonly body?: Schema | string
       readonly bytesMax: number
     }
@@ -40,9 +40,11 @@ export type RouteDefinition = Access &
     readonly summary: string
     /** A parameter whose schema is an array may be repeated. */
     readonly query?: v.ObjectSchema<v.ObjectEntries, undefined>
-    /** The schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped. */
+    /**
+     * This is the schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped.
+     */
     readonly response?: Schema | string
-    /** The protocol that takes the connection over if the request names it in `Upgrade`. */
+    /** This protocol takes the connection over if the request names it in `Upgrade`. */
     readonly upgrade?: string
     /** The limit applies to each client network. */
     readonly rate?: { readonly perS: number; readonly burst: number }
