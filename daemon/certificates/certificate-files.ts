@@ -18,7 +18,7 @@ export interface CertificateFiles {
 
 /** Throws Fault `config/unreadable`. */
 export async function readCertificate({ chainFile, keyFile }: CertificateFiles): Promise<Certificate> {
-  const [chain, key] = await Promise.all([chainFile, keyFile].map(readTextFile))
+  const [chain, key] = await Promise.all([readTextFile(chainFile), readTextFile(keyFile)])
   return { chain: chain!, key: key! }
 }
 
