@@ -54,7 +54,7 @@ export interface Content {
   ): AsyncIterable<Uint8Array>
   /** Returns a whole file if memory has it in one piece. Callers must not change the bytes. */
   inMemory?(cid: string): Uint8Array | undefined
-  /** As `read`, for a reader that can send files. */
+  /** Returns what `read` returns, but may return a stored file in place of its bytes. */
   readonly readParts?: (...args: Parameters<Content['read']>) => AsyncIterable<BodyPart>
   /**
    * One block. `cid` is version 1 in base32. Reads from this machine only, unless another edge names the root of a

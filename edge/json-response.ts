@@ -22,7 +22,7 @@ export function encodeJson(value: unknown): Uint8Array {
   return utf8(`${JSON.stringify(value ?? null)}\n`)
 }
 
-/** For JSON that was encoded before. */
+/** `bytes` are JSON that is already encoded. */
 export function jsonBytes(status: number, bytes: Uint8Array, fields: readonly Field[] = []): IngressResponse {
   const head: Field[] = [
     ['Content-Type', 'application/json'],

@@ -37,7 +37,7 @@ interface Case {
   /** Whether clients have the cookie of the server, which signed answers need to pass the limit of size. */
   readonly hasCookie?: boolean
   readonly without?: string
-  /** For servers that have it; by default that of UDP and TCP. */
+  /** Only servers with this port take part. The default is the port of UDP and TCP. */
   readonly port?: 'dotPort' | 'dohPort'
 }
 const clients = ['-c', '8', '-q', '200']

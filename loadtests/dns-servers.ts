@@ -11,7 +11,7 @@ import type { ServerCommand } from './server-process.ts'
 
 export type DnsServer = ServerCommand &
   DnsTarget & {
-    /** Of DNS over TLS and DNS over HTTPS, if the server has them. */
+    /** A server without DNS over TLS or HTTPS lacks these ports. */
     readonly dotPort?: number
     readonly dohPort?: number
   }

@@ -26,7 +26,7 @@ export async function driveDoh(
   }
 }
 
-/** As those of dnsperf.ts. */
+/** Returns latencies in the form that dnsperf.ts returns. */
 export async function dohLatencies(target: DnsTarget, file: string): Promise<readonly number[]> {
   const words = [...clients, '--rps=250', '-D2', ...urlsOf(target, file)]
   return (await runH2load(words, `${file}.log`)).times.toSorted((a, b) => a - b)
@@ -42,7 +42,7 @@ function urlsOf({ address, port }: DnsTarget, file: string): string[] {
   return ['-i', `${file}.urls`]
 }
 
-/** For an A record; with ID 0, which lets caches of HTTP share the answer. */
+/** Asks for an A record. The ID is 0, which lets HTTP caches share the answer. */
 function queryOf(name: string): Buffer {
   const labels = name.split('.').map(label => Buffer.from(`${String.fromCharCode(label.length)}${label}`))
   return Buffer.concat([

@@ -189,7 +189,7 @@ type Below = {
   readonly budget: Budget
   readonly isAll: boolean
   readonly duplicates: boolean
-  /** Without duplicates: nodes that were sent with everything below them. */
+  /** These nodes were sent with everything below them, and are not sent again. */
   readonly whole: Set<string>
   /** Nodes that were sent with a part of what is below them: at most two a level, at the ends of a range. */
   readonly parted: Map<string, Node>

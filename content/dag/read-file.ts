@@ -42,7 +42,7 @@ type Part = {
   readonly cid: CID
   /** Offset of its bytes in the file. */
   readonly offset: number
-  /** As stated by its parent; unknown for the root. */
+  /** Its parent states this size. The size of the root is unknown. */
   readonly sizeBytes: number | undefined
   readonly depth: number
   /** Set while it is loading. */

@@ -67,7 +67,7 @@ export type Blocks = {
   file(cid: CID): StoredFile | undefined
   /** Returns a block that is in memory. `cid` is written as by `formatCid`. */
   inMemory(cid: string): Uint8Array | undefined
-  /** Without a fetch. Also returns the warm-up block, which every edge has. */
+  /** Returns a block of this machine or the warm-up block, and never fetches one. */
   local(cid: CID): Promise<Uint8Array | undefined>
   /** Verifies and stores a block. Throws as `Store.put`. */
   put(block: Block): Promise<void>

@@ -56,7 +56,6 @@ export interface HttpSources {
   readonly onDomainsChange: (action: () => void) => void
   /** Content that is served under a host for each CID. Undefined turns that off. */
   readonly subdomains: CidSubdomains | undefined
-  /** As in UploadsOptions. */
   readonly preview: UploadsOptions['preview']
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined

@@ -62,7 +62,7 @@ export function openOrigins(
   const left = new AbortController()
   stack.defer(() => left.abort())
   const { storedBytesMax, ...common } = proxyOptions(context)
-  /** By site, refused requests since the last log line. */
+  /** Counts each site's refused requests since the last log line. */
   const refused = new Map<string, number>()
   const note = throttleReport(() => {
     log.warn(

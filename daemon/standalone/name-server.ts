@@ -122,7 +122,7 @@ interface ServerContext {
 }
 
 interface Listeners {
-  /** For the line `ready: …`. */
+  /** The line `ready: …` prints these. */
   readonly addresses: readonly string[]
   /** Addresses of plain DNS, by which secondary servers know this one. */
   readonly dns: readonly ListenAddress[]

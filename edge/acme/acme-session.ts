@@ -20,7 +20,7 @@ export type AcmeRequest = (question: {
 
 export interface HttpReply {
   readonly status: number
-  /** By lower-case name. */
+  /** The names are lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly body: string
 }
@@ -50,7 +50,7 @@ export interface Session {
   post(url: string, payload: object | '', accept?: string): Promise<AcmeResponse>
   /** URL of a resource in the directory; undefined if the authority does not have it. */
   resource(name: 'newOrder' | 'renewalInfo' | 'revokeCert'): Promise<string | undefined>
-  /** Not signed. Faults as above. */
+  /** Sends a request that is not signed. It throws the same Faults. */
   get(url: string): Promise<AcmeResponse>
 }
 

@@ -22,7 +22,7 @@ export interface StoredCertificate extends Certificate, Validity {
 /** An order that an earlier run started. */
 export interface EarlierOrder {
   readonly host: string
-  /** By the system clock. */
+  /** This is a time of the system clock. */
   readonly at: number
   /** Consecutive orders without a certificate, including this one; 0 if it succeeded. */
   readonly tries: number
@@ -65,9 +65,9 @@ export interface CertificateManagerOptions {
 interface ManagedHost {
   certificate: StoredCertificate | undefined
   renewAt: number
-  /** In [0, 1), drawn for each certificate: where in the window it is renewed. */
+  /** This random number in [0, 1) says where in the window the certificate is renewed. */
   renewalPosition: number
-  /** When to request the window again. */
+  /** The window is requested again at this time. */
   checkAt: number
   failures: number
   /** Why the last attempt failed. */

@@ -11,7 +11,7 @@ import { type AcmeResponse, authorityError, retryAfterMs, type Session } from '.
 
 export type ChallengeType = 'tls-alpn-01' | 'http-01'
 
-/** What to show to the authority, and where. It is no secret. */
+/** The authority must find this text at the host. It is no secret. */
 export interface Challenge {
   readonly type: ChallengeType
   readonly host: string
@@ -38,7 +38,7 @@ export interface OrderOptions {
   readonly onPlaced: (orderUrl: string) => Promise<void>
   readonly now: () => number
   readonly pause: (ms: number) => Promise<void>
-  /** From the call to the certificate chain. */
+  /** This limits the time from the call until the certificate chain has arrived. */
   readonly totalMs: number
 }
 

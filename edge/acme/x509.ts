@@ -61,7 +61,7 @@ export interface CertificateInfo {
   readonly notAfter: number
   /** Its identifier in ARI (RFC 9773 §4.1); undefined if it has no authority key identifier. */
   readonly certId: string | undefined
-  /** Lower case. */
+  /** The names are lower case. */
   readonly names: readonly string[]
 }
 

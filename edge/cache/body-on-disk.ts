@@ -33,7 +33,7 @@ export interface BodyFiles {
 
 /** Smaller ones stay in memory. */
 export const fileBytesMin = 256 * 1024
-/** Of a part that is sent or read at once. */
+/** A file is sent or read in parts of this size. */
 const partBytes = 256 * 1024
 const partsMax = 64
 

@@ -6,7 +6,7 @@
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue } from '../semantics/message.ts'
 
-/** Lower case and sorted; '*' if no other request ever matches. */
+/** Returns sorted names in lower case, or '*' if no other request ever matches. */
 export function varyNames(fields: readonly Field[]): readonly string[] | '*' {
   const names = (fieldValue(fields, 'vary') ?? '')
     .split(',')

@@ -11,7 +11,7 @@ import { storable } from './storable.ts'
 interface PartialExchange {
   readonly request: { readonly method: string; readonly fields: readonly Field[] }
   readonly response: { readonly status: number; readonly fields: readonly Field[] }
-  /** In ms. */
+  /** Both times are in ms. */
   readonly times: { readonly requestedAt: number; readonly receivedAt: number }
 }
 

@@ -22,11 +22,10 @@ export interface SharedBody {
   read(part?: ByteRange, acceptsFiles?: boolean): AsyncIterable<BodyPart>
   /** The complete body, if it arrived in one chunk. */
   singleChunk(): Uint8Array | undefined
-  /** Received so far. */
+  /** This many bytes have arrived so far. */
   readonly sizeBytes: number
   /** Nothing can be read any more, because the body was evicted some time ago. */
   readonly isGone: boolean
-  /** What it takes in memory. */
   readonly memoryBytes: number
   /** Undefined until the end. */
   readonly wholeBytes: number | undefined

@@ -47,7 +47,7 @@ interface StoredOutcome {
   readonly collapsed?: true
 }
 
-/** For one client, which must read the body. */
+/** The response belongs to one client, which must read its body. */
 interface PassedOutcome {
   readonly kind: 'passed'
   readonly response: IngressResponse
@@ -108,9 +108,9 @@ interface CoalescerState {
   readonly options: CoalescerOptions
   /** Requests that others may wait for. */
   readonly flights: Map<string, Flight>
-  /** Until their responses are complete. */
+  /** Flights stay here until their responses are complete. */
   readonly running: Set<Flight>
-  /** By flight key, until when requests are not coalesced. */
+  /** Requests with one of these flight keys are not coalesced until its time. */
   readonly unshared: Sieve<{ readonly until: number; readonly flightKey: string }>
   completing: number
   invalidations: number

@@ -13,7 +13,7 @@ import { hasCredentials, hasStatedLifetime } from './storable.ts'
 
 export interface Stored {
   readonly status: number
-  /** Without Content-Length, which follows from the body. */
+  /** Content-Length is left out, because it follows from the body. */
   readonly fields: readonly Field[]
   readonly freshness: Freshness
   /** Fields named by Vary, and their normalised values in the request. */
@@ -46,7 +46,7 @@ const variantsMax = 16
 const overheadBytes = 3700
 
 interface StoreEntry {
-  /** Counted too, because URLs may be long. */
+  /** The key counts as memory too, because URLs may be long. */
   readonly key: string
   readonly variants: readonly Stored[]
 }

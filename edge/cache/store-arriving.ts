@@ -14,7 +14,7 @@ export interface StorageOptions {
   readonly bodyBytesMax: number
   /** Memory (bytes) for bodies that arrive and may be kept. */
   readonly arriving: Share
-  /** For large bodies of known size. Without it, they are treated as others. */
+  /** Large bodies of known size go to these files. Without them, all bodies are in memory. */
   readonly files?: BodyFiles | undefined
   readonly meter: Meter
 }

@@ -41,7 +41,7 @@ export interface Dags {
 }
 
 export interface GatewayOptions {
-  /** Without it only complete blocks are served by their own CID. */
+  /** Without this, the gateway serves only complete blocks by their own CID. */
   readonly dags?: Dags
   /**
    * Whether web pages of this root (a canonical CID) are served under `<cid>.ipfs.<suffix>`; without it no pages are

@@ -51,7 +51,7 @@ class Table {
   #head = 0
   #bytes = 0
 
-  /** By index after the static table, from 0, newest first. */
+  /** Index 0 is the newest entry, which follows the static table. */
   at(index: number): Field | undefined {
     return index < this.length ? this.#entries[this.#entries.length - 1 - index] : undefined
   }
@@ -208,7 +208,7 @@ const notIndexed = new Set([
   'x-ipfs-roots',
 ])
 
-/** How fields of a name are sent. */
+/** Returns how the fields of a name are sent. */
 const encodingOf = memoized(text => {
   const name = text.toLowerCase()
   return {

@@ -15,7 +15,7 @@ const [readAsync, writeAsync] = [promisify(read), promisify(writev)]
 const filesMax = 500
 /** A response that was found just before may still begin to read the file, and an origin may still confirm it. */
 const closeAfterMs = 5000
-/** Of the disk, for what the edge stores for its sites. */
+/** This share of the disk stays free for the blocks of sites. */
 const spareShareDefault = 0.2
 
 interface OpenFile {

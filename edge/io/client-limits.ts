@@ -57,7 +57,7 @@ export function createServerContext(
   }
 }
 
-/** Also for open connections, except the size of their request heads. */
+/** The limits apply to open connections too, except the size of their request heads. */
 export function setLimits(context: ServerContext, changed: Partial<HttpLimits>): void {
   const limits = Object.assign(context.limits, changed)
   const { requestsPerClientPerS, requestsPerClientBurst } = limits

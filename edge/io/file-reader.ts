@@ -12,7 +12,7 @@ import { fileArguments, nativeTcp } from './native-tcp.ts'
 const bufferBytes = 512 * 1024
 /** 16 MiB. */
 const buffersMax = 32
-/** Kept while nobody uses them. */
+/** This many unused buffers are kept. */
 const freeMax = 4
 
 const [openAsync, readAsync] = [promisify(open), promisify(read)]
@@ -58,7 +58,7 @@ function sizeOf(parts: readonly FilePart[]): number {
   return parts.reduce((sum, { start, end }) => sum + end - start, 0)
 }
 
-/** Empty if the first file has changed. */
+/** Returns no bytes if the first file has changed. */
 async function readNext(parts: readonly FilePart[], buffer: Buffer): Promise<Buffer> {
   const native = nativeTcp()
   if (sizeOf(parts) > buffer.length) return buffer.subarray(0, 0)

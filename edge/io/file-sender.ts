@@ -9,7 +9,7 @@ import type { ClientSocket } from './connections/client-socket.ts'
 import { readFiles } from './file-reader.ts'
 import { fileArguments, type NativeTcp, nativeTcp } from './native-tcp.ts'
 
-/** In the order of the numbers in tcp.cc. */
+/** tcp.cc returns the index of one of these. */
 const results = ['sent', 'clientWaits', 'fileDiffers', 'changedWhileSent', 'clientLeft'] as const
 
 /** Threads that send files, of the four that also read files and look up names. */

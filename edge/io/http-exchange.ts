@@ -32,7 +32,7 @@ export class Exchange {
   #chunks: Chunks | undefined
   #final: IngressResponse | undefined
   readonly begunAt: number
-  /** No promise if the handler did not have to wait. Never rejects. */
+  /** This is a promise only if the handler has to wait. It never rejects. */
   readonly response: IngressResponse | Promise<IngressResponse>
 
   constructor(context: ServerContext, client: Client, request: ReceivedRequest) {

@@ -9,7 +9,7 @@ export interface HttpLimits {
   readonly fieldsMax: number
   /** From the first byte of the request line to the last header field; also for a TLS handshake. */
   readonly headTimeoutMs: number
-  /** For a whole request body, however steadily it arrives. */
+  /** This limits the time of a whole request body, however steadily it arrives. */
   readonly bodyTimeoutMs: number
   /** For the first byte of the response to GET and HEAD. Beyond it the response is 504. */
   readonly answerTimeoutMs: number
@@ -19,7 +19,7 @@ export interface HttpLimits {
   readonly rateMinBytesPerS: number
   /** How long a closed connection is still read, and kept after the client has closed its side. */
   readonly lingerMs: number
-  /** Between two requests on one connection. */
+  /** A connection may be idle for this long between two requests. */
   readonly keepAliveMs: number
   /** After this time, the next response is the last of its connection. */
   readonly lifetimeMs: number
@@ -30,7 +30,7 @@ export interface HttpLimits {
   readonly ipv4Bits: 24 | 32
   readonly requestsPerClientPerS: number
   readonly requestsPerClientBurst: number
-  /** For each loopback address; as many may arrive at once. */
+  /** This rate applies to each loopback address, and is its burst too. */
   readonly requestsPerLocalClientPerS: number
   readonly handshakesPerClientPerS: number
   readonly handshakesPerClientBurst: number

@@ -13,10 +13,10 @@ import {
 } from '../semantics/message.ts'
 import { acceptedCodings, isCompressible } from '../sites/accept-encoding.ts'
 
-/** As isCompressible, which looks at the type too. */
+/** `isCompressible` has the same minimum. This check comes first, because it needs no field. */
 const sizeBytesMin = 1024
 const sizeBytesMax = 1024 * 1024
-/** Some 100 MB a second, a quarter larger than the best. */
+/** This level compresses some 100 MB a second, to a quarter more bytes than the best one. */
 const quality = 4
 const compressors = {
   br: (bytes: Uint8Array) =>

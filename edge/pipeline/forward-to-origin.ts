@@ -114,7 +114,7 @@ class ForwardedRequest implements OriginRequest {
   }
 }
 
-/** Per request: each one is buffered for the client even if it does not read. */
+/** A request gets this many interim responses, because each is buffered even if the client does not read. */
 const interimsMax = 8
 /** 1xx has no content. Cookies and fields that affect the whole host are only accepted in the final response. */
 const notInterim = /^(content-length|set-cookie|alt-svc|strict-transport-security|x-inxt-.*|x-ipfs-.*)$/i

@@ -46,10 +46,9 @@ export function proxyCache(options: CacheOptions): IngressStep {
   const state = { ...options, coalescer: createCoalescer(options) }
   return (context, next) => {
     const { method, fields } = context.request
-    const { origins: place, path } = addressOf(context, options.origin)
-    if (method !== 'GET' && method !== 'HEAD')
-      return forwardUnsafe(state, context, next, { origins: place, path })
-    const key = `${place} ${path}`
+    const { origins, path } = addressOf(context, options.origin)
+    if (method !== 'GET' && method !== 'HEAD') return forwardUnsafe(state, context, next, { origins, path })
+    const key = `${origins} ${path}`
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
     const odd = hasField(fields, 'upgrade') || announcesContent(context.request) === true
@@ -131,12 +130,12 @@ async function forwardUnsafe(
   state: CacheState,
   context: RequestContext,
   next: Next,
-  { origins: place, path }: CacheAddress,
+  { origins, path }: CacheAddress,
 ): Promise<IngressResponse> {
   const response = await bypass(state, context, next, 'method')
   if (isSafe(context.request.method)) return response
-  for (const gone of invalidated(place.split(' '), path, response))
-    state.coalescer.invalidate(`${place} ${gone}`)
+  for (const gone of invalidated(origins.split(' '), path, response))
+    state.coalescer.invalidate(`${origins} ${gone}`)
   return response
 }
 
@@ -180,8 +179,8 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   const { host, port } = required(context, 'authority')
   const scheme = context.request.secure ? 'https' : 'http'
   const usual = port === undefined || port === (context.request.secure ? 443 : 80)
-  const place = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name}`
-  return { origins: place, path: pathOf(context.request.target) ?? '*' }
+  const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name}`
+  return { origins, path: pathOf(context.request.target) ?? '*' }
 }
 
 function isConditional(request: IngressRequest): boolean {

@@ -34,9 +34,9 @@ export interface OriginAnswer {
   readonly body: AsyncIterable<Uint8Array>
   /** The whole body, if all of it has arrived already. */
   readonly whole?: Uint8Array | undefined
-  /** Empty until the body was read. */
+  /** The trailers are empty until the body has been read. */
   readonly trailers: () => readonly Field[]
-  /** With status 101 only. */
+  /** Only a response with status 101 has one. */
   readonly tunnel?: Tunnel
   /** Resolves when the exchange is over, whether the body was read or not. */
   readonly ended: Promise<void>
@@ -88,7 +88,7 @@ export function pathOf(target: string): string | undefined {
   return rest === undefined || rest.startsWith('/') ? rest : `/${rest}`
 }
 
-/** Removed in addition to the fields that Connection lists (RFC 9110 §7.6.1). */
+/** These are removed in addition to the fields that Connection lists (RFC 9110 §7.6.1). */
 const connectionFields = new Set([
   'connection',
   'keep-alive',

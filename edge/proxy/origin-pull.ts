@@ -34,18 +34,18 @@ export interface OriginPullOptions
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
-export type OriginPull = (context: RequestContext, place: OriginTarget) => Answer
+export type OriginPull = (context: RequestContext, target: OriginTarget) => Answer
 
 /**
  * Only sites with a name have origins: content under a CID never changes, and anybody can create any number of CIDs.
  * Without `pull` no site has one.
  */
 export function pullByName(pull: OriginPull | undefined, isByHash: (host: string) => boolean): OriginPull {
-  return (context, place) => {
+  return (context, target) => {
     if (pull === undefined) return notForwarded('this edge contacts no origin servers')
     if (isByHash(required(context, 'authority').host))
       return notForwarded('the site was requested by its CID')
-    return pull(context, place)
+    return pull(context, target)
   }
 }
 
@@ -64,14 +64,14 @@ const streamsPerRequest = 4
 export function createOriginPull(options: OriginPullOptions): OriginPull {
   const sites = new LRUCache<string, (origin: string) => OriginChain>({ max: sitesMax })
   const arriving = new FairShare(options.arrivingBytesMax)
-  return (context, place) => {
-    const { origin } = place
+  return (context, target) => {
+    const { origin } = target
     const { label } = required(context, 'site')
     const why = options.refuses(origin)
     if (why !== undefined) return notForwarded(why)
     let site = sites.get(label)
     if (site === undefined) sites.set(label, (site = originsOf(label, options, arriving)))
-    return andThen(forwardPublicly(context, place, site(origin)), withoutEdgeFields)
+    return andThen(forwardPublicly(context, target, site(origin)), withoutEdgeFields)
   }
 }
 

@@ -1,7 +1,7 @@
 // Limits concurrent requests to an origin, without letting long responses keep others out.
 //
 // Event streams, tunnels and long downloads may last for hours. A response that lasts longer than a second, or that is
-// known to be a stream, therefore leaves its place to the next request. The places of a site are shared fairly among
+// known to be a stream, therefore leaves its slot to the next request. The slots of a site are shared fairly among
 // its clients, so one client cannot take all of them.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
@@ -57,11 +57,11 @@ function follow(response: OriginAnswer, slot: Slot, after: Clock['after']): void
   })
 }
 
-/** At most `max` requests at a time; the others wait in order. */
+/** At most `max` requests run at a time. The others wait in order. */
 export function queueSlots(max: number): AcquireSlot {
   const waiting = new Set<() => void>()
   let used = 0
-  /** The place goes to the next one that waits. */
+  /** The slot goes to the next one that waits. */
   const leave = (): void => {
     if (waiting.size === 0) used--
     else waiting.values().next().value!()

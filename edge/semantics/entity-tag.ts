@@ -6,7 +6,7 @@
 
 export interface EntityTag {
   readonly weak: boolean
-  /** With its quotes. */
+  /** The text includes its quotes. */
   readonly tag: string
 }
 
@@ -33,7 +33,7 @@ export function formatTags(tags: readonly EntityTag[]): string {
   return tags.map(({ weak, tag }) => `${weak ? 'W/' : ''}${tag}`).join(', ')
 }
 
-/** For If-None-Match: weak tags match too (§13.1.2). */
+/** If-None-Match lets weak tags match too (§13.1.2). */
 export function matchesWeakly(value: string, tag: string): boolean {
   const tags = parseTags(value)
   return tags === '*' || tags?.some(one => one.tag === tag) === true
@@ -54,7 +54,7 @@ export function matchingTag(
   return tags.find(({ tag }) => isSame(tag))?.tag
 }
 
-/** For If-Match: only strong tags match (§13.1.1). */
+/** If-Match lets only strong tags match (§13.1.1). */
 export function matchesStrongly(value: string, tag: string): boolean {
   const tags = parseTags(value)
   return tags === '*' || tags?.some(one => !one.weak && one.tag === tag) === true

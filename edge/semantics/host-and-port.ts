@@ -8,7 +8,7 @@ import { memoized } from './memoized.ts'
 import { fieldLines, type IngressRequest } from './message.ts'
 
 export interface Authority {
-  /** Lower case, without final dot; IPv6 keeps its brackets. */
+  /** The host is lower case and has no final dot. An IPv6 address keeps its brackets. */
   readonly host: string
   readonly port: number | undefined
 }

@@ -36,7 +36,7 @@ export interface IngressRequest {
   readonly interim?: (status: number, fields: readonly Field[]) => void
   /** The body of the response may contain files instead of their bytes. */
   readonly acceptsFiles?: boolean
-  /** From a function of the site, which asks for its files. */
+  /** A function of the site sent this request for one of its files, so no function answers it. */
   readonly isForFiles?: boolean
 }
 

@@ -10,13 +10,13 @@ import { type Authority, parseAuthority } from './host-and-port.ts'
 
 export interface Target {
   readonly form: 'origin' | 'absolute' | 'asterisk'
-  /** Only in absolute form, where it replaces Host (RFC 9112 §3.2.2). */
+  /** Only the absolute form has one, and it replaces Host (RFC 9112 §3.2.2). */
   readonly authority: Authority | undefined
-  /** Decoded. An empty segment stands between two slashes and matches nothing. */
+  /** The segments are decoded. An empty one stands between two slashes. */
   readonly segments: readonly string[]
   /** Whether the path ends in '/'. */
   readonly directory: boolean
-  /** As sent, with '?'; '' if absent. */
+  /** The query is as it was sent, with its '?'. It is empty if there is none. */
   readonly query: string
 }
 

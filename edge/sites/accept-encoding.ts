@@ -5,7 +5,7 @@
 
 import { memoized } from '../semantics/memoized.ts'
 
-/** In order of preference at equal weight. */
+/** At equal weight, an earlier coding is preferred. */
 export const codings = ['br', 'zstd', 'gzip'] as const
 export type Coding = (typeof codings)[number]
 

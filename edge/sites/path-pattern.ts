@@ -31,7 +31,7 @@ export interface Source {
 /** The requested URL as far as rules depend on it. */
 export interface Requested {
   readonly segments: readonly string[]
-  /** Lower case, without port. */
+  /** The host is lower case and has no port. */
   readonly host?: string
   readonly scheme?: 'http' | 'https'
 }

@@ -37,7 +37,7 @@ export function findRedirectLoops(
   return { errors, notes }
 }
 
-/** Only for rules without placeholders; others may match existing files. */
+/** Checks only rules without placeholders, because others may match existing files. */
 function missingTarget(
   { status, to, proxiedTo }: Redirect,
   isThere: (segments: readonly string[]) => boolean,

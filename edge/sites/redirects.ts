@@ -22,7 +22,7 @@ import {
 } from './path-pattern.ts'
 
 export interface LineError {
-  /** Counted from 1; 0 for the file as a whole. */
+  /** Lines count from 1. Line 0 means the file as a whole. */
   readonly line: number
   readonly what: string
 }
@@ -61,7 +61,7 @@ export type RequestedAddress = Pick<Target, 'directory' | 'query'> & Requested
 
 export interface Redirects {
   readonly rules: readonly Redirect[]
-  /** Without duplicates. */
+  /** Each origin appears once. */
   readonly origins: readonly string[]
   /** Whether a rule depends on the domain or scheme of the request. */
   readonly isByDomain: boolean

@@ -8,9 +8,9 @@ import type { Content, Resolved } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { memoryBytesOf, type Site, type SiteFile } from './site-file.ts'
 
-/** Some 10,000 files. */
+/** This holds some 10,000 files. */
 const filesBytesMax = 24 * 1024 * 1024
-/** Some 8,000 paths. */
+/** This holds some 8,000 paths. */
 const pathsBytesMax = 4 * 1024 * 1024
 /** Longer paths are resolved for each request. */
 const keyCharactersMax = 512

@@ -7,7 +7,7 @@
 export type Hello =
   /** More bytes are needed. */
   | 'more'
-  /** Not a ClientHello. */
+  /** The bytes are no ClientHello. */
   | 'other'
   | { readonly serverName: string | undefined; readonly protocols: readonly string[] }
 

@@ -27,11 +27,11 @@ enterPrivateNetwork()
 
 const size = 12
 const everyMs = 250
-/** Of the crowd in one city. */
+/** The crowd in one city requests a page this often. */
 const crowdEveryMs = 25
 const requestsPerSMax = 30
 const liesEvery = 100
-/** In each phase: half a minute of all readers. */
+/** Each phase has the pages of all readers in half a minute. */
 const pagesEach = (size * 30_000) / everyMs
 const deadlineMs = 240_000
 const { rtts } = testbedRtts(size)

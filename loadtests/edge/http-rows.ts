@@ -20,7 +20,6 @@ const origin = '127.0.95.101:5809'
 /** The names of the row `sites` share this many versions, because a publication takes a second. */
 const versionCount = 10
 
-/** Where a client connects. */
 interface Target {
   readonly address: string
   readonly pid: number

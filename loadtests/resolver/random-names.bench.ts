@@ -26,7 +26,7 @@ import {
 const floodPerS = 10_000
 const floodS = 15
 const everyMs = 100
-/** As the C library. */
+/** The C library waits as long. */
 const timeoutMs = 5000
 const address = '127.0.95.1'
 const [silentPort, upstreamPort, oursPort, unboundPort] = [5420, 5421, 5422, 5423]

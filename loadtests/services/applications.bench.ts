@@ -37,7 +37,7 @@ const deadlineMs = 120_000
 const pauseMs = 400
 /** While everything works, and again when the applications have moved. */
 const visitsEach = 200
-/** As docs/publishing/hosting.md says, for small volumes. */
+/** docs/publishing/hosting.md promises this for small volumes. */
 const lostMsMax = 15_000
 const site = 'front'
 const paths = { api: '/api/hello', web: '/cgi-bin/visits' }

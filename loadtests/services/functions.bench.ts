@@ -53,7 +53,7 @@ function request(url: string, agent: Agent): Promise<void> {
   })
 }
 
-/** Of a process without its children, in ms (man 5 proc_pid_stat). */
+/** Children of the process do not count (man 5 proc_pid_stat). */
 async function cpuTimeMs(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'latin1')
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
@@ -64,7 +64,7 @@ interface Server {
   readonly name: string
   readonly url: string
   readonly pid: number
-  /** For wrk. */
+  /** wrk runs this script. */
   readonly script?: string
 }
 

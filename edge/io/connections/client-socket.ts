@@ -15,7 +15,7 @@ export interface HttpConnection {
   readonly idleSince: number | undefined
 }
 
-/** Who gets what happens on a connection. */
+/** A receiver gets the events of a connection. */
 export interface Receiver extends HttpConnection {
   received(bytes: Buffer): void
   /** The client has ended its side. */

@@ -11,7 +11,7 @@ import type { HttpLimits } from '../http-limits.ts'
  */
 export type Phase = 'head' | 'body' | 'response' | 'closing' | 'idle'
 
-/** Who keeps the connection waiting, and how far it has come. */
+/** Says which side keeps the connection waiting, and how many bytes have passed. */
 export interface Progress {
   /** The handler waits for more of a request body. */
   readonly awaitsBody: boolean

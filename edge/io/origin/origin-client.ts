@@ -20,9 +20,9 @@ export interface OriginOptions {
   /** Scheme, host and port, nothing else. */
   readonly url: string
   readonly connectMs: number
-  /** Until the header of the response arrives. */
+  /** The header of the response must arrive within this time. */
   readonly headMs: number
-  /** Between two chunks of a body. */
+  /** A body may pause for this long. */
   readonly idleMs: number
   /** Restricts the addresses of the origin. If absent, any address that the machine resolves is allowed. */
   readonly guard?: Guard
@@ -101,7 +101,7 @@ function originUrl(text: string): string {
   return url.origin
 }
 
-/** Received bytes that nobody has read, before the origin has to wait. */
+/** The origin has to wait when nobody has read this many of its bytes. */
 const unreadBytesMax = 256 * 1024
 
 function send(pool: Pool, request: OriginRequest, idleMs: number): Promise<OriginAnswer | OriginFailure> {

@@ -11,7 +11,7 @@ const aheadBytesMax = 64 * 1024
 interface Connection {
   readonly socket: ClientSocket
   readonly writer: ResponseWriter
-  /** What the client has sent after its request. Called once. */
+  /** Returns the bytes that the client sent after its request. It is called once. */
   takeRest(): Buffer
 }
 

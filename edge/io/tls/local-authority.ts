@@ -39,7 +39,7 @@ const rootDays = 3650
 const leafDays = 90
 /** Scanners warn of a certificate that expires sooner. */
 const renewDays = 60
-/** About 2 KiB each. Creating one takes a few milliseconds. */
+/** A certificate takes about 2 KiB, and a few milliseconds to create. */
 const leavesMax = 256
 /** Allows for clocks that differ. */
 const backdateMs = 60 * 60 * 1000

@@ -43,7 +43,7 @@ const logAs =
 const log = { debug: logAs('debug'), info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
 
 const certificates = new Map<number, (found: ToThread & { kind: 'certificate' }) => void>()
-/** By their text, because TLS contexts are cached by the object. */
+/** Equal certificates must be one object, because TLS contexts are cached by it. */
 const known = new Map<string, Certificate>()
 const knownMax = 1000
 let ticketKeys = Buffer.alloc(48)

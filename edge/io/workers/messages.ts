@@ -123,7 +123,6 @@ export type ToThread =
   | { readonly kind: 'limits'; readonly server: number; readonly limits: Partial<HttpLimits> }
   | { readonly kind: 'close'; readonly server: number; readonly deadlineMs: number }
 
-/** What a thread gets at its start. */
 export interface ThreadData {
   /** One Int32: see `version` of SentResponse. */
   readonly version: SharedArrayBuffer

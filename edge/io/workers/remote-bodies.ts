@@ -18,7 +18,7 @@ interface Source {
 
 export interface RemoteBody {
   readonly stream: AsyncIterable<BodyPart>
-  /** Empty until the body was read. */
+  /** The trailers are empty until the body has been read. */
   trailers(): readonly Field[]
 }
 
@@ -41,7 +41,7 @@ export class RemoteBodies {
     this.#sources.set(id, { body, trailers, ended, iterator: undefined, files: undefined })
   }
 
-  /** What the other side offers. */
+  /** Returns the body that the other thread offers. */
   read(id: number): RemoteBody {
     const reader = new Reader({
       want: sentBytes => {

@@ -15,7 +15,7 @@ export interface Report {
   readonly meter: Meter
   /** Counts a response that the main thread has not seen. */
   answered(response: IngressResponse): void
-  /** As `onResponse` of the server. */
+  /** The server calls this as its `onResponse`. */
   response: OnResponse
   send(): void
 }
