@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "Other edges cannot reach {{ $value }} ports of {{ $labels.instance }}"
           description: DNS does not name this edge. Open the ports in its firewall; `inxt doctor` names them.
+      - alert: EdgeSick
+        expr: inxt_problem{kind!="stale"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
+          description: Other edges have taken over its work. `inxt doctor` names the cause and the solution.
       - alert: ChainDelayed
         expr: inxt_chain_healthy == 0
         for: 10m
