@@ -71,7 +71,7 @@ export class DeniedContent {
     return this.#sites.rootByLabel
   }
 
-  /** Also true for a name that has no content yet. */
+  /** Unlike `sites`, this also covers a name that has no content yet. */
   hasName(label: string): boolean {
     return !this.isEmpty && this.#list.deniesName(this.#registry.namesOf(label))
   }

@@ -25,7 +25,7 @@ type OpenBatch<Delivered> = (
 interface Waiter<Delivered> {
   readonly cid: CID
   settle(block: Delivered | undefined): void
-  /** The queue of its site, or the batch that it belongs to. */
+  /** A request is in the queue of its site, or in a running batch. */
   group: Group<Delivered>
 }
 
@@ -39,7 +39,7 @@ interface Queue<Delivered> extends Group<Delivered> {
   streams: number
 }
 
-/** Concurrent streams for a site: one arrives while the blocks of the other are written. */
+/** One stream of a site arrives while the blocks of the other are written. */
 const streamsMax = 2
 
 export function createBlockBatches<Delivered extends Block>(

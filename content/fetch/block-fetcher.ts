@@ -38,15 +38,14 @@ export type FetchOptions = Omit<ProviderFailoverOptions, 'hedgeMs'> & {
   readonly gateway: Gateway
   readonly clock: Clock
   readonly meter: Meter
-  /** Delay before a second provider is queried, while the latency of the first one is unknown. */
+  /** A second provider is queried after this delay, while the latency of the first one is unknown. */
   readonly hedgeMs: number
-  /** Maximum number of open requests to one provider. */
   readonly requestsPerProviderMax: number
-  /** How long a list of providers is used without a refresh. */
+  /** A list of providers is used for this long without a refresh. */
   readonly cacheTtlMs: number
   /** With fewer complete providers, the responsible edges are queried before the others. */
   readonly coldBelow: number
-  /** How long a provider that sent wrong bytes is banned. */
+  /** A provider that sent wrong bytes is banned for this long. */
   readonly banMs: number
   /** Receives each provider that could not be reached or failed: it may be dead. */
   readonly onFailing?: (id: string) => void
@@ -56,7 +55,7 @@ export type FetchOptions = Omit<ProviderFailoverOptions, 'hedgeMs'> & {
 
 export type FetchRequest = {
   readonly cid: CID
-  /** The site that the block belongs to. */
+  /** The providers of this site are asked for the block. */
   readonly root: CID
   /** Whether responsible edges may be asked to fetch the block. False for a request of another edge. */
   readonly queriesResponsible: boolean
@@ -69,7 +68,7 @@ export type BlockFetcher = CarStreams & {
   refreshProviders(root: CID): Promise<void>
 }
 
-/** Requests that wait for one provider. */
+/** At most this many requests wait for one provider. */
 const waitingMax = 256
 /** Timeouts are this many times as long while this edge's own connection is the suspect. */
 const suspectFactor = 2
@@ -128,7 +127,7 @@ type FetchContext = Pick<
   readonly slots: KeyedSemaphore
 }
 
-/** Reason of the abort when a request exceeds its timeout. */
+/** A request that exceeds its timeout is aborted with this reason. */
 const timedOut = new Error('another provider takes the place of this one')
 
 async function request(

@@ -10,12 +10,12 @@
 import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
-/** The size that a reader requests at the beginning of a file. */
+/** A reader requests as much at the beginning of a file. */
 export const warmupBytes = 1024 * 1024
-/** CID of that many zero bytes. */
+/** The block consists of `warmupBytes` zeros. */
 export const warmupCid = 'bafkreibq4fevl27rgurgnxbp7adh42aqiyd6ouflxhj3gzmcxcxzbh6lla'
 
-/** The bytes of the warm-up block, undefined for other CIDs. Zero pages take no memory until they are written to. */
+/** Returns undefined for other CIDs. The block takes no memory, because its zero pages are never written to. */
 export function warmupBlock(cid: CID): Uint8Array | undefined {
   return formatCid(cid) === warmupCid ? new Uint8Array(warmupBytes) : undefined
 }

@@ -5,7 +5,7 @@ import type { Provider } from './provider-lookup.ts'
 
 export type BlockRequest = {
   readonly cid: CID
-  /** The site that the block belongs to. */
+  /** The providers of this site are asked for the block. */
   readonly root: CID
   readonly bytesMax: number
   readonly signal: AbortSignal
@@ -24,9 +24,9 @@ export type Gateway = {
 }
 
 export type CarRequest = {
-  /** Path and query. */
+  /** The target consists of path and query. */
   readonly target: string
-  /** JSON; makes it a POST. */
+  /** A request with this JSON text is a POST. */
   readonly body?: string
   readonly accept: string
   readonly bytesMax: number

@@ -6,11 +6,11 @@
 
 export interface LatencyQuantiles {
   add(ms: number): void
-  /** The latency that `share` of the answers did not exceed; undefined below `samplesMin` answers. */
+  /** Returns the latency that `share` of the answers did not exceed, or undefined below `samplesMin` answers. */
   quantile(share: number): number | undefined
 }
 
-/** With fewer, the 95th percentile depends on one answer. */
+/** With fewer samples, the 95th percentile depends on one answer. */
 export const samplesMin = 20
 const samplesMax = 128
 /** Buckets grow by the fourth root of 2, from 1 ms to 2^20 ms (17 minutes). */

@@ -8,17 +8,17 @@
 export interface LocalFaultDetector {
   failed(id: string, now: number): void
   delivered(): void
-  /** The providers that failed recently, if there are so many that this edge is the cause; otherwise empty. */
+  /** Returns the providers that failed recently, if they are so many that this edge is the likely cause. */
   excused(now: number): readonly string[]
 }
 
-/** Two may fail together by chance, or because they share a machine. */
+/** Two providers may fail together by chance, or because they share a machine. */
 const peersMin = 3
 const windowMs = 10_000
 const peersMax = 1000
 
 export function createLocalFaultDetector(): LocalFaultDetector {
-  /** Time of the last failure, by provider. */
+  /** The map holds the time of each provider's last failure. */
   const failures = new Map<string, number>()
   return {
     failed(id, now) {

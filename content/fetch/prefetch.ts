@@ -35,13 +35,13 @@ export type PrefetcherOptions<Prefetched extends Block> = {
   readonly open: (start: PrefetchStart, signal: AbortSignal) => AsyncIterable<Prefetched>
   readonly clock: Clock
   readonly silenceMs: number
-  /** Size of the beginning of a file. Readers do not wait for later blocks. */
+  /** A stream brings this much of a file. Readers do not wait for later blocks. */
   readonly headBytes: number
 }
 
 type PrefetchStream<Prefetched> = {
   readonly blocks: Map<string, Prefetched>
-  /** Blocks that the nodes of the file name. */
+  /** The nodes of the file link to these blocks. */
   readonly expected: Set<string>
   isOver: boolean
   lastAt: number
@@ -49,9 +49,9 @@ type PrefetchStream<Prefetched> = {
   waiting: (() => void)[]
 }
 
-/** Maximum number of concurrent streams. Each brings a few megabytes at most, which are released when it ends. */
+/** Each stream brings a few megabytes at most, which are released when it ends. */
 const streamsMax = 16
-/** Minimum time between two streams for one path. Until then missing blocks are fetched one by one. */
+/** A path gets no second stream within this time. Its missing blocks are fetched one by one instead. */
 const pauseMs = 10_000
 const endedMax = 1000
 
@@ -139,7 +139,7 @@ function wakeAll(stream: { waiting: (() => void)[] }): void {
   for (const wake of stream.waiting.splice(0)) wake()
 }
 
-/** The children of a file node within the first `headBytes`; none for other blocks. */
+/** Returns the children of a file node within the first `headBytes`, and none for other blocks. */
 function firstLinks({ cid, bytes }: Block, headBytes: number): CID[] {
   if (cid.code === rawCodec) return []
   const node = decodeNode(cid, bytes)

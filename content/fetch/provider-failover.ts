@@ -12,12 +12,12 @@ import type { Provider } from './provider-lookup.ts'
 
 export type ProviderFailoverOptions = {
   readonly requestsMax: number
-  /** Delay after which an answer of this provider is late. */
+  /** Returns the delay after which an answer of this provider is late. */
   readonly hedgeMs: (id: string) => number
-  /** Timeout of one request while other providers are available. */
+  /** This timeout applies to a request while other providers are available. */
   readonly timeoutMs: number
   readonly roundsMax: number
-  /** Pause before the second list. It grows by the same amount for each further list. */
+  /** The second list is requested after this pause. It grows by the same amount for each further list. */
   readonly pauseMs: number
 }
 
@@ -47,7 +47,7 @@ export function createProviderFailover(options: ProviderFailoverOptions): Provid
   const { requestsMax, timeoutMs, roundsMax, pauseMs } = options
   const banned = new Set<string>()
   let candidates: Provider[] = []
-  /** Start of each open request, the earliest first. */
+  /** The map holds the start of each open request, the earliest first. */
   const openRequests = new Map<string, number>()
   let rounds = 0
   let finding = true
@@ -67,7 +67,7 @@ export function createProviderFailover(options: ProviderFailoverOptions): Provid
     return provider === undefined ? [] : [{ do: 'ask', provider }]
   }
   const canHedge = (): boolean => candidates.length > 0 && openRequests.size < requestsMax
-  /** When the earliest request exceeds its timeout. */
+  /** Returns when the earliest request exceeds its timeout. */
   const dropAt = (): number => {
     const { value: requestedAt, done } = openRequests.values().next()
     if (done) return never

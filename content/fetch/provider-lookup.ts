@@ -10,24 +10,24 @@ import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
 export type Provider = {
-  /** Identity of the peer. Its statistics are kept under this id. */
+  /** The statistics of the peer are kept under this id. */
   readonly id: string
   readonly host: string
   readonly port: number
-  /** Round trip, measured or predicted; absent if unknown. */
+  /** The round trip may be measured or predicted. */
   readonly rttMs?: number
   /** False for a peer that is still fetching the site. It may lack a block, and is queried after the others. */
   readonly isComplete?: boolean
-  /** From 0 to 1, 1 if absent: the expected time is divided by it. Lower for overloaded peers and bad reputation. */
+  /** The expected time is divided by this factor, from 0 to 1. Load and a bad reputation lower it from 1. */
   readonly trust?: number
-  /** A responsible edge, which is asked to fetch blocks that it lacks. */
+  /** The peer is responsible for the site, so it is asked to fetch blocks that it lacks. */
   readonly fetches?: boolean
 }
 
 export type Providers = {
-  /** Peers that announce `cid` (a canonical root), nearest first. */
+  /** Returns the peers that announce the canonical root `cid`, nearest first. */
   find(cid: string): Promise<readonly Provider[]>
-  /** The edges responsible for a root that precede this edge in their order; all if this edge is not responsible. */
+  /** Returns the responsible edges that precede this edge, or all of them if this edge is not responsible. */
   responsible?(cid: string): readonly Provider[]
 }
 
@@ -38,9 +38,8 @@ export type ProviderCache = {
 
 /** An older list is no longer returned. */
 const oldMsMax = 600_000
-/** Long enough for membership and records to be correct again after failures. */
+/** Membership and records are correct again within this time after failures. */
 const listedMs = 60_000
-/** Maximum number of providers for one block. */
 const providersMax = 32
 const rootsMax = 1000
 
@@ -48,7 +47,7 @@ type Known = {
   lookedUpAt: number
   readonly foundAt: number
   readonly answer: Promise<readonly Provider[]>
-  /** All recently listed providers, with the time of their last listing. */
+  /** The map holds all recently listed providers, with the time of their last listing. */
   readonly listed: Map<string, { readonly provider: Provider; readonly at: number }>
 }
 
@@ -96,7 +95,7 @@ async function lookup(providers: Providers, key: string): Promise<readonly Provi
   }
 }
 
-/** `found`, then other recently listed providers as incomplete ones. Updates `listed`. */
+/** Returns `found`, then the other recently listed providers as incomplete ones. Updates `listed`. */
 function withFormer(found: readonly Provider[], listed: Known['listed'], now: number): readonly Provider[] {
   for (const [id, { at }] of listed) if (now - at > listedMs) listed.delete(id)
   for (const provider of found) {

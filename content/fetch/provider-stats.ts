@@ -17,9 +17,9 @@ export type ProviderStats = {
    * back-off come last.
    */
   order(providers: readonly Provider[], now: number, bytes?: number): readonly Provider[]
-  /** Neither banned nor in back-off. */
+  /** A provider is usable while it is neither banned nor in back-off. */
   isUsable(id: string, now: number): boolean
-  /** Time in ms after which an answer is later than 95 % of this provider's answers. */
+  /** Returns the time after which an answer is later than 95 % of this provider's answers. */
   hedgeMs(id: string): number
   requested(provider: Provider, now: number): void
   /** The request of `askedAt` was answered. */
@@ -49,7 +49,7 @@ type ProviderEntry = {
   isProven: boolean
   readonly times: LatencyQuantiles
   openRequests: number
-  /** Time up to which `busyMs` is counted. */
+  /** `busyMs` is counted up to this time. */
   countedAt: number
   busyMs: number
   bytes: number
@@ -57,17 +57,17 @@ type ProviderEntry = {
 
 export type ProviderStatsOptions = {
   readonly banMs: number
-  /** For providers without enough answers. */
+  /** This delay applies to providers without enough answers. */
   readonly hedgeMs: number
 }
 
 const backOffMs = 1000
-/** 1 s doubled five times: 32 s. */
+/** The back-off grows from 1 s to 32 s. */
 const doublingsMax = 5
-/** How long blocks are requested one by one after a failed batch. */
+/** Blocks are requested one by one for this long after a failed batch. */
 const singleMs = 10_000
 const providersMax = 10_000
-/** Presumed rate of an unknown provider: 10 Mbit/s, weighted as if it had been measured for `presumedMs`. */
+/** An unknown provider counts as if 10 Mbit/s had been measured for `presumedMs`. */
 const presumedBytesPerMs = 1250
 const presumedMs = 200
 /** The rate covers about the last two busy seconds. */
@@ -76,7 +76,7 @@ const busyMsMax = 4000
 const rateLifeMs = 60_000
 const blockBytes = 256 * 1024
 const trustMin = 0.01
-/** Upper limit of `hedgeMs`, for peers that are always slow. */
+/** This factor limits `hedgeMs` for peers that are always slow. */
 const hedgeFactorMax = 4
 const hedgeMsMin = 10
 
@@ -98,7 +98,7 @@ export function createProviderStats(options: ProviderStatsOptions): ProviderStat
     entry.behindUntil = now + backOffMs * 2 ** Math.min(entry.failures, doublingsMax)
     entry.failures++
   }
-  /** Expected time to delivery. Penalties separate the groups. */
+  /** Returns the expected time to delivery. Penalties separate the groups. */
   const costOf = (provider: Provider, now: number, bytes: number): number => {
     const entry = entries.get(provider.id)
     const ms = ((provider.rttMs ?? 0) + queueMs(entry, now, bytes)) / Math.max(trustMin, provider.trust ?? 1)
@@ -173,7 +173,7 @@ function newEntry(): ProviderEntry {
   }
 }
 
-/** Time until it would have delivered its open requests and this one. */
+/** Returns the time until the provider would have delivered its open requests and this one. */
 function queueMs(entry: ProviderEntry | undefined, now: number, bytesWanted: number): number {
   const isFresh = entry !== undefined && (entry.openRequests > 0 || now - entry.countedAt < rateLifeMs)
   const { busyMs, bytes, openRequests } = isFresh ? entry : { busyMs: 0, bytes: 0, openRequests: 0 }

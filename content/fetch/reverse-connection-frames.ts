@@ -12,7 +12,7 @@ export interface ReverseFrame {
   readonly bytes: Buffer
 }
 
-/** The largest block, which is also enough for the roots of 16,000 sites. */
+/** A frame holds the largest block, or the roots of 16,000 sites. */
 const frameBytesMax = blockBytesMax + 64
 const headBytes = 5
 

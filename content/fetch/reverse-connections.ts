@@ -13,7 +13,7 @@ import { decodeFrames, encodeFrame, frameKinds } from './reverse-connection-fram
 type Tunnel = (incoming: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>
 
 export interface ReverseConnections {
-  /** For a new connection of this client. Fault `net/limited`. */
+  /** Accepts a new connection of this client. Throws Fault `net/limited`. */
   connect(client: string): Tunnel
   withSuppliers(providers: Required<Providers>): Required<Providers>
   overConnections(gateway: Gateway): Gateway
@@ -21,14 +21,14 @@ export interface ReverseConnections {
 
 const suppliersMax = 256
 const perClientMax = 4
-/** Blocks that are requested from one supplier at a time. */
+/** At most this many blocks are requested from one supplier at a time. */
 const pendingMax = 32
 const rootsMax = 16_000
 
 interface Supplier {
   readonly client: string
   roots: ReadonlySet<string>
-  /** In the order of the requests. */
+  /** The supplier answers in the order of the requests. */
   readonly pending: ((block: Uint8Array | Fault) => void)[]
   readonly outgoing: Buffer[]
   isClosed: boolean

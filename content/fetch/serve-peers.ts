@@ -12,7 +12,7 @@ import type { Blocks } from '../store/get-block.ts'
 
 export interface PeerFetchOptions {
   readonly blocks: Pick<Blocks, 'get' | 'local'>
-  /** Maximum number of concurrent fetches for one peer. */
+  /** Only requests that cause a fetch count. */
   readonly requestsPerPeerMax: number
   readonly meter: Meter
 }

@@ -8,13 +8,13 @@ import { Worker } from 'node:worker_threads'
 import { realClock } from '../../base/io/clock.ts'
 
 export interface BlockFile {
-  /** Written first, then renamed to `path`. */
+  /** This file is written first, and then renamed to `path`. */
   readonly draft: string
   readonly path: string
   readonly bytes: Uint8Array
 }
 
-/** For each file of a message the error of the file system, if any. */
+/** Each file of a message has an entry, which is the error of the file system if there was one. */
 export type WriteResults = readonly ({ readonly message: string; readonly code: string } | undefined)[]
 
 interface Waiting extends BlockFile {
@@ -23,7 +23,6 @@ interface Waiting extends BlockFile {
 }
 
 const idleMs = 10_000
-/** Bytes in one message. */
 const messageBytesMax = 4 * 1024 * 1024
 
 export interface BlockWriter {

@@ -10,7 +10,7 @@ import type { BuildOptions, BuildResult, Message, Plugin } from 'esbuild'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 
-/** Says that a site has functions. */
+/** A site has functions if it has this file. */
 const optionsFile = '_functions.json'
 const folder = 'functions/'
 const worker = '_worker.js'
@@ -27,11 +27,11 @@ type Esbuild = typeof import('esbuild')
 type Built = Pick<FunctionBundle, 'files' | 'sourcesElsewhere'>
 
 export interface FunctionBundle {
-  /** By path within the site. */
+  /** The keys are paths within the site. */
   readonly files: ReadonlyMap<string, Uint8Array>
   /** Whether the bundle replaces a file. */
   readonly replaces: (path: string) => boolean
-  /** Files outside the folder that it was made from, without packages. */
+  /** The bundle also contains these files from outside the folder. Packages are not listed. */
   readonly sourcesElsewhere: readonly string[]
 }
 
@@ -87,7 +87,7 @@ async function importsOthers(
   return false
 }
 
-/** That of this program, or the one of the project. */
+/** Loads the esbuild of this program, or else that of the project. */
 async function loadEsbuild(top: string): Promise<Esbuild | undefined> {
   try {
     return await import('esbuild')

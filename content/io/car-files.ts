@@ -14,7 +14,7 @@ import { blockBytesMax } from '../dag/block.ts'
 import { inlineBytes, verifies } from '../dag/cid.ts'
 
 export interface CarFiles {
-  /** Roots of all files, in the order of the files. */
+  /** The roots are in the order of their files. */
   readonly roots: readonly CID[]
   readonly blocks: number
   /** Returns a block of any codec; undefined if no file has it or its hash is wrong. */
@@ -29,11 +29,11 @@ interface Location {
   readonly sizeBytes: number
 }
 
-/** The index takes 600 MB then. */
+/** The index of this many blocks takes 600 MB. */
 const blocksMax = 4 * 2 ** 20
-/** Room for a header with 25,000 roots; heads of sections are shorter. */
+/** A header with 25,000 roots fits. The heads of sections are shorter. */
 const headBytesMax = 2 ** 20
-/** Size of one read: about forty small sections. */
+/** One read covers about forty small sections. */
 const windowBytes = 8 * 1024
 
 /** Throws `config/unreadable`, and `bytes/malformed` or `bytes/too-large` for an invalid CAR. */
@@ -63,7 +63,7 @@ export async function openCarFiles(paths: readonly string[]): Promise<CarFiles> 
   }
 }
 
-/** The hash alone, because the bytes do not depend on the version and codec of the CID. */
+/** The key is the hash alone, because the bytes do not depend on the version and codec of the CID. */
 function keyOf(cid: CID): string {
   return Buffer.from(cid.multihash.bytes).toString('latin1')
 }
@@ -101,7 +101,7 @@ async function index(
   }
 }
 
-/** The source that the library reads from, with a moving window, so that skipping costs nothing. */
+/** The library reads through a moving window, so that skipping costs nothing. */
 function skippingReader(file: FileHandle): Parameters<typeof createDecoder>[0] {
   let pos = 0
   let window: Uint8Array = new Uint8Array(0)

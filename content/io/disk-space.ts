@@ -6,10 +6,10 @@ import { readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 
 const reserveBytesMax = 256 * 1024 * 1024
-/** The reserve on a disk that is too small for that, as a share of the disk. */
+/** The reserve of a small disk is this share of its size. */
 const reserveShare = 0.1
 
-/** Free bytes on the disk of `folder` above the reserve; negative if the reserve is in use. */
+/** Returns the free bytes above the reserve. The result is negative if the reserve is in use. */
 export async function spareBytes(folder: string): Promise<number> {
   const { bsize, blocks, bavail } = await statfs(folder)
   return bsize * bavail - reserveOf(bsize * blocks)

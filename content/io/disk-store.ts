@@ -34,13 +34,13 @@ export type DiskStoreOptions = {
   /** Whether a block survives a power failure, not only a crash of the process. Flushes the disk for each block. */
   readonly fsync: boolean
   readonly meter: Meter
-  /** Free bytes on the disk that the store may use; measured by default. */
+  /** Returns the free bytes that the store may use. By default, the disk is measured. */
   readonly spareBytes?: () => Promise<number>
   /** Receives the roots that pin a lost block: a damaged or missing file. */
   readonly onLost?: (roots: readonly string[]) => void
 }
 
-/** Allocation unit of common file systems. */
+/** Common file systems allocate space in units of this size. */
 const grainBytes = 4096
 
 export interface DiskStore extends BlockStore {
@@ -147,7 +147,7 @@ function createStore(
   }
 }
 
-/** Concurrent writes that start the thread. */
+/** The writer thread starts at this many concurrent writes. */
 const threadWritesMin = 4
 
 /** Callers must serialise calls for one block. */
@@ -193,7 +193,7 @@ function createPut(
   }
 }
 
-/** Bytes that are written between two measurements of the disk. */
+/** The disk is measured again after at most this many bytes were written. */
 const measuredBytesMax = 64 * 1024 * 1024
 
 /** Lowers the limit of the store while the disk has less space than `bytesMax` allows. Call it before each write. */
@@ -274,7 +274,7 @@ function isBlockName(file: Dirent, shard: string): boolean {
   }
 }
 
-/** Without `join`, which takes as long as all else here: it is called for each block. */
+/** This runs for each block, so it avoids `join`, which would double its time. */
 function pathOf(folder: string, key: string): string {
   return `${folder}/shards/${shardOf(key)}/${key}`
 }

@@ -16,15 +16,15 @@ import type { Provider } from '../fetch/provider-lookup.ts'
 
 export type GatewayOptions = {
   readonly connectMs: number
-  /** Timeout until the first byte of the response, and between two parts of it. */
+  /** This timeout applies until the first byte of the response, and between two parts of it. */
   readonly idleMs: number
-  /** Maximum number of connections to one provider. */
+  /** The limit applies to each provider. */
   readonly connectionsMax: number
 }
 
-/** How long edges keep an idle connection open. */
+/** Edges keep an idle connection open for this long. */
 const idleConnectionMs = 15_000
-/** The empty identity CID, which gateways serve as a health check. */
+/** Gateways serve the empty identity CID as a health check. */
 const emptyPath = '/ipfs/bafkqaaa?format=raw'
 const ballastPath = `/ipfs/${warmupCid}?format=raw`
 /** Below this round trip, a larger window does not save enough time. */

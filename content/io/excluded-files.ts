@@ -14,30 +14,30 @@ import { unreadable } from '../../base/io/file.ts'
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
   readonly hidden?: boolean
-  /** Paths within the folder that are included in any case. */
+  /** These paths within the folder are included in any case. */
   readonly include?: readonly string[]
-  /** Patterns in the syntax of .gitignore, in addition to the ignore file. */
+  /** These patterns apply beside the ignore file, and have the syntax of .gitignore. */
   readonly ignore?: readonly string[]
 }
 
 export type SkipReason = 'hidden' | 'secret' | 'ignored'
 
 export interface Candidate {
-  /** Path within the folder, separated by '/'. */
+  /** The path is relative to the folder, and separated by '/'. */
   readonly path: string
-  /** The path of the file that a symbolic link leads to; otherwise equal to `path`. */
+  /** A symbolic link leads to this path. For other files it equals `path`. */
   readonly target: string
   readonly isFolder: boolean
-  /** The file to read. */
+  /** The content is read from this file. */
   readonly source: string
   readonly sizeBytes: number
 }
 
 export interface Selection {
   isIncluded(path: string): boolean
-  /** True for a folder that contains an included path. */
+  /** Returns true for a folder that contains an included path. */
   leadsToIncluded(path: string): boolean
-  /** Undefined for a name that belongs to the site. */
+  /** Returns undefined for a name that belongs to the site. */
   reasonToSkip(candidate: Candidate): SkipReason | undefined
 }
 
@@ -60,9 +60,9 @@ const secretNames = new RegExp(
 )
 /** Such a file may also contain a public certificate, a presentation or data, so its content decides. */
 const mayBePrivateKey = /\.(pem|key|private|asc|json)$|(^|\/)[^./]+$/i
-/** Larger files are no keys. */
+/** Larger files are not keys. */
 const keyFileBytesMax = 64 * 1024
-/** PEM and OpenPGP, keys of BIND, and wallets of Ethereum. */
+/** The pattern matches PEM and OpenPGP keys, the keys of BIND, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
 /** Checks the target too: a link with a harmless name would publish a secret otherwise. */

@@ -85,7 +85,7 @@ async function importLarge(file: ScannedFile, sink: Sink, onBytes: (bytes: numbe
   }
 }
 
-/** New buffers of one chunk each, which become the blocks without a copy. */
+/** Yields a new buffer for each chunk, which becomes the block without a copy. */
 async function* pieces(file: FileHandle, onBytes: (bytes: number) => void): AsyncGenerator<Uint8Array> {
   for (;;) {
     const buffer = Buffer.allocUnsafeSlow(chunkBytes)

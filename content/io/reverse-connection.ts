@@ -9,9 +9,9 @@ export interface ReverseConnectionOptions {
   readonly host: string
   readonly port: number
   readonly path: string
-  /** CIDs of the complete sites here. */
+  /** Returns the roots of the sites that this edge stores completely. */
   readonly roots: () => readonly string[]
-  /** A block on this machine. */
+  /** Reads a block without fetching it. */
   readonly read: (cid: string) => Promise<Uint8Array | undefined>
 }
 

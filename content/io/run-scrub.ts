@@ -12,7 +12,7 @@ export type ScrubbingOptions = {
   readonly clock: Clock
   readonly meter: Meter
   readonly bytesPerS: number
-  /** File with the position of an earlier run. Without it, a new pass begins. */
+  /** This file keeps the position between runs. Without it, a new pass begins. */
   readonly positionFile: string
 }
 

@@ -14,14 +14,14 @@ import { bundleFunctions, type FunctionBundle } from './bundle-functions.ts'
 import { createSelection, type Selection, type SelectionOptions } from './excluded-files.ts'
 
 export interface ScannedFile {
-  /** Path within the folder, separated by '/'. */
+  /** The path is relative to the folder, and separated by '/'. */
   readonly path: string
-  /** The file to read; differs from `path` behind a symbolic link. */
+  /** The content is read from this file. It differs from `path` behind a symbolic link. */
   readonly source: string
   readonly sizeBytes: number
-  /** Changes whenever the file does: inode, size and times. */
+  /** The stamp consists of inode, size and times, so it changes whenever the file does. */
   readonly stamp: string
-  /** What is published in place of `source`. */
+  /** These bytes are published instead of `source`. */
   readonly content?: Uint8Array
 }
 
@@ -52,7 +52,7 @@ export interface FolderScan {
   readonly files: ReadonlyMap<string, ScannedFile>
   readonly bytes: number
   readonly skipped: readonly SkippedEntry[]
-  /** Files outside the folder from which its functions were bundled. */
+  /** The functions were bundled from these files outside the folder. */
   readonly sourcesElsewhere: readonly string[]
 }
 
@@ -80,7 +80,7 @@ export function isFile(entry: ScannedFile | ScannedFolder): entry is ScannedFile
   return 'stamp' in entry
 }
 
-/** Empty for a file that does not exist. */
+/** Returns an empty string for a file that does not exist. */
 export function fileStamp(file: string): string {
   const stats = statSync(file, { bigint: true, throwIfNoEntry: false })
   return stats === undefined ? '' : stampOf(stats)
@@ -100,7 +100,7 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
   return bundle === undefined ? scan : withBundle(scan, bundle)
 }
 
-/** The files as they are. Faults as those of `scanFolder`. */
+/** Lists the files without bundling functions. Throws the Faults of `scanFolder`. */
 export async function scanFiles(folder: string, options: SelectionOptions = {}): Promise<FolderScan> {
   const top = requireFolder(folder)
   const missing = options.include?.find(path => !existsSync(join(top, path)))
@@ -118,7 +118,7 @@ function bytesOf(files: FolderScan['files']): number {
   return bytes
 }
 
-/** Puts the bundled code in the place of its sources. */
+/** Replaces the sources of the functions by their bundle. */
 function withBundle({ root, files, skipped }: FolderScan, bundle: FunctionBundle): FolderScan {
   const kept = [...files].filter(([path]) => !bundle.replaces(path))
   const bundled = [...bundle.files].map(([path, content]): [string, ScannedFile] => {
@@ -155,36 +155,36 @@ interface Scan {
   readonly pause: () => Promise<void> | undefined
 }
 
-interface Place {
-  /** Empty, or ends with '/'. */
+interface Visit {
+  /** The path is empty, or ends with '/'. */
   readonly path: string
-  /** The path of `source`; differs from `path` behind a symbolic link. */
+  /** This is the path of `source`. It differs from `path` behind a symbolic link. */
   readonly target: string
   readonly source: string
-  /** Real paths of the folders that contain it. */
+  /** The real paths of the enclosing folders reveal a loop of links. */
   readonly above: readonly string[]
   /** The folder itself is left out, but not the included paths in it. */
   readonly onlyIncluded: boolean
 }
 
-async function scanWithin(scan: Scan, place: Place): Promise<ScannedFolder> {
+async function scanWithin(scan: Scan, visit: Visit): Promise<ScannedFolder> {
   const { selection, skipped, files } = scan
-  const above = [...place.above, place.source]
+  const above = [...visit.above, visit.source]
   if (above.length > depthMax)
-    throw new Fault('content/unsupported', `${place.source}: more than ${depthMax} folders deep`)
+    throw new Fault('content/unsupported', `${visit.source}: more than ${depthMax} folders deep`)
   const entries = new Map<string, ScannedFile | ScannedFolder>()
-  const start = join(place.source, sep)
-  for (const name of namesIn(place.source)) {
+  const start = join(visit.source, sep)
+  for (const name of namesIn(visit.source)) {
     const pause = scan.pause()
     if (pause !== undefined) await pause
-    const path = `${place.path}${name}`
+    const path = `${visit.path}${name}`
     const isIncluded = selection.isIncluded(path)
     const found =
       typeof name === 'string'
-        ? resolveEntry(scan.top, { source: start + name, target: place.target + name }, above)
+        ? resolveEntry(scan.top, { source: start + name, target: visit.target + name }, above)
         : 'unnamed'
     if (typeof found === 'string' || typeof name !== 'string') {
-      if (!place.onlyIncluded || isIncluded) skipped.push({ path, reason: found as SkippedEntry['reason'] })
+      if (!visit.onlyIncluded || isIncluded) skipped.push({ path, reason: found as SkippedEntry['reason'] })
       continue
     }
     const { source, target, stats } = found
@@ -193,8 +193,8 @@ async function scanWithin(scan: Scan, place: Place): Promise<ScannedFolder> {
     const reason = isIncluded
       ? undefined
       : selection.reasonToSkip({ path, target, isFolder, source, sizeBytes })
-    const isLeftOut = !isIncluded && (place.onlyIncluded || reason !== undefined)
-    if (reason !== undefined && !place.onlyIncluded)
+    const isLeftOut = !isIncluded && (visit.onlyIncluded || reason !== undefined)
+    if (reason !== undefined && !visit.onlyIncluded)
       skipped.push({ path: isFolder ? `${path}/` : path, reason })
     if (isLeftOut && !(isFolder && selection.leadsToIncluded(path))) continue
     if (isFolder) {
@@ -208,14 +208,14 @@ async function scanWithin(scan: Scan, place: Place): Promise<ScannedFolder> {
         throw new Fault('content/unsupported', `${scan.top}: more than ${filesMax} files`)
     }
   }
-  return { path: place.path, entries }
+  return { path: visit.path, entries }
 }
 
 /** Names that are not valid UTF-8 are given as bytes. */
 function namesIn(folder: string): (string | Buffer)[] {
   try {
     const names = readdirSync(folder)
-    // Node.js puts this character in the place of invalid bytes.
+    // Node.js replaces invalid bytes by this character.
     if (!names.some(name => name.includes('\ufffd'))) return names.sort()
     const bytes = readdirSync(folder, { encoding: 'buffer' }).sort(Buffer.compare)
     return bytes.map(name => fromUtf8(name) ?? name)
@@ -226,12 +226,12 @@ function namesIn(folder: string): (string | Buffer)[] {
 
 interface Found {
   readonly source: string
-  /** Path of `source` within the scanned folder. */
+  /** This is the path of `source` within the scanned folder. */
   readonly target: string
   readonly stats: BigIntStats
 }
 
-/** The file or folder behind a name, or the reason why there is none. `path` gives it within `top`. */
+/** Returns the file or folder behind a name, or the reason why there is none. `path` is relative to `top`. */
 function resolveEntry(
   top: string,
   path: Pick<Found, 'source' | 'target'>,

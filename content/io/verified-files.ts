@@ -1,7 +1,7 @@
 // Remembers which files of the block store have been verified, so that a block is hashed when it is stored and not for
 // its readers.
 //
-// A file counts as unchanged if its inode, size and change time are. The system sets the change time, so no program can
+// A file counts as unchanged if its inode, size and change time are. The kernel sets the change time, so no program can
 // restore it. Two changes within one tick of the file system's clock have the same time, so a file that changed shortly
 // before it was read is not remembered. Damage on the disk that changes no time is found by the scrub, which always
 // hashes (store/scrub.ts).
@@ -19,13 +19,13 @@ const sizeBytesMin = 32 * 1024
 const filesMax = 65_536
 /** Linux file systems have a tick of at most 10 ms. */
 const tickMs = 50
-/** The first line of the list. Each other line has the CID, inode, size and change time of a file. */
+/** The list begins with this line. Each other line has the CID, inode, size and change time of a file. */
 const format = 'verified files, version 1'
 
 export interface VerifiedFiles {
-  /** `readAt`: before the file was opened, in ms since the Unix epoch. */
+  /** `readAt` is a time before the file was opened, in ms since the Unix epoch. */
   add(key: string, version: FileVersion, readAt: number): void
-  /** For a file that this process has just written with `sizeBytes` verified bytes. */
+  /** Adds a file that this process has just written with `sizeBytes` verified bytes. */
   addWritten(key: string, path: string, sizeBytes: number): void
   get(key: string): FileVersion | undefined
   delete(key: string): void
@@ -35,7 +35,6 @@ export interface VerifiedFiles {
   save(): Promise<void>
 }
 
-/** `listFile`: where the list is kept. */
 export async function openVerifiedFiles(listFile: string): Promise<VerifiedFiles> {
   const before = await readList(listFile)
   const versions = new Map<string, FileVersion>()
@@ -71,7 +70,7 @@ function numbersOf({ inode, sizeBytes, changedAt }: FileVersion): string {
   return `${inode} ${sizeBytes} ${changedAt}`
 }
 
-/** Empty without a list that this version can read: then blocks are hashed again. */
+/** Returns nothing if this version cannot read the list. The blocks are then hashed again. */
 async function readList(file: string): Promise<Map<string, string>> {
   const [first, ...lines] = (await readFile(file, 'utf8').catch(() => '')).split('\n')
   if (first !== format) return new Map()

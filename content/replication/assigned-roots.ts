@@ -9,16 +9,16 @@
 
 import { rendezvousWeight } from '../../base/rendezvous-hash.ts'
 
-/** `heavierCount`: live edges with a greater weight. */
+/** `heavierCount` is the number of live edges with a greater weight. */
 type Candidate = { readonly weight: string; heavierCount: number; generation: number }
 
-/** The expected number of heavier edges up to which a root is a candidate. */
+/** A root is a candidate if at most this many edges are expected to be heavier. */
 const heavierMax = 40
 
 export interface AssignedRootsOptions {
   readonly self: string
   readonly replicas: number
-  /** All roots, for a new selection of candidates. */
+  /** All roots are read when the candidates are selected again. */
   readonly all: Iterable<string>
 }
 
@@ -26,9 +26,9 @@ export class AssignedRoots {
   readonly #options: AssignedRootsOptions
   readonly #roots = new Set<string>()
   readonly #candidates = new Map<string, Candidate>()
-  /** Live edges without this one. */
+  /** The set holds the live edges without this one. */
   #others: ReadonlySet<string> = new Set()
-  /** Number of other edges when the candidates were selected. */
+  /** There were this many other edges when the candidates were selected. */
   #selectedFor = 0
   #generation = 0
 
@@ -36,7 +36,7 @@ export class AssignedRoots {
     this.#options = options
   }
 
-  /** Updated in place. */
+  /** The set is updated in place. */
   get roots(): ReadonlySet<string> {
     return this.#roots
   }

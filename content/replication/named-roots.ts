@@ -5,13 +5,13 @@
 // no block reports, and the system clock may have been wrong: all names are read again every minute, a part at a time.
 
 export interface NamedRootsOptions {
-  /** All names, expired ones too; iterated again and again. */
+  /** Returns all names, expired ones too. It is called for every round. */
   readonly labels: () => Iterable<string>
-  /** Undefined for names that have expired or have no content. */
+  /** Returns undefined for names that have expired or have no content. */
   readonly rootOf: (label: string) => string | undefined
-  /** Further roots that names refer to, such as their zones; a few. */
+  /** Returns the few further roots that names refer to, such as their zones. */
   readonly others: () => Iterable<string>
-  /** Milliseconds of a monotonic clock. */
+  /** Returns the milliseconds of a monotonic clock. */
   readonly now: () => number
 }
 
@@ -27,7 +27,7 @@ export interface NamedRoots extends Iterable<string> {
   refresh(): void
 }
 
-/** Time in which all names are read once. */
+/** All names are read once in this time. */
 const roundMs = 60_000
 
 export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOptions): NamedRoots {

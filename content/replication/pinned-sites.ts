@@ -19,7 +19,7 @@ import { createStoredLinks, type StoredLinks } from './stored-links.ts'
 export type PinnedSize = {
   readonly blocks: number
   readonly bytes: number
-  /** Bytes of the blocks that no other root pins. */
+  /** Only blocks that no other root pins count here. */
   readonly addedBytes: number
 }
 
@@ -28,7 +28,7 @@ const smallBytes = 64 * 1024
 
 type OnBlock = (size: PinnedSize) => void
 
-/** Blocks of a site with at most `bytesMax`: one for 16 KiB, since most sites consist of small files, and 10,000. */
+/** A site may have 10,000 blocks and one more for each 16 KiB, because most sites consist of small files. */
 export function siteBlocksMax(bytesMax: number): number {
   return Math.ceil(bytesMax / (16 * 1024)) + 10_000
 }
@@ -43,9 +43,9 @@ export type PinnedSitesOptions = {
   readonly blocks: Pick<Blocks, 'getOfSite'>
   readonly store: BlockStore
   readonly rootsFile: PinnedRootsFile
-  /** Maximum number of concurrent block fetches. */
+  /** At most this many blocks are fetched at a time. */
   readonly windowBlocks: number
-  /** Maximum size of one root. */
+  /** Both limits apply to each root. */
   readonly blocksMax: number
   readonly bytesMax: number
   /** Whether a site is stored without this block and those below it. May throw to end the fetch. */

@@ -8,16 +8,16 @@
 import { isFault } from '../../base/fault.ts'
 
 export interface InvitationOptions<Edge extends { readonly peer: string }> {
-  /** This edge, which has the upload. */
+  /** This edge has the upload. */
   readonly self: string
-  /** Number of edges that are responsible for a root. */
+  /** This many edges are responsible for a root. */
   readonly replicas: number
   readonly live: () => readonly Edge[]
-  /** The first `countMax` live edges in the order of their responsibility for a root. */
+  /** Returns the first `countMax` live edges in the order of their responsibility for a root. */
   readonly responsible: (root: string, countMax: number) => readonly Edge[]
-  /** Live edges that store all of a root. */
+  /** Returns the live edges that store all of a root. */
   readonly providers: (root: string) => Promise<readonly Edge[]>
-  /** The root that a name points to now. */
+  /** Returns the root that a name points to now. */
   readonly rootOfName: (name: string) => string | undefined
   /** Sends the request. Throws a Fault, `name/invalid` if the edge has not read the registration of the name yet. */
   readonly ask: (edge: Edge, authorization: string) => Promise<void>
@@ -27,18 +27,18 @@ export interface InvitationOptions<Edge extends { readonly peer: string }> {
 }
 
 export interface Upload {
-  /** Label of the site. */
+  /** The name is a label, without the suffix. */
   readonly name: string
   readonly root: string
 }
 
 const registrationPauseMs = 300
 const registrationAttemptsMax = 20
-/** Time for one copy before the next edge is queried, and between two looks at the copies. */
+/** One edge has this long for its copy before the next one is asked. The copies are counted as often. */
 const intervalMs = 3000
-/** Half an hour. Later, the responsible edges fetch the root when a name points to it. */
+/** The requests end after half an hour. The responsible edges still fetch the root when a name points to it. */
 const intervalsMax = 600
-/** Edges that replace those that fail. */
+/** This many further edges may replace those that fail. */
 const sparesMax = 5
 
 /** Returns when enough edges store the root, or none is left to ask. Never rejects with a Fault. */

@@ -24,13 +24,13 @@ type Roots = { has(root: string): boolean }
 export type ReplicationOptions = {
   readonly pinnedSites: PinnedSites
   readonly store: Pick<BlockStore, 'pin' | 'unpin' | 'usage'>
-  /** Canonical roots that names refer to now. */
+  /** Names refer to these canonical roots now. */
   readonly named: Roots
-  /** The named roots that this edge is responsible for. */
+  /** This edge is responsible for these named roots. */
   readonly assigned: Roots & Iterable<string>
   /** Returns the earlier versions that are served in place of newer ones. */
   readonly fallbacks?: () => Roots
-  /** Roots that are never stored, and roots that are stored without their denied blocks. */
+  /** Denied roots are never stored. Partial roots are stored without their denied blocks. */
   readonly denied?: { hasRoot(root: string): boolean; partialRoots(): Roots }
   /** Announces to other edges that `root` is complete here, or being fetched. */
   readonly announce: (root: string, isComplete: boolean) => void
@@ -42,9 +42,9 @@ export type ReplicationOptions = {
    * The edges with the upload have it meanwhile.
    */
   readonly startDelayMs: number
-  /** How long a root is stored after the last name stopped referring to it. */
+  /** A root is stored for this long after the last name stopped referring to it. */
   readonly unreferencedTtlMs: number
-  /** Pause after the first failed fetch of a root; it doubles with each further one. */
+  /** A failed fetch is repeated after this pause, which doubles with each further failure. */
   readonly retryMs: number
   readonly meter: Meter
 }
@@ -65,12 +65,12 @@ export interface ReplicationController {
   idle(): Promise<void>
 }
 
-/** Maximum number of sites that are fetched at a time. Readers' own fetches are not counted. */
+/** At most this many sites are fetched at a time. Fetches for readers do not count. */
 const fetchesMax = 2
 /** Sites are cached while less than this share of the store is pinned. Their size is known only after the fetch. */
 const cachedShareMax = 0.5
 const cachedMax = 10_000
-/** 80 s with a first pause of 10 s. */
+/** A first pause of 10 s grows to 80 s. */
 const pauseFactorMax = 8
 /** Unreferenced sites are released while more than this share of the store is pinned. */
 const unreferencedShareMax = 0.75
@@ -169,7 +169,7 @@ function createSchedule({
   startDelayMs,
   named,
 }: Pick<ReplicationOptions, 'retryMs' | 'startDelayMs' | 'named'>) {
-  /** Without a pause before the first failure. */
+  /** A root has no `pauseMs` before its first failure. */
   const planned = new Map<string, { readonly pauseMs?: number; readonly dueAt: number }>()
   return {
     succeeded: (root: string): void => void planned.delete(root),
@@ -180,7 +180,7 @@ function createSchedule({
       const pauseMs = isFinal ? Number.POSITIVE_INFINITY : Math.min(2 * before, pauseFactorMax * retryMs)
       planned.set(root, { pauseMs, dueAt: now + pauseMs })
     },
-    /** The roots that can be fetched now, in the order in which they should be. */
+    /** Returns the roots that can be fetched now, in the order in which they should be. */
     due(roots: readonly string[], now: number): string[] {
       for (const root of planned.keys()) if (!named.has(root)) planned.delete(root)
       for (const root of roots) if (!planned.has(root)) planned.set(root, { dueAt: now + startDelayMs })
@@ -208,7 +208,7 @@ function createAnnouncements(options: Pick<ReplicationOptions, 'announce' | 'ret
   }
 }
 
-/** Roots that readers requested. */
+/** Tracks the roots that readers requested. */
 function createCachedSites({ store, named }: Pick<ReplicationOptions, 'store' | 'named'>) {
   const roots = new Set<string>()
   return {
@@ -231,10 +231,10 @@ function createCachedSites({ store, named }: Pick<ReplicationOptions, 'store' | 
   }
 }
 
-/** Complete roots that names referred to recently. */
+/** Tracks the complete roots that names referred to recently. */
 function createUnreferencedSites({ pinnedSites, store, named, unreferencedTtlMs }: ReplicationOptions) {
   const expiresAt = new Map<string, number>()
-  /** Named roots that are pinned or being fetched. */
+  /** The set holds the named roots that are pinned or being fetched. */
   const watched = new Set<string>()
   return {
     has: (root: string): boolean => expiresAt.has(root),

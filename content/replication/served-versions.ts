@@ -59,7 +59,7 @@ const retryMsMax = { stale: 4000, other: 30_000 }
 export class ServedVersions {
   readonly #options: ServedVersionsOptions
   readonly #histories = new LRUCache<string, VersionHistory>({ max: sitesMax })
-  /** By label: resolves when it is known whether the new version can be fetched. */
+  /** The promise of a label resolves when it is known whether its new version can be fetched. */
   readonly #decisions = new Map<string, Promise<void>>()
   /** The labels of each root that no provider delivers. */
   readonly #unreachable = new Map<string, Set<string>>()

@@ -12,7 +12,7 @@ export interface StoredLinks {
 
 export function createStoredLinks(): StoredLinks {
   const nodesOf = new Map<string, ReadonlyMap<string, NodeLinks>>()
-  /** `roots`: the number of roots that have the node. */
+  /** `roots` counts the roots that contain the node. */
   const shared = new Map<string, { readonly links: NodeLinks; roots: number }>()
   const remove = (root: string): void => {
     for (const node of nodesOf.get(root)?.keys() ?? []) {

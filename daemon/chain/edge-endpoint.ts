@@ -5,7 +5,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import type { EdgePlace } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { ipv6Hex, ipv6Text } from '../../registry-contract/names/edge-address.ts'
 
-/** In the spelling of the registry. Fault config/invalid for an invalid IPv6 address. */
+/** Returns the address in the spelling of the registry. Throws Fault config/invalid if it is invalid. */
 function ipv6Of(text: string): string {
   if (text === '') return ''
   const hex = ipv6Hex(text)

@@ -92,14 +92,14 @@ async function updateEntry(
   stopped: AbortController,
 ): Promise<void> {
   const { log } = context
-  const place = edgePlaceOf(context.settings, `0x${toHex(identity.publicKey)}`)
-  if (isCurrent(chain, place)) return
+  const endpoint = edgePlaceOf(context.settings, `0x${toHex(identity.publicKey)}`)
+  if (isCurrent(chain, endpoint)) return
   const key = await operatorKey(context, chain.addresses)
   if (key === undefined) return
   const registered = (async () => {
     for (let retryMs = retryMsMin; !stopped.signal.aborted; retryMs = Math.min(2 * retryMs, retryMsMax)) {
       try {
-        if (!isCurrent(chain, place)) await register(context, chain, identity, place, key)
+        if (!isCurrent(chain, endpoint)) await register(context, chain, identity, endpoint, key)
         return
       } catch (error) {
         if (!retried.some(code => isFault(error, code))) throw error
@@ -117,16 +117,16 @@ async function updateEntry(
   registered.catch(error => log.error({ what: String(error) }, 'registering this edge failed'))
 }
 
-function isCurrent({ follower }: ChainPart, place: Required<EdgePlace>): boolean {
-  const entry = follower.registry.edges().find(edge => edge.peerKey === place.peerKey)
-  return Object.entries(place).every(([key, value]) => entry?.[key as keyof EdgePlace] === value)
+function isCurrent({ follower }: ChainPart, endpoint: Required<EdgePlace>): boolean {
+  const entry = follower.registry.edges().find(edge => edge.peerKey === endpoint.peerKey)
+  return Object.entries(endpoint).every(([key, value]) => entry?.[key as keyof EdgePlace] === value)
 }
 
 async function register(
   { settings, folder, log }: EdgeContext,
   chain: ChainPart,
   { sign }: EdgeIdentity,
-  place: EdgePlace,
+  endpoint: EdgePlace,
   key: WalletKey,
 ): Promise<void> {
   const { addresses } = chain
@@ -134,12 +134,12 @@ async function register(
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()
   const sentFolder = join(folder, 'transactions')
-  const registration = { url, chainId: addresses.chainId, key, addresses, place, owner, stake, sentFolder }
+  const registration = { url, chainId: addresses.chainId, key, addresses, place: endpoint, owner, stake, sentFolder }
   const registered = await registerInProcess(registration, sign)
   log.info({ owner: registered }, 'this edge is registered')
 }
 
-/** The key of the wallet, if there is one. An edge never asks a person for a pass phrase. */
+/** Returns the key of the wallet, if there is one. An edge never prompts for a passphrase. */
 export async function operatorKey(
   { settings, folder, log }: Pick<EdgeContext, 'settings' | 'folder' | 'log'>,
   { chainId }: Addresses,
@@ -149,7 +149,7 @@ export async function operatorKey(
     const source = { file: settings['chain.passphraseFile'] }
     const given = await configuredPassphrase(source)
     if (given !== undefined) return given
-    throw new Fault('config/invalid', `${file} is encrypted and there is no pass phrase for it`, {
+    throw new Fault('config/invalid', `${file} is encrypted and there is no passphrase for it`, {
       hint: `Name a file with chain.passphraseFile, or set ${passphraseVariable}.`,
     })
   }
@@ -160,7 +160,7 @@ export async function operatorKey(
   })
 }
 
-/** The first endpoint that agrees with the others. */
+/** Returns the first endpoint that agrees with the others. */
 function healthyEndpoint({ endpoints, follower }: ChainPart): Rpc {
   const good = follower.status().endpoints.filter(({ state }) => state === 'good')
   return endpoints.find(({ host }) => good.some(one => one.host === host)) ?? endpoints[0]!

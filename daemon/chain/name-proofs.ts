@@ -52,7 +52,7 @@ const nameTurnMs = 15_000
 const waitingMax = 10_000
 /** `chain.pollMs` is a sixth of a block's time, see its setting. */
 const pollsPerSlot = 6
-/** Two epochs: how far the final block of another edge can be ahead. */
+/** The final block of another edge can be two epochs ahead. */
 const aheadMax = 64
 
 export function createProofs(
@@ -103,7 +103,7 @@ export function createProofs(
   }
 }
 
-/** Proofs that wait until their block is final. */
+/** At most this many proofs wait until their block is final. */
 const earlyMax = 1000
 
 /**
@@ -164,7 +164,7 @@ export function publishNames(
   network: Network,
   proofs: Proofs,
 ): (changes: Changes) => void {
-  /** Labels and the block in which each was changed last. */
+  /** The map holds the block in which each label was changed last. */
   const waiting = new Map<string, number>()
   let isPublishing = false
   let cancel = (): void => {}

@@ -16,7 +16,7 @@ import { createQuorumHeaders, type HeaderSource } from '../../registry-contract/
 import type { EdgeContext } from '../edge-context.ts'
 import type { ChainPart } from './chain.ts'
 
-/** By chain id (EIP-155). */
+/** The keys are chain ids (EIP-155). */
 const networks: Readonly<Record<number, NetworkName>> = { 1: 'mainnet', 11155111: 'sepolia', 560048: 'hoodi' }
 
 /** `network` is for tests, whose chain is not a public one. Fault config/invalid for invalid settings. */
@@ -71,7 +71,7 @@ export async function openHeaders(
   return createHeaderChain({ finalHash, endpoints, onWarning })
 }
 
-/** The newest root that was verified, and the one in the settings that it came from; undefined for no such file. */
+/** Returns the newest verified root, and the one in the settings that it came from. The file may not exist. */
 async function readCheckpoint(file: string): Promise<{ root: string; named: string } | undefined> {
   const text = await readFile(file, 'utf8').catch(() => '')
   const [, root, named] = /^(0x[0-9a-f]{64}) (0x[0-9a-f]{64})$/.exec(text.trim()) ?? []

@@ -48,7 +48,7 @@ import { loadDenyList } from './load-deny-list.ts'
 
 /** With this many complete providers, the nearest one is queried. With fewer, responsible edges are queried first. */
 const coldBelow = 2
-/** Interval at which replication is reconciled without a change: for retries and expired uploads. */
+/** Replication is reconciled this often without a change, for retries and expired uploads. */
 const reconcileMs = 2000
 /** The edges that lack a new version of a site fetch it after this delay. */
 const startDelayMs = 1000
@@ -213,7 +213,7 @@ function openBlocks(
   })
 }
 
-/** Number of edges to which a connection is kept open, which saves a round trip for each fetch. */
+/** A connection to this many edges is kept open, which saves a round trip for each fetch. */
 const connectedMax = 4
 const warmUpMs = 10_000
 
@@ -239,10 +239,10 @@ function keepConnections(
   stack.defer(async () => cancel())
 }
 
-/** Maximum length of the queue, and the number of prefetches at a time. */
+/** The queue holds at most this many prefetches. */
 const newRootsMax = 1000
 const prefetchedPerTurn = 8
-/** Delays after a change of a name: while responsible edges are fetching the site, and when they have it. */
+/** A root is prefetched twice: while responsible edges are fetching the site, and when they have it. */
 const prefetchAfterMs = [1000, 10_000]
 
 /**
@@ -364,11 +364,11 @@ function startReplication(
   return replication
 }
 
-/** Memory for decoded directories: 20,000 entries. */
+/** Decoded directories with 20,000 entries fit into this memory. */
 const directoryBytesMax = 8 * 1024 * 1024
 /** Other edges may have a higher limit, and several may share an address. */
 const peerRequestsFactor = 4
-/** Maximum number of files whose first block was fetched with their path and that were not read yet. */
+/** The source is remembered for this many files whose first block came with their path. */
 const arrivalsMax = 1000
 
 type ContentSource = Pick<ContentPart, 'blocks' | 'isResponsible'> & {
@@ -376,7 +376,7 @@ type ContentSource = Pick<ContentPart, 'blocks' | 'isResponsible'> & {
   readonly replication: Pick<ReplicationController, 'siteRequested'>
 }
 
-/** The content that the HTTP pipeline serves. */
+/** Returns the content that the HTTP pipeline serves. */
 export function contentFor(
   { meter, settings }: Pick<EdgeContext, 'meter' | 'settings'>,
   { blocks, replication, isResponsible, denied }: ContentSource,

@@ -18,7 +18,7 @@ import { type Network, providerKey } from '../live-network.ts'
 import { neutralScore } from '../reputation/edge-scores.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 
-/** Lifetime of the record of an incomplete provider; short, because a failed fetch is not announced. */
+/** The record of an incomplete provider expires soon, because a failed fetch is not announced. */
 const fetchingLifeMs = 60_000
 /** A fetch that is complete within this time is not announced as incomplete. */
 const settleMs = 500
@@ -41,15 +41,15 @@ export function createProviders(
         const edge = edges.get(publisher)
         if (edge === undefined || publisher === overlay.peer) continue
         const { isComplete, coordinate } = decodeProvider(value)
-        const rttMs = overlay.rttMs(publisher) ?? foreseenMs(overlay.coordinateOf(overlay.peer), coordinate)
+        const rttMs = overlay.rttMs(publisher) ?? predictedMs(overlay.coordinateOf(overlay.peer), coordinate)
         found.push({ ...providerOf(edge, rttMs), isComplete, trust: trustIn(publisher) })
       }
       return found.sort((a, b) => (a.rttMs ?? unknownMs) - (b.rttMs ?? unknownMs))
     },
     responsible(root) {
-      const homes = network.responsibleEdges(root, replicas)
-      const rank = homes.findIndex(({ peer }) => peer === overlay.peer)
-      return (rank < 0 ? homes : homes.slice(0, rank)).map(edge => ({
+      const responsible = network.responsibleEdges(root, replicas)
+      const rank = responsible.findIndex(({ peer }) => peer === overlay.peer)
+      return (rank < 0 ? responsible : responsible.slice(0, rank)).map(edge => ({
         ...providerOf(edge, overlay.rttMs(edge.peer)),
         trust: trustIn(edge.peer),
       }))
@@ -57,15 +57,15 @@ export function createProviders(
   }
 }
 
-/** Behind all whose distance is known. */
+/** A provider at an unknown distance comes after all others. */
 const unknownMs = 1000
 
 export function providerOf({ peer, address, httpPort }: LiveEdge, rttMs: number | undefined): Provider {
   return { id: peer, host: address, port: httpPort, ...(rttMs !== undefined && { rttMs }) }
 }
 
-/** From here to where the record says; undefined when one of the two has no place. */
-function foreseenMs(own: Coordinate | undefined, coordinate: Uint8Array): number | undefined {
+/** Predicts the round trip to the coordinate of a record. Returns undefined if either edge has no coordinate. */
+function predictedMs(own: Coordinate | undefined, coordinate: Uint8Array): number | undefined {
   if (own === undefined || coordinate.length === 0) return undefined
   try {
     return distanceMs(own.base.point, decodeCoordinate(coordinate).base.point)

@@ -13,13 +13,13 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { ContentPart } from './content.ts'
 
-/** For edges that supply blocks to this one. */
+/** Edges without an open port supply their blocks through this route. */
 export function reverseConnectionRoute(suppliers: Pick<ReverseConnections, 'connect'>): Routes {
   return serve(peerApi.supply, ({ client }) => suppliers.connect(client))
 }
 
 const checkMs = 10_000
-/** Edges that this one supplies. They pass blocks on to all others. */
+/** This edge supplies this many edges, which pass the blocks on to all others. */
 const suppliedMax = 3
 
 /** Supplies other edges while `isReachable` returns false. */

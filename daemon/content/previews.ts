@@ -14,28 +14,28 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
 export interface Preview {
-  /** Label of the site. */
+  /** The name is a label, without the suffix. */
   readonly name: string
-  /** Canonical CID. */
+  /** The CID is in its canonical form. */
   readonly root: string
-  /** Milliseconds since the epoch. */
+  /** The time is in milliseconds since the epoch. */
   readonly expiresAt: number
 }
 
 export interface PreviewList {
   /** Adds a preview, or renews it. `expiresAt` is that of an earlier run. */
   add(name: string, root: string, expiresAt?: number): Preview
-  /** The roots of all previews that have not expired. */
+  /** Returns the roots of all previews that have not expired. */
   roots(): Iterable<string>
   all(): Iterable<Preview>
 }
 
-/** For one name. Together they use as much space as uploads may (upload-quota.ts). */
+/** The previews of one name use as much space together as its uploads may (upload-quota.ts). */
 const previewsMax = 2
-/** Each costs the rent of a name. */
+/** Whoever wants to fill this list must pay the rent of as many names. */
 const namesMax = 5000
 
-/** `now` is the system's clock, because previews outlive the process. */
+/** `now` is the system clock, because previews outlive the process. */
 export function createPreviews(ttlMs: number, now: () => number): PreviewList {
   const names = new LRUCache<string, readonly Preview[]>({ max: namesMax })
   const current = (previews: readonly Preview[] = []): readonly Preview[] =>
@@ -76,7 +76,7 @@ export interface Previews {
   readonly has: (root: string) => boolean
 }
 
-/** Previews of this edge, which survive a restart; undefined if the operator switched them or the hosts of CIDs off. */
+/** Opens the previews, which survive a restart. Returns undefined if they or the hosts of CIDs are switched off. */
 export async function openPreviews(
   { settings, folder, log, stack }: EdgeContext,
   network: Pick<Network, 'addReferences'>,

@@ -28,7 +28,7 @@ export interface Gossip {
     'self' | 'members' | 'live' | 'routable' | 'routableMember' | 'awareness'
   >
   readonly coordinates: Pick<Coordinates, 'between' | 'stats' | 'measuredMs' | 'of'>
-  /** Round trip from here in ms, measured or predicted; 0 for this peer, undefined if unknown. */
+  /** Returns the measured or predicted round trip from here: 0 for this peer, and undefined if it is unknown. */
   rttMs(peer: PeerId): number | undefined
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void

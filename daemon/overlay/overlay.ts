@@ -31,9 +31,9 @@ export interface Overlay {
    * until something changes.
    */
   routable(): readonly Member[]
-  /** Round trip from here in ms, measured or predicted; 0 for this peer, undefined if unknown. */
+  /** Returns the measured or predicted round trip from here: 0 for this peer, and undefined if it is unknown. */
   rttMs(peer: PeerId): number | undefined
-  /** Also for this peer; undefined if no recent coordinate is known. */
+  /** Returns the coordinate of any peer, this one included, or undefined if no recent one is known. */
   coordinateOf(peer: PeerId): Coordinate | undefined
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void

@@ -51,9 +51,9 @@ export interface Grid {
   status(): OverlayStatus['grid']
 }
 
-/** Interval between removals of expired records. */
+/** Expired records are removed this often. */
 const sweepMs = 5000
-/** Lifetime of this peer's address record; it is renewed after half of it. */
+/** The address record of this peer is renewed after half of this lifetime. */
 const addressTtlMs = 24 * 60 * 60 * 1000
 
 /** Throws `state/locked` or `config/unreadable` for the records on disk. */
@@ -209,7 +209,7 @@ function openPartition(
   return partition
 }
 
-/** The message without invalid records; undefined if the sender is banned. */
+/** Returns the message without its invalid records, or undefined if the sender is banned. */
 function validated<Message extends StructureMessage | QueryMessage>(
   message: Message,
   from: PeerId,
@@ -223,7 +223,7 @@ function validated<Message extends StructureMessage | QueryMessage>(
   return good instanceof Promise ? good.then(withGood) : withGood(good)
 }
 
-/** Addresses of peers: from membership, otherwise from their own records in the grid. */
+/** Finds the addresses of peers in the membership, or else in their own records in the grid. */
 function createContacts(member: (peer: PeerId) => Member | undefined) {
   const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
   return {

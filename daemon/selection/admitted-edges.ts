@@ -11,7 +11,7 @@ import type { Network } from '../live-network.ts'
 import { followCountries } from './edge-countries.ts'
 import { createSitePolicies } from './edge-policies.ts'
 
-/** Sites whose edges are remembered: 32 KiB each with 4,096 edges. */
+/** The edges of this many sites are remembered. Each list takes 32 KiB with 4,096 edges. */
 const sitesMax = 200
 
 const noPrices: ReturnType<EdgePrices> = new Map()
@@ -19,7 +19,7 @@ const noPrices: ReturnType<EdgePrices> = new Map()
 /** Returns the edges of a site by its label, or undefined if all edges serve it. */
 export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 
-/** Prices of edges in INXT wei, by their key; the same map until they change. */
+/** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
 export type EdgePrices = () => ReadonlyMap<string, Readonly<Record<string, bigint>>>
 
 /** `countryOf` returns the country of an edge, as far as it is plausible. */

@@ -88,7 +88,7 @@ test('an edge learns from another where a client is', async () => {
   const [first, , third] = edges
   assert.equal(third!.clients.nearestEdges(client, 1)[0]!.peer, third!.overlay.peer)
   await eventually(
-    'the first has a place',
+    'the first has a coordinate',
     () => (first!.overlay.coordinateOf(first!.overlay.peer)?.base.error ?? 1) < 1,
   )
   await eventually('the third knows', () => {

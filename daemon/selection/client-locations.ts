@@ -27,11 +27,11 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
 export interface ClientSources {
-  /** Edges that serve now; the same array until it changes. */
+  /** Returns the edges that serve now, as the same array until they change. */
   readonly serving: () => readonly LiveEdge[]
-  /** Round trip from this edge in ms, measured or predicted; undefined if unknown. */
+  /** Returns the measured or predicted round trip from this edge, or undefined if it is unknown. */
   readonly rttMs: (peer: PeerId) => number | undefined
-  /** Latest coordinate of an edge, including this one; undefined if none is recent. */
+  /** Returns the latest coordinate of an edge, this one included, or undefined if none is recent. */
   readonly coordinateOf: (peer: PeerId) => Coordinate | undefined
   readonly self: PeerId
   readonly records: Pick<Records, 'get' | 'publish' | 'withdraw'>
@@ -54,7 +54,7 @@ const lookupIntervalMs = 1000
 const samplesMax = 8
 const peersMax = 256
 
-/** Undefined if the edge has no coordinate yet. */
+/** Returns undefined if the edge has no coordinate yet. */
 export function expectedMs(
   location: ClientLocation,
   peer: PeerId,
@@ -108,7 +108,7 @@ function locationFrom(
   return point && { point, seenMs: new Map(used.map(({ peer, rttMs }) => [peer, rttMs])) }
 }
 
-/** Undefined for malformed values and for edges without a coordinate. */
+/** Returns undefined for malformed values and for edges without a coordinate. */
 function sampleFrom(value: Uint8Array): RttSample | undefined {
   try {
     const { rttMs, coordinate } = decodeClient(value)
@@ -131,7 +131,7 @@ export function repeatUntilStopped(
   stack.defer(startInterval(everyMs, act, logError, clock))
 }
 
-/** Key of a network's records (overlay/records/key-spaces.ts). */
+/** Returns the key of a network's records (overlay/records/key-spaces.ts). */
 export function clientKey(prefix: ClientPrefix): string {
   return `client/${prefix.octets.length === 4 ? 4 : 6}/${bitsOf(prefix)}`
 }

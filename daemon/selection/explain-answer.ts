@@ -39,11 +39,11 @@ type SelectionReason =
 type Candidate = WhyResponse['candidates'][number]
 
 export interface WhyOptions {
-  /** Domain that is added to a name without a dot. */
+  /** This domain is added to a name without a dot. */
   readonly suffix: string
   readonly respond: Respond
   readonly clients: Pick<EdgeSelector, 'describe' | 'loads'>
-  /** Edges that serve, edges that are alive, and all registered ones. */
+  /** The three functions return the edges that serve, those that are alive, and all registered ones. */
   readonly serving: () => readonly LiveEdge[]
   readonly members: () => readonly LiveEdge[]
   readonly registered: () => readonly LiveEdge[]
@@ -51,9 +51,9 @@ export interface WhyOptions {
   readonly reputationOf: (peer: PeerId) => EdgeReputation
 }
 
-/** Limit for each of two lists: the edges that DNS could choose, and those that were left out before. */
+/** The limit applies to the edges that DNS could choose, and again to those that were left out before. */
 const candidatesMax = 32
-/** Load above which an edge gets fewer clients (resolver/selection/edge-capacity.ts). */
+/** An edge gets fewer clients above this load (resolver/selection/edge-capacity.ts). */
 const overloaded = 0.8
 /** Throws Fault `input/invalid` for anything but a name and an IP address. */
 export function explainAnswer(options: WhyOptions, name: string, client: string): WhyResponse {
@@ -138,7 +138,7 @@ function reasonOf(
   return named.some(other => !preferred.includes(other)) ? 'not signed by the owner' : 'takes turns'
 }
 
-/** As a resolver would ask for a client of this network. Empty if there is no such site, or no edge for it. */
+/** Queries as a resolver would for this client. The result is empty without such a site, or without an edge. */
 function addressesFor(respond: Respond, host: string, { octets, bits }: ClientPrefix): string[] {
   const family = octets.length === 4 ? 1 : 2
   const subnet = Uint8Array.of(0, family, bits, 0, ...octets.subarray(0, bits / 8))

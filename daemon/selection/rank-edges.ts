@@ -19,9 +19,9 @@ export type ClientKey = ClientLocation | typeof unplaced
 
 export interface EdgeRanking {
   readonly source: 'map' | 'plan' | 'location' | 'here'
-  /** The edges that the client gets in turn. Further ones are a fallback. */
+  /** The client gets these edges in turn. Further ones are a fallback. */
   readonly preferred: readonly LiveEdge[]
-  /** The edges for the answer with the number `turn`, best first. */
+  /** Returns the edges for the answer with the number `turn`, best first. */
   pick(turn: number, countMax: number): LiveEdge[]
 }
 
@@ -30,14 +30,14 @@ export interface EdgeRanking {
  * least this many edges, so that there is a second one if the first does not respond.
  */
 const fallbackCount = 2
-/** Number of nearest edges stored for a client, chosen at random among equally near ones. An answer has fewer. */
+/** This many edges are stored for a client, chosen at random among equally near ones. An answer has fewer. */
 const nearMax = 16
-/** Edges that are compared to find one worth a trial. */
+/** This many edges are compared to find one that is worth a trial. */
 const trialsAmongMax = 64
 
 export interface EdgeRanker {
   choose(line: readonly MappedEdge[] | undefined, client: ClientKey, hasIpv6: boolean): EdgeRanking
-  /** The bands as seen from this edge. */
+  /** Returns the bands as seen from this edge. */
   here(): Bands<LiveEdge>
   /** Whether a line of the map has a serving edge. */
   isServed(line: readonly MappedEdge[] | undefined): boolean
@@ -110,7 +110,7 @@ function choiceOf(
   return { source, preferred: among.map(({ edge }) => edge), pick }
 }
 
-/** The edges of each band with an IPv6 address; cached, because the same bands are requested repeatedly. */
+/** Keeps the edges with an IPv6 address. The result is cached, because the same bands are requested repeatedly. */
 function withIpv6(bands: Bands<LiveEdge>): Bands<LiveEdge> {
   const known = ipv6Bands.get(bands)
   if (known !== undefined) return known
@@ -145,7 +145,7 @@ function createEdgeIndex({ serving }: ClientSources) {
   }
 }
 
-/** Bands as seen from this edge, at most a second old. */
+/** The returned bands are at most a second old. */
 function createLocalBands({ serving, rttMs }: ClientSources, now: () => number): () => Bands<LiveEdge> {
   const steady = new SteadyDistances<PeerId>()
   let kept: { among: readonly LiveEdge[]; untilAt: number; bands: Bands<LiveEdge> } | undefined
@@ -159,7 +159,7 @@ function createLocalBands({ serving, rttMs }: ClientSources, now: () => number):
   }
 }
 
-/** As many of the nearest as are stored for a client. */
+/** Returns as many of the nearest edges as are stored for a client. */
 export function nearestBands(all: Bands<LiveEdge>): Bands<LiveEdge> {
   const bands: (readonly LiveEdge[])[] = []
   let left = nearMax
@@ -171,7 +171,7 @@ export function nearestBands(all: Bands<LiveEdge>): Bands<LiveEdge> {
   return bands
 }
 
-/** Nearest first. If one edge is nearest, the next ones are those that could be nearer and were not measured yet. */
+/** If one edge is nearest, the next band has those that could be nearer and were not measured yet. */
 function bandsFor(location: ClientLocation, { serving, coordinateOf }: ClientSources): Bands<LiveEdge> {
   const bands = nearestBands(bandsOf(serving(), ({ peer }) => expectedMs(location, peer, coordinateOf(peer))))
   const [first = []] = bands

@@ -30,12 +30,12 @@ after(async () => {
 const publishMs = 10_000
 const lifeMs = 2 * publishMs
 /** West and east are 100 ms apart; south lies between them, off the direct way. */
-const places: [name: string, x: number, y: number][] = [
+const positions: [name: string, x: number, y: number][] = [
   ['west', 0, 0],
   ['east', 100, 0],
   ['south', 50, -80],
 ]
-const keys = new Map(places.map(([name], i) => [name, testKey(i)]))
+const keys = new Map(positions.map(([name], i) => [name, testKey(i)]))
 const edgeOf = (key: TestKey, i: number): LiveEdge => ({
   peer: key.id,
   peerKey: `0x${toHex(key.publicKey)}`,
@@ -52,7 +52,7 @@ const edgeOf = (key: TestKey, i: number): LiveEdge => ({
 })
 const edges = [...keys.values()].map(edgeOf)
 const coordinates = new Map(
-  places.map(([name, x, y]): [string, Coordinate] => {
+  positions.map(([name, x, y]): [string, Coordinate] => {
     const position = { point: [x, y, 0, 0, 2], error: 0.1 }
     return [keys.get(name)!.id, { madeAtS: 1, label: 0, base: position, local: position }]
   }),

@@ -29,16 +29,16 @@ import { type ClientKey, createEdgeRanker, type EdgeRanking, unplaced } from './
 export interface EdgeSelectorOptions extends ClientSources {
   /** Requests the load of an edge. Faults of `callEdge`. */
   readonly requestLoad: RequestLoad
-  /** Filled with the load of edges. */
+  /** The selector fills this map with the load of edges. */
   readonly loads: Map<PeerId, EdgeLoad>
   /** Signs with the key of this edge. */
   readonly sign: Sign
-  /** The load of this edge since the last call; 1 is the most that it can handle. */
+  /** Returns the load of this edge since the last call. 1 is the most that it can handle. */
   readonly ownLoad: () => number
 }
 
 export interface EdgeSelector {
-  /** Best edges first, at most `countMax`; with `hasIpv6` only those with an IPv6 address. */
+  /** Returns the best `countMax` edges. With `hasIpv6`, only edges with an IPv6 address count. */
   nearestEdges(client: ClientPrefix, countMax: number, hasIpv6?: boolean): LiveEdge[]
   /**
    * As `nearestEdges`, among some edges only, whose array is the same until one changes. The operator's map and the
@@ -49,7 +49,7 @@ export interface EdgeSelector {
   /** Records the round trip of a handshake with a client at `address`, in the notation of sockets. */
   rttMeasured(address: string, rttMs: number): void
   stats(): { known: number; waiting: number }
-  /** What `nearestEdges` knows about a client. */
+  /** Returns what `nearestEdges` knows about a client. */
   describe(client: ClientPrefix): ClientDescription
   readonly loads: LoadExchange
 }
@@ -137,7 +137,7 @@ export async function openEdgeSelector(
   }
 }
 
-/** Counters for the source of an answer. Only the address family of the client is counted. */
+/** The counters name the source of an answer, and nothing of the client but its address family. */
 const countsFor = (family: string) => ({
   map: `clients.${family}.mapped`,
   plan: `clients.${family}.planned`,

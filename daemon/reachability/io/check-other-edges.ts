@@ -24,13 +24,13 @@ import { reachesDns, reachesTcp } from './probe-port.ts'
 
 const checkMs = 8_000
 const timeoutMs = 3_000
-/** Checks in a row that must fail. */
+/** A port is reported after this many failed checks in a row. */
 const failuresMin = 3
-/** Edges whose reports are read in one turn; a network of 100 is read in 80 s. */
+/** The reports about this many edges are read in one turn, so a network of 100 is read in 80 s. */
 const readPerTurn = 10
 
 export interface Reachability {
-  /** Ports of this edge that other edges cannot reach. */
+  /** Returns the ports of this edge that other edges cannot reach. */
   own(): readonly CheckedPort[]
 }
 
