@@ -41,6 +41,11 @@ export class AssignedRoots {
     return this.#roots
   }
 
+  /** Whether this edge could be assigned the root if other edges were left out. */
+  hasCandidate(root: string): boolean {
+    return this.#candidates.has(root)
+  }
+
   add(root: string): void {
     const weight = rendezvousWeight(root, this.#options.self)
     if (!this.#isCandidate(weight)) return

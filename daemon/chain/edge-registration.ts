@@ -16,6 +16,8 @@ import type { EdgePlace, SignByEdge } from '../../registry-contract/io/wallet/ed
 import { registerInProcess } from '../../registry-contract/io/wallet/spawn-registration.ts'
 import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { Registry } from '../../registry-contract/names/registry.ts'
+import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { entryElsewhere, findRunning } from '../health/find-twin.ts'
 import type { Problems } from '../health/problems.ts'
@@ -44,8 +46,16 @@ export async function registerEdge(
   const stopped = new AbortController()
   context.stack.defer(async () => stopped.abort())
   const update = (): Promise<void> => updateEntry(context, chain, identity, stopped)
-  await update()
-  watchEntry(context, chain, identity, { problems, update })
+  const { registry } = chain.follower
+  const foreignEntry = (): EdgeEntry | undefined => {
+    const entry = entryElsewhere(context.settings, registry, identity.publicKey)
+    return entry?.address === context.settings['edge.address'] ? undefined : entry
+  }
+  // The names on disk may have been too old to show a twin at the start.
+  const entry = foreignEntry()
+  const hasTwin = entry !== undefined && (await findRunning(entry, registry)) === 'answers'
+  if (!hasTwin) await update()
+  watchEntry(context, registry, { problems, update, foreignEntry, wasHere: hasTwin || entry === undefined })
 }
 
 const watchMs = 2000
@@ -53,19 +63,26 @@ const watchMs = 2000
 const restoreMs = 20_000
 const restoreMsMax = 3_600_000
 
+interface EntryWatch {
+  readonly problems: Problems
+  readonly update: () => Promise<void>
+  /** Returns the entry of this edge's key if it names another address. */
+  readonly foreignEntry: () => EdgeEntry | undefined
+  /** An edge that has just moved sees its old entry until it has read its own transaction. */
+  readonly wasHere: boolean
+}
+
 /** Reports an entry that was this edge's and now names another address, and restores it when nothing runs there. */
 function watchEntry(
-  { settings, log, stack }: EdgeContext,
-  { follower: { registry } }: ChainPart,
-  { publicKey }: EdgeIdentity,
-  { problems, update }: { problems: Problems; update: () => Promise<void> },
+  { log, stack }: EdgeContext,
+  registry: Registry,
+  { problems, update, foreignEntry, wasHere }: EntryWatch,
 ): void {
-  let wasHere = entryElsewhere(settings, registry, publicKey) === undefined
   let restoreAt: number | undefined
   // The pause grows, so that two twins that cannot see each other do not spend their funds on the entry.
   let pauseMs = restoreMs
   const check = async (): Promise<void> => {
-    const entry = entryElsewhere(settings, registry, publicKey)
+    const entry = foreignEntry()
     if (entry === undefined) {
       wasHere = true
       restoreAt = undefined
@@ -134,7 +151,16 @@ async function register(
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()
   const sentFolder = join(folder, 'transactions')
-  const registration = { url, chainId: addresses.chainId, key, addresses, place: endpoint, owner, stake, sentFolder }
+  const registration = {
+    url,
+    chainId: addresses.chainId,
+    key,
+    addresses,
+    place: endpoint,
+    owner,
+    stake,
+    sentFolder,
+  }
   const registered = await registerInProcess(registration, sign)
   log.info({ owner: registered }, 'this edge is registered')
 }

@@ -292,7 +292,7 @@ function assignRoots(network: Network, replicas: number, denied: DeniedContent):
   let exceptions: ReadonlyMap<string, boolean> = new Map()
   function* findExceptions(): Generator<void> {
     const found = new Map<string, boolean>()
-    for (const root of [...withdrawals.deniedRoots()].filter(network.named.has)) {
+    for (const root of [...withdrawals.deniedRoots()].filter(root => assigned.hasCandidate(root))) {
       const responsible = network.responsibleEdges(root, replicas)
       // If too few edges store all of a site, those that deny only a part of it store the rest.
       const isNeeded = responsible.length < replicas && denied.partialRoots().has(root)

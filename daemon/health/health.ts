@@ -48,11 +48,13 @@ export class Health {
   #isClockInDoubt = false
   #announcedAt = 0
   #isAnnounced = true
+  #published: Withdrawal
 
   private constructor({ folder, log }: EdgeContext, parts: Parts) {
     this.problems = new Problems(log)
     this.#folder = folder
     this.#parts = parts
+    this.#published = this.#withdrawal()
   }
 
   /** Resolves after the first checks, so that an edge with a wrong clock writes no value. */
@@ -71,7 +73,7 @@ export class Health {
     return serve(edgeApi.condition, () => ({
       peer: overlay.peer,
       now: Date.now(),
-      withdrawal: this.#withdrawal(),
+      withdrawal: this.#published,
     }))
   }
 
@@ -137,7 +139,8 @@ export class Health {
 
   #publish(): void {
     const { network } = this.#parts
-    if (network.withdrawals.set(network.overlay.peer, this.#withdrawal())) {
+    this.#published = this.#withdrawal()
+    if (network.withdrawals.set(network.overlay.peer, this.#published)) {
       this.#isAnnounced = false
       network.changed()
     }

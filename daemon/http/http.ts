@@ -8,6 +8,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { ServedVersion } from '../../content/replication/served-versions.ts'
 import type { Routes, Sites } from '../../edge/dependencies.ts'
@@ -115,7 +116,12 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     sites,
     pull: openOrigins(context, sources.origins, services.application),
     functions: services.functions,
-    findTunnelled: services.tunnels?.find,
+    findTunnelled(host, client) {
+      const answer = services.tunnels?.find(host, client)
+      const site = answer && services.tunnels?.siteOf(host)
+      if (site === undefined || !content.denied.hasName(site)) return answer
+      return () => Promise.reject(deniedFault(host))
+    },
     content: served,
     versions,
     routes: sources.health.guard({
