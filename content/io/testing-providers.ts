@@ -43,10 +43,11 @@ export function blocksFrom(
     providers: { find: async () => providers },
     memoryBytesMax: 8_000_000,
     requestsMax: 3,
-    hedgeMs: 1000,
+    // Tests count requests, so a stall of the machine must not cause a second one.
+    hedgeMs: 60_000,
     roundsMax: 2,
     pauseMs: 1,
-    timeoutMs: 5000,
+    timeoutMs: 60_000,
     requestsPerProviderMax: 8,
     cacheTtlMs: 5000,
     coldBelow,

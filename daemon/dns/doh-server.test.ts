@@ -166,7 +166,7 @@ test('a renewed certificate is used from the next handshake on', async () => {
 
 /** The connection may end with an error. */
 function closed(session: ClientHttp2Session): Promise<void> {
-  return new Promise(resolve => session.once('close', resolve))
+  return session.destroyed ? Promise.resolve() : new Promise(resolve => session.once('close', resolve))
 }
 
 const path = `/dns-query?dns=${base64(query())}`

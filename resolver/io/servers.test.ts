@@ -81,6 +81,7 @@ async function connect(port: number): Promise<Socket> {
 
 /** Resolves when `socket` is closed, be it with a reset, for which `once` would reject. */
 function closed(socket: Socket): Promise<void> {
+  if (socket.closed) return Promise.resolve()
   return new Promise((resolve, reject) => {
     socket.once('close', () => resolve())
     AbortSignal.timeout(timeoutMs).addEventListener('abort', () => reject(new Error('the socket stays open')))
