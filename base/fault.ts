@@ -123,7 +123,23 @@ export const faultCodes = {
     'Look at the last transactions of the account. If this one is still missing, run the same command again.',
   ],
   'input/invalid': ['The command line contains an error.', 'Add --help to the command to see its options.'],
-  'publish/refused': ['The edge rejected the upload.', 'Read the reason above.'],
+  'access/denied': [
+    'The edge did not accept the permission for this request.',
+    'Read the reason above. Use the wallet that owns the name, or a deploy key that may do this.',
+  ],
+  'payment/refused': [
+    'The edges did not accept the usage report or the voucher.',
+    'Read the reason above. `inxt earnings show` lists what the reports prove.',
+  ],
+  'secret/refused': [
+    'The edge did not store the secret.',
+    'Read the reason above, then set the secret again.',
+  ],
+  'service/refused': [
+    'The edge did not accept the registration of the service.',
+    'Read the reason above. Register with the wallet that owns the name.',
+  ],
+  'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
   'publish/timeout': [
     'The network did not confirm in time.',
     'Run the same command again. It continues where it stopped.',

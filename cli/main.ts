@@ -1,9 +1,8 @@
 // Entry point of `inxt` in TypeScript: runs the command line and prints the error that ended it.
 
 import { constants } from 'node:os'
-import { exitCodeOf, printJsonError } from './exit-codes.ts'
 import { program } from './program.ts'
-import { printFault } from './terminal.ts'
+import { reportError } from './report-error.ts'
 
 // The reader of standard output has closed it (`inxt status | head`). Commands that run until a signal get SIGTERM; all
 // others end at once, like a program that SIGPIPE ends.
@@ -15,8 +14,5 @@ process.stdout.on('error', () => {
 try {
   await program.parseAsync()
 } catch (error) {
-  const words = process.argv.slice(2)
-  printJsonError(error, words)
-  printFault(error)
-  process.exit(exitCodeOf(error, words))
+  process.exit(reportError(error, process.argv.slice(2)))
 }

@@ -17,7 +17,6 @@ import { addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
 import { addDiscovery, addServices } from './program/services.ts'
 import { addWallet } from './program/wallet.ts'
 import { addZones } from './program/zones.ts'
-import { printFault } from './terminal.ts'
 
 /** Defaults that are false or empty are not worth a mention. */
 function optionDescription({ description, defaultValue }: Option): string {
@@ -26,20 +25,20 @@ function optionDescription({ description, defaultValue }: Option): string {
   return isShown ? `${description} (default: ${defaultValue})` : description
 }
 
-/** Prints errors in the command line in the same form as every other error. */
-function printUsageError(text: string): void {
+/** An error in the command line is reported like every other error. */
+function throwUsageError(text: string): never {
   const what = text
     .trim()
     .replace(/^error: /, '')
     .replaceAll('\n', ' ')
-  printFault(new Fault('input/invalid', what))
+  throw new Fault('input/invalid', what)
 }
 
 export const program = new Command('inxt')
   .description('Publish sites to a decentralised DNS and CDN edge network, or run its servers.')
   .version(versionText())
   .configureHelp({ groupItems, optionDescription })
-  .configureOutput({ outputError: printUsageError })
+  .configureOutput({ outputError: throwUsageError })
   // Options after a subcommand belong to the subcommand, even if its parent has an option of the same name.
   .enablePositionalOptions()
   .addHelpText(
@@ -90,3 +89,13 @@ example(program.command('completion'), 'inxt completion bash >> ~/.bashrc')
   .description('print a script that completes commands and options with the Tab key')
   .addArgument(new Argument('<shell>', 'your shell').choices(shells))
   .action(shell => void process.stdout.write(completionScript(program, shell)))
+
+/** Commands without a result in JSON still report their errors so. */
+function addJsonErrors(command: Command): void {
+  const isRunnable = command.commands.length === 0 || command.options.length > 0
+  if (isRunnable && !command.options.some(({ long }) => long === '--json'))
+    command.option('--json', 'print an error as JSON')
+  command.commands.forEach(addJsonErrors)
+}
+
+program.commands.forEach(addJsonErrors)

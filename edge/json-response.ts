@@ -64,6 +64,10 @@ const statusOf: Record<FaultCode, number> = {
   'name/invalid': 400,
   'name/taken': 409,
   'wallet/refused': 403,
+  'access/denied': 403,
+  'payment/refused': 403,
+  'secret/refused': 403,
+  'service/refused': 403,
   'publish/refused': 403,
   'publish/timeout': 504,
 }

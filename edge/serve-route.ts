@@ -5,7 +5,7 @@
 
 import type { Caller, OpenCaller, ParamsOf, QueryOf, ResponseOf, RouteDefinition } from '../base/api/route.ts'
 import { fromUtf8 } from '../base/bytes.ts'
-import { assert, Fault } from '../base/fault.ts'
+import { assert, Fault, isFault } from '../base/fault.ts'
 import { networkOf } from '../base/ip-address.ts'
 import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Infer, parse, parseJson, type Schema } from '../base/schema.ts'
@@ -75,7 +75,7 @@ export function serve(
     let collected: Promise<Uint8Array> | undefined
     const bytes = (): Promise<Uint8Array> => (collected ??= collect(request.body, bytesMax))
     const caller =
-      callers && (await callers.check({ route, params, query: request.query, fields, client, bytes }))
+      callers && (await identify(callers, { route, params, query: request.query, fields, client, bytes }))
     const query = readQuery(route, request.query)
     const body =
       typeof route.body === 'object'
@@ -87,6 +87,16 @@ export function serve(
     )
   }
   return { [`${route.method} ${route.path}`]: { definition: route, answer } }
+}
+
+async function identify(callers: CallerCheck<Caller, unknown>, request: UncheckedRequest): Promise<unknown> {
+  try {
+    return await callers.check(request)
+  } catch (error) {
+    const { refusal } = request.route
+    if (refusal === undefined || !isFault(error, 'access/denied')) throw error
+    throw new Fault(refusal, error.message, { hint: error.hint })
+  }
 }
 
 function readQuery({ query: schema }: RouteDefinition, query: URLSearchParams): unknown {

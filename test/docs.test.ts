@@ -6,12 +6,13 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
-import { faultCodes } from '../base/fault.ts'
 import { type SettingName, settingDefinitions } from '../config/all-settings.ts'
 import { assignmentLayer } from '../config/io/read-settings.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
 import { presets } from '../config/presets.ts'
 import { commandsPage } from './manual/commands-page.ts'
+import { errorsPage } from './manual/errors-page.ts'
+import { httpApiPage } from './manual/http-api-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -22,25 +23,14 @@ const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   .split('\n')
   .filter(Boolean)
 
-function faultsPage(): string {
-  const rows = Object.entries(faultCodes).map(
-    ([code, [meaning, hint]]) => `| \`${code}\` | ${meaning} | ${hint} |`,
-  )
-  return `# Faults
-
-Generated from \`base/fault.ts\`: everything that may go wrong outside our own code, with what it means and what to try.
-
-| code | what it means | what to try |
-|---|---|---|
-${rows.join('\n')}
-`
-}
+const apiPage = await httpApiPage()
 
 describe('docs', () => {
   for (const [path, text] of [
     ['docs/reference/settings.md', settingsPage()],
     ['docs/reference/commands.md', commandsPage()],
-    ['docs/reference/errors.md', faultsPage()],
+    ['docs/reference/errors.md', errorsPage()],
+    ['docs/reference/http-api.md', apiPage],
   ] as const) {
     test(`${path} is current`, () => {
       const file = join(root, path)

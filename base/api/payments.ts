@@ -43,6 +43,7 @@ export const paymentApi = defineRoutes({
     path: '/inxt/usage-reports',
     summary: 'Delivers usage reports. The edge stores those that a registered edge has signed.',
     caller: 'anybody',
+    refusal: 'payment/refused',
     bytesMax: 8 * 1024 * 1024,
     body: v.object({ reports }),
     response: v.object({}),
@@ -52,6 +53,7 @@ export const paymentApi = defineRoutes({
     path: '/inxt/vouchers',
     summary: 'Signs a voucher if the usage reports show that the edge earned its amounts.',
     caller: 'anybody',
+    refusal: 'payment/refused',
     rate: { perS: 10, burst: 50 },
     bytesMax: 64 * 1024,
     body: v.object({

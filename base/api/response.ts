@@ -33,14 +33,17 @@ export function readResponse<R extends JsonRoute>(
     ) as ResponseOf<R>
   const sent = v.safeParse(problem, text)
   const { code = '', what = `status ${status} for ${route.path}`, hint } = sent.success ? sent.output : {}
-  const known = Object.hasOwn(faultCodes, code)
-    ? (code as FaultCode)
-    : (codesByStatus[status] ?? 'edge/failed')
   throw new Fault(
-    known,
+    codeOf(route, status, code),
     `${edge}: ${printableText(what)}`,
     hint === undefined ? {} : { hint: printableText(hint) },
   )
+}
+
+function codeOf({ refusal = 'access/denied' }: RouteDefinition, status: number, sent: string): FaultCode {
+  // Edges of release 42b76520 send this code for every refusal.
+  if (sent === 'publish/refused') return refusal
+  return Object.hasOwn(faultCodes, sent) ? (sent as FaultCode) : (codesByStatus[status] ?? 'edge/failed')
 }
 
 /** Whether the error lies with this edge, so that another edge may succeed with the same request. */

@@ -4,6 +4,7 @@
 // same rows. The rows are in this folder, and in the `api.ts` of each service.
 
 import * as v from 'valibot'
+import type { FaultCode } from '../fault.ts'
 import type { Infer, Schema } from '../schema.ts'
 
 /** These are the callers that a route may allow, in the words of the reference page. */
@@ -46,6 +47,8 @@ export type RouteDefinition = Access &
     readonly response?: Schema | string
     /** This protocol takes the connection over if the request names it in `Upgrade`. */
     readonly upgrade?: string
+    /** The code for a caller or a request that the edge refuses. The default is `access/denied`. */
+    readonly refusal?: FaultCode
     /** The limit applies to each client network. */
     readonly rate?: { readonly perS: number; readonly burst: number }
   }

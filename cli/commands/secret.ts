@@ -117,7 +117,7 @@ function requireKey(key: string): void {
     })
 }
 
-/** Faults: name/taken, net/unreachable, publish/refused, chain/*, wallet/*. */
+/** Faults: name/taken, net/unreachable, secret/refused, chain/*, wallet/*. */
 async function change(
   name: string,
   values: Readonly<Record<string, string | null>>,

@@ -101,5 +101,5 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   assert.equal(missingEdges.length, liars.length + 1)
   for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })
-  await assert.rejects(refused, error => isFault(error, 'publish/refused'))
+  await assert.rejects(refused, error => isFault(error, 'access/denied'))
 })

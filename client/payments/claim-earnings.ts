@@ -145,7 +145,7 @@ async function endpointsOf(chain: OpenChain): Promise<readonly EdgeEndpoint[]> {
 }
 
 /**
- * The transaction that pays a claim, signed by enough approvers. Fault `publish/refused` with the reason of the last
+ * The transaction that pays a claim, signed by enough approvers. Fault `payment/refused` with the reason of the last
  * one that refused.
  */
 export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Claim): Promise<Call> {
@@ -170,7 +170,7 @@ export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Cla
     }
     try {
       return await approve().catch(async error => {
-        if (!isFault(error, 'publish/refused')) throw error
+        if (!isFault(error, 'payment/refused')) throw error
         // It may lack reports.
         await sendReports(endpoint, reports)
         return approve()
@@ -186,7 +186,7 @@ export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Cla
     return claimCall(contracts, voucher, approvers, signatures.slice(0, approvers.needed))
   const what = `${signatures.length} of ${approvers.needed} approvers signed.`
   const reason = isFault(refusal) ? ` ${refusal.message}` : ''
-  throw new Fault('publish/refused', `${what}${reason}`, {
+  throw new Fault('payment/refused', `${what}${reason}`, {
     hint: 'Run the same command again later: what was earned is not lost. Earlier versions need `--no-bonus`.',
     cause: refusal,
   })

@@ -95,5 +95,6 @@ export function openEndpoints(list: string): Rpc[] {
   const wrong = urls.find(url => !/^https?:\/\/\S+$/.test(url) || !URL.canParse(url))
   if (wrong !== undefined)
     throw new Fault('input/invalid', `--rpc: ${JSON.stringify(wrong)} is not an http or https URL`)
-  return createRpcs(list)
+  // An edge asks again with the next block. A command would end at the first lost request.
+  return createRpcs(list, { retryPausesMs: [100, 500, 1000] })
 }

@@ -37,13 +37,13 @@ function setUp() {
 test('the owner runs a command once', async () => {
   const { send, commands } = setUp()
   assert.deepEqual(await send(body), { code: 0, stdout: 'x', stderr: '' })
-  await assert.rejects(send(body), { code: 'publish/refused' })
+  await assert.rejects(send(body), { code: 'access/denied' })
   assert.deepEqual(commands, ['myapp db ls -l'])
 })
 
 test('nobody else runs one, and a grant is for one command at one machine', async () => {
   const { send, commands } = setUp()
-  const refused = { code: 'publish/refused' }
+  const refused = { code: 'access/denied' }
   await assert.rejects(send(body, stranger), refused)
   await assert.rejects(send(body.replace('ls', 'rm'), owner, body), refused)
   await assert.rejects(send(body, owner, body, 'other'), refused)

@@ -30,7 +30,7 @@ export interface Granted {
   readonly authorization: string
 }
 
-/** Faults: publish/refused, name/invalid for an unregistered name, net/limited. */
+/** Faults: access/denied, name/invalid for an unregistered name, net/limited. */
 export type GrantCheck = CallerCheck<'publisher', Granted>
 
 /** Signatures that were checked; a publisher sends the same grant with each request. */
@@ -58,12 +58,12 @@ export function createGrantCheck(
     }
     if (!publishers.includes(signer))
       throw new Fault(
-        'publish/refused',
+        'access/denied',
         `${grant.name} belongs to ${publishers[0]}, the grant is signed by ${signer}`,
       )
     const root = await requiredRoot(request, grant)
     if (grant.name !== (params['name'] ?? grant.name) || root === undefined)
-      throw new Fault('publish/refused', 'the grant is for another name or purpose')
+      throw new Fault('access/denied', 'the grant is for another name or purpose')
     return { grant: { ...grant, root }, authorization: authorization! }
   }
   return { caller: 'publisher', check }

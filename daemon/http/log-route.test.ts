@@ -38,8 +38,8 @@ test('only a grant for the logs of a site shows them, and only lines that are ne
   assert.deepEqual(await ask('mine', grant), ['one', 'two'])
   assert.deepEqual(await ask('mine', grant, '1'), ['two'])
   assert.deepEqual(await ask('mine', grant, '99'), ['one', 'two'], 'ids begin again after a restart')
-  await assert.rejects(ask('other', grant), { code: 'publish/refused' })
-  await assert.rejects(ask('mine', { ...grant, root: statisticsRoot }), { code: 'publish/refused' })
+  await assert.rejects(ask('other', grant), { code: 'access/denied' })
+  await assert.rejects(ask('mine', { ...grant, root: statisticsRoot }), { code: 'access/denied' })
 })
 
 test('the lines of a site are bounded', () => {

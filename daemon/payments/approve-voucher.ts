@@ -40,7 +40,7 @@ export interface ApprovalSources {
   readonly reportsOf: (start: number) => readonly UsageReport[]
 }
 
-/** Fault `publish/refused` unless the edge earned all that the voucher says. */
+/** Fault `payment/refused` unless the edge earned all that the voucher says. */
 export async function requireEarned(
   { peerKey, voucher }: VoucherRequest,
   sources: ApprovalSources,
@@ -48,7 +48,7 @@ export async function requireEarned(
   const { terms, now, self, entryOf, reportsOf } = sources
   const { start, end, entry, payee, bills } = voucher
   const refuse = (what: string): never => {
-    throw new Fault('publish/refused', what, { hint: 'Run the same command again in a minute.' })
+    throw new Fault('payment/refused', what, { hint: 'Run the same command again in a minute.' })
   }
   if (peerKey === self) refuse('an edge does not approve its own voucher')
   const isSpan = start % terms.periodS === 0 && end % terms.periodS === 0 && start < end && end <= now

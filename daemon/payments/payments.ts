@@ -254,13 +254,13 @@ function isStored(store: ReportStore, report: unknown): boolean {
   return v.is(reportKey, report) && store.has(report.start, report.peerKey)
 }
 
-/** Fault `publish/refused` for a report that does not fit the registry; one that is known already is ignored. */
+/** Fault `payment/refused` for a report that does not fit the registry; one that is known already is ignored. */
 function accept(payments: Payments, value: unknown, periodS: number): void {
   const { store, chain, network } = payments
   if (isStored(store, value)) return
   const report = checkReport(value)
   const refuse = (what: string): never => {
-    throw new Fault('publish/refused', `the usage report of ${report.peerKey} ${what}`)
+    throw new Fault('payment/refused', `the usage report of ${report.peerKey} ${what}`)
   }
   const edge = entryOf(payments, report.peerKey)
   const isOfEdge = edge?.owner === report.owner && [edge.address, edge.ipv6].includes(report.address)
@@ -280,7 +280,7 @@ function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): R
   const signingKey = async (): Promise<Uint8Array> => {
     const found = await operatorKey(context, chain.addresses)
     if (found !== undefined) return privateKeyOf(found)
-    throw new Fault('publish/refused', 'this edge has no wallet, so it approves no vouchers')
+    throw new Fault('payment/refused', 'this edge has no wallet, so it approves no vouchers')
   }
   return {
     ...serve(paymentApi.reports, ({ query }) => store.between(query.from, query.until)),

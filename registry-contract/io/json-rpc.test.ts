@@ -42,6 +42,28 @@ function always(result: unknown): RequestListener {
   return byMethod(() => result)
 }
 
+test('a command repeats a read that failed, and never a transaction', async t => {
+  const methods: string[] = []
+  const server = createServer(async (request, response) => {
+    const { id, method } = (await json(request)) as { id: number; method: string }
+    const count = methods.push(method)
+    if (count === 1) request.socket.destroy()
+    else if (count === 3) response.end(JSON.stringify({ jsonrpc: '2.0', id, result: '0x7' }))
+    else response.writeHead(502).end()
+  })
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const rpc = createRpc({
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    retryPausesMs: [1, 1],
+    timeoutMs: 60_000,
+  })
+  t.after(() => rpc.close().then(() => server.close()))
+  assert.equal(await rpc.call('eth_blockNumber', []), '0x7')
+  await assert.rejects(rpc.call('eth_sendRawTransaction', []), { code: 'chain/unreachable' })
+  await assert.rejects(rpc.call('eth_call', []), { code: 'chain/unreachable' })
+  assert.deepEqual(methods.slice(3), ['eth_sendRawTransaction', 'eth_call', 'eth_call', 'eth_call'])
+})
+
 describe('a faulty endpoint', () => {
   const text =
     (body: string, status = 200) =>

@@ -19,6 +19,8 @@ export interface RpcOptions {
   readonly bytesMax?: number
   /** A request waits at most this long for the endpoint's rate limit. */
   readonly rateWaitMsMax?: number
+  /** A read that gets no answer is sent again after each of these pauses. */
+  readonly retryPausesMs?: readonly number[]
   /** It is called for every request that is sent. */
   readonly onRequest?: (method: string) => void
 }
@@ -48,7 +50,13 @@ export interface Rpc {
  * The logs of one block are one response, whatever their size: 60 million gas at 8 gas for a byte of data are 7.5 MB,
  * twice that as hexadecimal text, and the same again for topics and JSON.
  */
-const defaults = { timeoutMs: 5_000, bytesMax: 32 * 1024 * 1024, rateWaitMsMax: 30_000, onRequest: () => {} }
+const defaults = {
+  timeoutMs: 5_000,
+  bytesMax: 32 * 1024 * 1024,
+  rateWaitMsMax: 30_000,
+  retryPausesMs: [],
+  onRequest: () => {},
+}
 
 function parseAnswer(text: string, id: number): RpcAnswer | undefined {
   let answer: unknown
@@ -87,6 +95,11 @@ export function isTimeout(error: unknown): boolean {
   return error.cause instanceof Error && /^no complete response/.test(error.cause.message)
 }
 
+/** The wallet finds out itself whether a transaction arrived. Other namespaces control a development chain. */
+function isRead(method: string): boolean {
+  return /^(eth|net|web3)_(?!send)/.test(method)
+}
+
 function printable(text: string): string {
   return text.slice(0, 200).replace(/[^\x20-\x7e]/g, '?')
 }
@@ -99,7 +112,7 @@ function retryAfterMs({ headers }: HttpResponse): number | undefined {
 }
 
 export function createRpc(options: RpcOptions): Rpc {
-  const { url, timeoutMs, bytesMax, rateWaitMsMax, onRequest } = { ...defaults, ...options }
+  const { url, timeoutMs, bytesMax, rateWaitMsMax, retryPausesMs, onRequest } = { ...defaults, ...options }
   const { host } = new URL(url)
   // As many as the follower uses at a time.
   const client = createHttpClient({ connectionsMax: 8 })
@@ -132,6 +145,19 @@ export function createRpc(options: RpcOptions): Rpc {
     const shown = `status ${response.status}, ${text.length} characters`
     throw new Fault('chain/unreachable', `${host} did not answer ${method} as JSON-RPC (${shown}).`)
   }
+  const sendWithRetries: typeof send = async (method, params) => {
+    // An endpoint that hangs is asked twice.
+    const lastTryAt = realClock.now() + 1.5 * timeoutMs
+    for (const pauseMs of isRead(method) ? retryPausesMs : []) {
+      try {
+        return await send(method, params)
+      } catch (error) {
+        if (!isFault(error, 'chain/unreachable') || realClock.now() > lastTryAt) throw error
+        await delay(pauseMs, closed.signal)
+      }
+    }
+    return send(method, params)
+  }
   const request = async (method: string, params: readonly unknown[]): Promise<RpcAnswer> => {
     const endsAt = realClock.now() + rateWaitMsMax
     for (;;) {
@@ -144,7 +170,7 @@ export function createRpc(options: RpcOptions): Rpc {
       }
       const waitMs = rate.reserve(now)
       if (waitMs > 0) await delay(waitMs, closed.signal)
-      const answer = await send(method, params)
+      const answer = await sendWithRetries(method, params)
       if (answer !== 'too-fast') return answer
     }
   }

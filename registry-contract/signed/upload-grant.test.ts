@@ -22,7 +22,7 @@ describe('grant', () => {
       signerOf({ ...grant, signature: concat([r, toBeHex(s, 32), toBeHex(last)]) })
     assert.equal(spelled(BigInt(s), yParity), address)
     assert.notEqual(signerOf({ ...grant, root: root.replace('b', 'c') }), address)
-    const refused = (e: unknown): boolean => isFault(e, 'publish/refused')
+    const refused = (e: unknown): boolean => isFault(e, 'access/denied')
     assert.throws(() => signerOf({ ...grant, signature }), refused)
     assert.throws(() => spelled(BigInt(s), 29), refused)
     assert.throws(() => spelled(N - BigInt(s), 55 - v), refused)
@@ -46,7 +46,7 @@ describe('grant', () => {
     for (const header of headers) {
       assert.throws(
         () => decodeGrant(header, now),
-        (e: unknown) => isFault(e, 'publish/refused'),
+        (e: unknown) => isFault(e, 'access/denied'),
         header ?? 'none',
       )
     }
@@ -60,7 +60,7 @@ describe('grant', () => {
       fc.property(fc.oneof(fc.string(), anyJson), header => {
         assert.throws(
           () => decodeGrant(header, now),
-          (e: unknown) => isFault(e, 'publish/refused'),
+          (e: unknown) => isFault(e, 'access/denied'),
         )
       }),
       { seed: 1, numRuns: 500 },

@@ -45,10 +45,10 @@ export function encodeGrant(grant: Grant): string {
   return `INXT ${Buffer.from(JSON.stringify(grant)).toString('base64url')}`
 }
 
-/** Throws Fault publish/refused for anything but a well-formed grant that is valid at `now`. */
+/** Throws Fault access/denied for anything but a well-formed grant that is valid at `now`. */
 export function decodeGrant(header: string | undefined, now: number): Grant {
   const refuse = (why: string): never => {
-    throw new Fault('publish/refused', `the upload grant ${why}`)
+    throw new Fault('access/denied', `the grant ${why}`)
   }
   if (header === undefined) return refuse('is missing')
   const text = /^INXT ([A-Za-z0-9_-]+)$/.exec(header)?.[1]
@@ -71,9 +71,9 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   return { name, root, untilAt: untilAt!, signature }
 }
 
-/** The address that signed, 0x… in lower case. Fault publish/refused for an invalid signature. */
+/** The address that signed, 0x… in lower case. Fault access/denied for an invalid signature. */
 export function signerOf(grant: Grant): string {
   const signer = signerOfText(grantText(grant), grant.signature)
   if (signer !== undefined) return signer
-  throw new Fault('publish/refused', 'the upload grant has no valid signature')
+  throw new Fault('access/denied', 'the grant has no valid signature')
 }

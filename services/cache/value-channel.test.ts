@@ -112,7 +112,7 @@ test('a key serves one edge only, and questions with it cannot be changed', asyn
   await from.ask('asked', question, send)
   await from.ask('asked', question, send)
   const { authorization, body } = seen[1]!
-  const refused = { code: 'publish/refused' }
+  const refused = { code: 'access/denied' }
   await assert.rejects(to.respond(authorization, changed(body, 20), unasked), refused)
   await assert.rejects(to.respond(authorization.replace('asking', 'stranger'), body, unasked), refused)
   const [, at] = authorization.split('~')

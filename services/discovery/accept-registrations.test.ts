@@ -65,13 +65,13 @@ test('nobody registers services of somebody else', async () => {
     [
       'a proxy that its own owner admitted',
       await signedRegistration({}, { by: stranger }),
-      'publish/refused',
+      'service/refused',
     ],
-    ['a forged signature', { ...own, signature: own.signature.map(byte => byte ^ 1) }, 'publish/refused'],
-    ['another machine with the same admission', { ...own, publisher: edge.id }, 'publish/refused'],
-    ['a longer lease than signed', { ...own, expiresAt: own.expiresAt + 1 }, 'publish/refused'],
-    ['an expired lease', await signedRegistration({}, { expiresAt: 1000 }), 'publish/refused'],
-    ['a lease of a week', await signedRegistration({}, { expiresAt: 7 * 86_400_000 }), 'publish/refused'],
+    ['a forged signature', { ...own, signature: own.signature.map(byte => byte ^ 1) }, 'service/refused'],
+    ['another machine with the same admission', { ...own, publisher: edge.id }, 'service/refused'],
+    ['a longer lease than signed', { ...own, expiresAt: own.expiresAt + 1 }, 'service/refused'],
+    ['an expired lease', await signedRegistration({}, { expiresAt: 1000 }), 'service/refused'],
+    ['a lease of a week', await signedRegistration({}, { expiresAt: 7 * 86_400_000 }), 'service/refused'],
     ['another name', await signedRegistration({}, { domain: 'free' }), 'name/invalid'],
   ]
   for (const [what, record, code] of rows) assert.throws(() => accept(record, false), { code }, what)

@@ -27,7 +27,7 @@ export interface AcceptanceOptions {
 }
 
 export interface Acceptance {
-  /** Returns whether the record is new. Faults: publish/refused, name/invalid, store/full. */
+  /** Returns whether the record is new. Faults: service/refused, name/invalid, store/full. */
   accept(record: SignedRecord, isForwarded: boolean): boolean
   /** Applies a record of the P-Grid, which other edges can read too. Returns whether it is new. */
   restore(record: SignedRecord): boolean
@@ -59,7 +59,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     const publishers = publishersOf(entry.site)
     if (publishers?.includes(entry.signer)) return
     if (publishers !== undefined)
-      throw new Fault('publish/refused', `${entry.site} belongs to ${publishers[0]}, not to ${entry.signer}`)
+      throw new Fault('service/refused', `${entry.site} belongs to ${publishers[0]}, not to ${entry.signer}`)
     // A machine repeats its request; another edge does not.
     if (isForwarded) unowned.set(entry.key, entry.record)
     if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
@@ -70,7 +70,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
   const acceptRegistration = (record: SignedRecord, isForwarded: boolean): boolean => {
     const entry = registrationEntry(record)
     if (entry === undefined)
-      throw new Fault('publish/refused', 'the registration is malformed, or its key is not admitted')
+      throw new Fault('service/refused', 'the registration is malformed, or its key is not admitted')
     if ('signer' in entry) requireOwner(entry, isForwarded)
     const applied = table.apply(entry)
     if (applied === 'full') throw new Fault('store/full', 'this edge has reached its limit of services')
@@ -78,13 +78,13 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
   }
   const apply = (record: SignedRecord, isForwarded: boolean): boolean => {
     if (record.expiresAt <= date() || record.expiresAt > date() + expiryMsMax)
-      throw new Fault('publish/refused', 'the registration has expired, or is for more than two days', {
+      throw new Fault('service/refused', 'the registration has expired, or is for more than two days', {
         hint: 'Check the clock of this machine.',
       })
     const place = registrationPlace(record)
     if (place !== undefined && table.knows(place)) return false
     if (!hasGoodSignature(record, verify))
-      throw new Fault('publish/refused', 'the registration has no valid signature')
+      throw new Fault('service/refused', 'the registration has no valid signature')
     return record.key === reportKey
       ? acceptReport(record, isForwarded)
       : acceptRegistration(record, isForwarded)

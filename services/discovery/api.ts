@@ -70,6 +70,7 @@ export const discoveryApi = defineRoutes({
     path: '/inxt/services',
     summary: 'Delivers registrations. The edge accepts those whose key a publisher of the site has admitted.',
     caller: 'anybody',
+    refusal: 'service/refused',
     bytesMax: 256 * 1024,
     body: v.object({
       records: about(v.pipe(texts, v.maxLength(recordsPerRequestMax)), 'Signed records in base64url.'),

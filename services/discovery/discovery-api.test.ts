@@ -107,7 +107,7 @@ test('a device that two proxies of one network found is one service, also after 
   assert.deepEqual(names(await get('/v1/services/lab.mysite')), ['demo'])
   const { key, publisher, expiresAt } = found[0]!
   const other = { key, publisher, expiresAt, value: new Uint8Array(0), sequence: 2 }
-  await assert.rejects(post([signRecord(other, testKey(10).sign)]), { code: 'publish/refused' })
+  await assert.rejects(post([signRecord(other, testKey(10).sign)]), { code: 'service/refused' })
   await post([signRecord(other, testKey(9).sign)])
   assert.deepEqual(names(await get('/v1/services/lab.mysite')), ['demo'])
 })
@@ -135,7 +135,7 @@ test('waits for a change if the client knows the present state', async () => {
 test('one invalid record of another edge does not concern the others; a machine gets the reason', async () => {
   const { post, stored } = setUp()
   const records = [await signedRegistration({}, { by: stranger }), await signedRegistration()]
-  await assert.rejects(post(records), { code: 'publish/refused' })
+  await assert.rejects(post(records), { code: 'service/refused' })
   assert.deepEqual(await post(records, true), { accepted: 1 })
   assert.deepEqual(stored, [])
 })

@@ -19,7 +19,7 @@ export interface DiscoveryRoutesOptions {
   readonly edge: string
   readonly catalogue: Catalogue
   readonly changes: Changes
-  /** Returns whether the record is new. Faults: publish/refused, name/invalid, bytes/malformed, store/full. */
+  /** Returns whether the record is new. Faults: service/refused, name/invalid, bytes/malformed, store/full. */
   readonly accept: (record: SignedRecord, isForwarded: boolean) => boolean
   /** Stores the record in the P-Grid, and returns the number of nodes that have it. */
   readonly store: (record: SignedRecord) => Promise<number>

@@ -82,7 +82,7 @@ function sealedSecrets({ sites, peers }: Host, secrets: SiteSecrets): SecretRout
     list: secrets.list,
     async set(label, box) {
       if (!sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self))
-        throw new Fault('publish/refused', `the owner of ${label} does not admit this edge`)
+        throw new Fault('secret/refused', `the owner of ${label} does not admit this edge`)
       await secrets.set(label, parseJson(fromUtf8(peers.open(box, secretsPurpose)) ?? ''))
     },
   }

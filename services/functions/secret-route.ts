@@ -9,7 +9,7 @@ import type { Host } from '../host.ts'
 
 export interface SecretRouteOptions {
   readonly secrets: {
-    /** Faults: publish/refused, bytes/malformed, net/unreachable, store/full. */
+    /** Faults: secret/refused, bytes/malformed, net/unreachable, store/full. */
     set(label: string, box: Uint8Array): Promise<void>
     list(label: string): Promise<SecretListResponse['secrets']>
   }

@@ -96,7 +96,7 @@ test('only the owner changes a secret, and an old value never comes back', async
     signed('x'.repeat(9000), now + 2),
     signed('x', now + 2, { key: 'no name' }),
   ]
-  for (const one of refusedOnes) await assert.rejects(secrets.set('mysite', one), { code: 'publish/refused' })
+  for (const one of refusedOnes) await assert.rejects(secrets.set('mysite', one), { code: 'secret/refused' })
   // Another edge that is admitted states a higher version.
   for (const all of [[first], [], [signed('x', now + 3, { by: stranger })]]) {
     const version = (await store.get(site, 'all'))!.version + 1

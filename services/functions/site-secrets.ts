@@ -130,7 +130,7 @@ export interface SiteSecrets {
   of(label: string): SecretValues | Promise<SecretValues>
   /** Names and dates. */
   list(label: string): Promise<{ key: string; at: number }[]>
-  /** Faults: publish/refused, net/unreachable, store/full. */
+  /** Faults: secret/refused, net/unreachable, store/full. */
   set(label: string, json: unknown): Promise<void>
 }
 
@@ -219,5 +219,5 @@ function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
 }
 
 function refused(why: string): Fault {
-  return new Fault('publish/refused', `the secret was not stored: ${why}`)
+  return new Fault('secret/refused', `the secret was not stored: ${why}`)
 }

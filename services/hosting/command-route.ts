@@ -21,8 +21,8 @@ export function commandRoute({ self, publishers, execute }: CommandRouteOptions)
   return serve(hostingApi.command, publishers, ({ params, body, caller: { grant } }) => {
     // A signature has several forms, so it cannot identify the grant.
     const id = `${grant.root} ${grant.untilAt}`
-    if (used.has(id)) throw new Fault('publish/refused', 'the grant was used before')
-    if (body.machine !== self) throw new Fault('publish/refused', 'the command is for another machine')
+    if (used.has(id)) throw new Fault('access/denied', 'the grant was used before')
+    if (body.machine !== self) throw new Fault('access/denied', 'the command is for another machine')
     used.set(id, true)
     return execute(params.name, body.service, body.command)
   })

@@ -25,7 +25,7 @@ test('an edge accepts a channel that another edge signed for it and for this app
   const { authorization, key } = requestChannel(a, 'b', 'myapp')
   const accepted = acceptChannel(b, authorization, 'myapp')
   assert.deepEqual([Buffer.from(accepted.key), accepted.from], [key, 'a'])
-  const isRefused = (error: unknown): boolean => isFault(error, 'publish/refused')
+  const isRefused = (error: unknown): boolean => isFault(error, 'access/denied')
   for (const [keys, text, name] of [
     [b, authorization, 'other'],
     [keysOf('c'), authorization, 'myapp'],

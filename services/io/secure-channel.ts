@@ -35,7 +35,7 @@ export function requestChannel(
   return { authorization: [self, at, ...texts].join('~'), key }
 }
 
-/** Returns the key, and the edge that asks. Faults publish/refused, bytes/malformed. */
+/** Returns the key, and the edge that asks. Faults access/denied, bytes/malformed. */
 export function acceptChannel(
   { self, verify, open, now }: Pick<ChannelKeys, 'self' | 'verify' | 'open' | 'now'>,
   authorization: string,
@@ -46,7 +46,7 @@ export function acceptChannel(
   const box = Buffer.from(sealed, 'base64url')
   const signed = signedBytes(from, self, application, at, box)
   if (!(Math.abs(now() - at) <= ageMsMax) || !verify(from, signed, Buffer.from(signature, 'base64url')))
-    throw new Fault('publish/refused', 'the request has no valid signature of an edge')
+    throw new Fault('access/denied', 'the request has no valid signature of an edge')
   return { key: open(box, purpose), from }
 }
 

@@ -1,8 +1,7 @@
 // Runs the commands of command-process.ts one after the other, as cli/main.ts runs one.
 
-import { exitCodeOf, printJsonError } from '../../cli/exit-codes.ts'
 import { program } from '../../cli/program.ts'
-import { printFault } from '../../cli/terminal.ts'
+import { reportError } from '../../cli/report-error.ts'
 import type { CommandRequest } from './command-process.ts'
 import type { Ran } from './devnet.ts'
 
@@ -32,10 +31,7 @@ async function run(words: readonly string[]): Promise<number> {
     await program.parseAsync(words, { from: 'user' })
     return Number(process.exitCode ?? 0)
   } catch (error) {
-    if (error instanceof Exit) return error.code
-    printJsonError(error, words)
-    printFault(error)
-    return exitCodeOf(error, words)
+    return error instanceof Exit ? error.code : reportError(error, words)
   }
 }
 

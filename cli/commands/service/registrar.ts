@@ -23,7 +23,7 @@ export interface Place {
 
 export interface Registrar {
   readonly publisher: string
-  /** Registers, renews or changes a service. Faults: publish/refused, net/*, those of the wallet. */
+  /** Registers, renews or changes a service. Faults: service/refused, net/*, those of the wallet. */
   register(place: Place, offer: Offer, leaseMs: number): Promise<SignedRecord>
   /** Withdraws a registration of this machine. */
   withdraw(record: SignedRecord): Promise<void>
@@ -81,7 +81,7 @@ async function register(
       return record
     } catch (error) {
       // The name has another owner than when the permission was given, or has expired.
-      if (!isFault(error, 'publish/refused') && !isFault(error, 'name/invalid')) throw error
+      if (!isFault(error, 'service/refused') && !isFault(error, 'name/invalid')) throw error
     }
   }
   const record = signed(await key.admit(site, session, edges))

@@ -92,14 +92,14 @@ export class EdgeChannel {
       const { answer } = await send({ authorization: head, body })
       return openMessage(decryptBytes(session.key, Buffer.from(answer), answerTo(body)))
     } catch (error) {
-      if (!isFault(error, 'publish/refused') && !isFault(error, 'bytes/malformed')) throw error
+      if (!isFault(error, 'access/denied') && !isFault(error, 'bytes/malformed')) throw error
       // The asked edge has started again.
       this.#asking.delete(to)
       return this.#askFirst(to, question, send)
     }
   }
 
-  /** Returns the encrypted answer. Faults publish/refused, bytes/malformed, and those of `answer`. */
+  /** Returns the encrypted answer. Faults access/denied, bytes/malformed, and those of `answer`. */
   async respond(
     authorization: string,
     body: Uint8Array,
@@ -158,7 +158,7 @@ export class EdgeChannel {
   #questionIn(text: Uint8Array, from: string): Question {
     const question = decodeQuestion(text)
     if (this.#options.serves(question.site, from, question.kind)) return question
-    throw new Fault('publish/refused', `the asking edge does not serve ${question.site}`)
+    throw new Fault('access/denied', `the asking edge does not serve ${question.site}`)
   }
 }
 
@@ -190,7 +190,7 @@ function openMessage(text: Uint8Array | undefined): Answer {
 }
 
 function unsigned(): Fault {
-  return new Fault('publish/refused', 'the request has no valid signature of an edge')
+  return new Fault('access/denied', 'the request has no valid signature of an edge')
 }
 
 function signedBytes(from: string, to: string, at: number, body: Uint8Array): Uint8Array {

@@ -94,7 +94,7 @@ function refuse(what: string): () => Promise<IngressResponse> {
   return async () => originFailed({ failure: 'refused', what })
 }
 
-/** Accepts connections of machines that have registered the service. Faults publish/refused, bytes/malformed. */
+/** Accepts connections of machines that have registered the service. Faults access/denied, bytes/malformed. */
 function acceptConnections(
   { self, open, verify: isValid }: Peers,
   registered: Catalogue['carried'],

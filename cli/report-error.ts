@@ -1,0 +1,30 @@
+// Turns the error that ends a command into text, JSON and an exit code (docs/reference/errors.md).
+
+import { type FaultCode, isFault } from '../base/fault.ts'
+import { faultLines, printFault, printJson } from './terminal.ts'
+
+/** Every other error has the exit code 1: the same command would fail again. */
+export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
+  'net/unreachable': 2,
+  'net/limited': 2,
+  'edge/failed': 2,
+  'chain/unreachable': 2,
+  'publish/timeout': 2,
+  'publish/too-few-copies': 2,
+  'publish/conflict': 3,
+}
+
+/** Prints the error, and returns the exit code. `words` are the arguments of the program. */
+export function reportError(error: unknown, words: readonly string[]): number {
+  if (wantsJson(words)) {
+    const [message, meaning, hint] = faultLines(error)
+    printJson({ error: { code: isFault(error) ? error.code : 'bug', message, meaning, hint } })
+  }
+  printFault(error)
+  return (isFault(error) ? exitCodes[error.code] : undefined) ?? 1
+}
+
+/** It reads the words, because an error in the command line leaves no parsed options. */
+function wantsJson(words: readonly string[]): boolean {
+  return words.find(word => word === '--json' || word === '--') === '--json'
+}
