@@ -123,6 +123,7 @@ export const faultCodes = {
     'Look at the last transactions of the account. If this one is still missing, run the same command again.',
   ],
   'input/invalid': ['The command line contains an error.', 'Add --help to the command to see its options.'],
+  'input/declined': ['The question was answered with no.', 'Answer y, or run the command with --yes.'],
   'access/denied': [
     'The edge did not accept the permission for this request.',
     'Read the reason above. Use the wallet that owns the name, or a deploy key that may do this.',
@@ -140,6 +141,10 @@ export const faultCodes = {
     'Read the reason above. Register with the wallet that owns the name.',
   ],
   'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
+  'publish/discloses': [
+    'Everybody could read this version, so nothing was sent.',
+    'Keep the site closed with --encrypt, or open it with --make-public. The dashboard has both under Settings.',
+  ],
   'publish/timeout': [
     'The network did not confirm in time.',
     'Run the same command again. It continues where it stopped.',

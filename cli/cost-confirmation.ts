@@ -101,12 +101,11 @@ async function promptForConsent(): Promise<void> {
       },
     )
   }
-  const input = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const answer = await input.question('  Continue? [y/N] ')
-    if (/^y(es)?$/i.test(answer.trim())) return
-  } finally {
-    input.close()
-  }
-  throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Answer y, or use --yes.' })
+  if (!(await askYesOrNo('  Continue?')))
+    throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Answer y, or use --yes.' })
+}
+
+export async function askYesOrNo(question: string): Promise<boolean> {
+  using input = createInterface({ input: process.stdin, output: process.stderr })
+  return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
 }

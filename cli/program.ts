@@ -3,6 +3,7 @@
 import { Argument, Command, type Option } from 'commander'
 import { Fault } from '../base/fault.ts'
 import { versionText } from '../base/io/version.ts'
+import { withoutKeys } from '../base/text/endpoint-url.ts'
 import { completionScript, shells } from './completion.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
@@ -31,7 +32,7 @@ function throwUsageError(text: string): never {
     .trim()
     .replace(/^error: /, '')
     .replaceAll('\n', ' ')
-  throw new Fault('input/invalid', what)
+  throw new Fault('input/invalid', withoutKeys(what))
 }
 
 export const program = new Command('inxt')

@@ -2,24 +2,16 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
-import { fileText } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
-import { unreadable } from '../base/io/file.ts'
+import { readOptionalText } from '../base/io/file.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 
 /** Empty without a file. Faults: config/invalid, config/unreadable. */
 export async function readProject(): Promise<ProjectFile> {
-  let text: string
-  try {
-    text = fileText(await readFile(projectFileName))
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return {}
-    throw unreadable(projectFileName, cause)
-  }
-  return parseProject(text, projectFileName)
+  const text = await readOptionalText(projectFileName)
+  return text === undefined ? {} : parseProject(text, projectFileName)
 }
 
 /** The label of a site that was typed, or that of the project. Faults: name/*, input/invalid. */

@@ -2,6 +2,9 @@
 //   import { openNetwork, publish, status } from 'inxt'
 // Nothing here prints or prompts; progress, pass phrases and consent are callbacks (docs/publishing/library.md).
 
+import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
+import { readSiteKey, withEncryptedFolder } from './encryption/io/encrypted-folder.ts'
+import { readerLinks } from './encryption/site-key.ts'
 import { openNetwork as findNetwork } from './io/network-list.ts'
 import type { Network } from './network-profile.ts'
 import { type Publication, type PublishRequest, publishFolder } from './publish/publish.ts'
@@ -16,7 +19,10 @@ export type { OnProgress, ProgressEvent } from './progress.ts'
 export type { Publication } from './publish/publish.ts'
 export type { EdgeReport } from './status.ts'
 
-export type PublishOptions = Omit<PublishRequest, 'folder' | 'name'>
+export interface PublishOptions extends Omit<PublishRequest, 'folder' | 'name'> {
+  /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
+  readonly encrypt?: boolean
+}
 
 /** Opens an added network by its name, or a profile, or a devnet's data folder. Throws Fault. */
 export async function openNetwork(nameOrPath: string): Promise<Network> {
@@ -24,8 +30,13 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
 }
 
 /** Publishes a folder under a name, and returns when every live edge answers with the new content. Throws Fault. */
-export function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
-  return publishFolder({ ...options, folder, name })
+export async function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
+  const request = { ...options, folder, name }
+  if (!options.encrypt) return publishFolder(request)
+  const { label } = await normalizeLabel(name)
+  const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined)
+  const published = await withEncryptedFolder(request, key, publishFolder)
+  return { ...published, urls: readerLinks(published.urls, key) }
 }
 
 /** The status of every edge of the network; `status` is undefined for an edge that does not answer. */

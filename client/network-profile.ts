@@ -3,10 +3,14 @@
 //
 // The devnet writes the same format with a few fields more: the wallet that publishes, and process ids.
 
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from '../base/fault.ts'
-import { unreadable, writeWhole } from '../base/io/file.ts'
+import * as v from 'valibot'
+import { Fault, isFault } from '../base/fault.ts'
+import type { Modes } from '../base/io/file.ts'
+import { readOptionalText, writeWhole } from '../base/io/file.ts'
+import type { Infer } from '../base/schema.ts'
+import { parse, wholeNumber } from '../base/schema.ts'
+import { hasKey } from '../base/text/endpoint-url.ts'
 import { parseJsonText } from '../base/text/json-with-comments.ts'
 import { type Addresses, parseAddresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
@@ -27,7 +31,7 @@ export interface Network {
   /** Version of the format. */
   readonly version: 1
   readonly suffix: string
-  /** Ethereum endpoint, or several separated by commas. */
+  /** Ethereum endpoints, separated by commas. It is empty if each user brings an endpoint. */
   readonly rpc: string
   /** The contracts, as `inxt deploy` writes them. Devnets of earlier versions have `addressesFile` only. */
   readonly addresses?: Addresses
@@ -46,12 +50,11 @@ export interface Network {
 
 /** The file in a devnet's data folder. */
 export const profileName = 'network.json'
-export const profileBytesMax = 1024 * 1024
 
 export type PublicNetwork = Pick<Network, 'rpc' | 'edges' | 'faucet'> & { readonly addresses: Addresses }
 
-/** The public part of a profile, for others to use. */
-export function publicProfile(network: PublicNetwork): object {
+/** Leaves out what only this machine can use. Pass an `rpc` from `endpointsForOthers` for a profile to hand out. */
+export function profileOf(network: PublicNetwork): object {
   const { rpc, addresses, edges, faucet } = network
   const ports = edges.map(({ address, dnsPort, httpPort, httpsPort, overlayPort }) => {
     return { address, dnsPort, httpPort, httpsPort, overlayPort }
@@ -59,86 +62,77 @@ export function publicProfile(network: PublicNetwork): object {
   return { version: 1, suffix: addresses.suffix, rpc, addresses, edges: ports, ...(faucet && { faucet }) }
 }
 
-/** Writes a profile to hand out. */
-export function writeProfile(file: string, network: PublicNetwork): Promise<void> {
-  return writeWhole(file, `${JSON.stringify(publicProfile(network), null, 2)}\n`)
+export function writeProfile(file: string, network: PublicNetwork, modes: Modes = {}): Promise<void> {
+  return writeWhole(file, `${JSON.stringify(profileOf(network), null, 2)}\n`, modes)
 }
 
 export function writeNetwork(folder: string, network: Network): Promise<void> {
-  return writeWhole(join(folder, profileName), `${JSON.stringify(network, null, 2)}\n`)
+  return writeWhole(
+    join(folder, profileName),
+    `${JSON.stringify(network, null, 2)}\n`,
+    hasKey(network.rpc) ? { file: 0o600 } : {},
+  )
 }
 
 /** The network of a devnet's data folder. Faults: config/unreadable, state/broken. */
 export async function readNetwork(folder: string): Promise<Network> {
   const file = join(folder, profileName)
-  return parseProfile(
-    await readFile(file, 'utf8').catch(cause => {
-      if (cause.code !== 'ENOENT') throw unreadable(file, cause)
-      throw new Fault('config/unreadable', `${file}: there is no devnet in this folder`, {
-        hint: 'Start one with `inxt devnet`, or name another network with --network.',
-        cause,
-      })
+  const text = await readOptionalText(file)
+  if (text !== undefined) return parseProfile(text, file)
+  throw new Fault('config/unreadable', `${file}: there is no devnet in this folder`, {
+    hint: 'Start one with `inxt devnet`, or name another network with --network.',
+  })
+}
+
+const port = v.pipe(wholeNumber, v.maxValue(65_535))
+
+const profile = v.object({
+  version: v.literal(1, 'must be 1, the only format that this inxt reads'),
+  suffix: v.pipe(v.string(), v.minLength(1)),
+  rpc: v.string(),
+  addresses: v.optional(v.unknown()),
+  addressesFile: v.optional(v.string(), ''),
+  walletFile: v.optional(v.string(), ''),
+  edges: v.array(
+    v.object({
+      number: v.optional(wholeNumber),
+      address: v.pipe(v.string(), v.regex(/^[0-9a-f.:]+$/i, 'must be an IP address')),
+      dnsPort: port,
+      httpPort: port,
+      httpsPort: v.optional(port, 0),
+      overlayPort: v.optional(port, 0),
+      pid: v.optional(wholeNumber, 0),
     }),
-    file,
-  )
-}
+  ),
+  chainPid: v.optional(wholeNumber, 0),
+  localhostPort: v.optional(port),
+  faucet: v.optional(v.string(), ''),
+})
 
-/** `source` is where the text is from, for errors. Fault state/broken. */
+/** `source` names the origin of the text in errors. Fault state/broken. */
 export function parseProfile(text: string, source: string): Network {
-  const fail = (what: string): never => {
-    throw new Fault('state/broken', `${source} is not a network profile: ${what}`, {
-      hint: 'Ask the operator of the network for its profile.',
-    })
-  }
-  const profile = parseJson(text)
-  if (profile === undefined) return fail('it is not a JSON object')
-  if (profile['version'] !== 1) return fail(`this inxt reads format version 1, not ${profile['version']}`)
-  const {
-    rpc,
-    suffix,
-    edges,
-    addresses,
-    addressesFile = '',
-    walletFile = '',
-    chainPid = 0,
-    localhostPort,
-    faucet,
-  } = profile
-  if (typeof rpc !== 'string' || rpc === '') return fail('it has no "rpc"')
-  if (typeof suffix !== 'string' || suffix === '') return fail('it has no "suffix"')
-  if (!Array.isArray(edges)) return fail('it has no list of "edges"')
-  if (addresses === undefined && addressesFile === '') return fail('it has no "addresses"')
+  const { addresses, edges, localhostPort, faucet, ...common } = checkProfile(
+    text,
+    `${source} is not a network profile`,
+  )
   return {
-    version: 1,
-    suffix,
-    rpc,
+    ...common,
     ...(addresses !== undefined && { addresses: parseAddresses(addresses, source) }),
-    addressesFile: String(addressesFile),
-    walletFile: String(walletFile),
-    edges: edges.map((edge, i) => parseEdge(edge, i) ?? fail(`edge ${i + 1} has no valid address or port`)),
-    chainPid: Number(chainPid),
-    ...(Number.isInteger(localhostPort) && { localhostPort: Number(localhostPort) }),
-    ...(typeof faucet === 'string' && /^https?:/.test(faucet) && { faucet }),
+    edges: edges.map(({ number, ...edge }, i) => ({ number: number ?? i + 1, ...edge })),
+    ...(localhostPort !== undefined && { localhostPort }),
+    ...(/^https?:/.test(faucet) && { faucet }),
   }
 }
 
-function parseJson(text: string): Record<string, unknown> | undefined {
+function checkProfile(text: string, subject: string): Infer<typeof profile> {
+  let what = `${subject}: it has no "addresses"`
   try {
-    const value = parseJsonText(text)
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
-  } catch {
-    return undefined
+    const checked = parse(profile, parseJsonText(text), 'state/broken', `${subject}: its content`)
+    if (checked.addresses !== undefined || checked.addressesFile !== '') return checked
+  } catch (error) {
+    what = isFault(error) ? error.message : `${subject}: it is not JSON`
   }
-}
-
-function parseEdge(value: unknown, index: number): NetworkEdge | undefined {
-  const edge = (value ?? {}) as Partial<NetworkEdge>
-  const { address, number = index + 1, dnsPort, httpPort, httpsPort = 0, overlayPort = 0, pid = 0 } = edge
-  const isPort = (port: unknown): port is number =>
-    Number.isInteger(port) && Number(port) >= 0 && Number(port) <= 65_535
-  if (typeof address !== 'string' || !/^[0-9a-fA-F.:]+$/.test(address)) return undefined
-  if (!isPort(dnsPort) || !isPort(httpPort) || !isPort(httpsPort) || !isPort(overlayPort)) return undefined
-  return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid }
+  throw new Fault('state/broken', what, { hint: 'Ask the operator of the network for its profile.' })
 }
 
 /** Faults: config/unreadable, state/broken. */

@@ -87,7 +87,7 @@ export async function changeBlocksOf(
   )
 }
 
-async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {
+export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {
   const registered = await listEdges(source)
   return registered
     .flatMap(({ addresses: [address], dnsPort, httpPort, httpsPort, overlayPort }) =>

@@ -121,7 +121,7 @@ describe('settings', () => {
       (e: unknown) => isFault(e, 'config/invalid') && e.message.includes(path),
     )
     await writeFile(path, ' '.repeat(1024 * 1024 + 1))
-    await assert.rejects(readLayer(path), (e: unknown) => isFault(e, 'config/invalid'))
+    await assert.rejects(readLayer(path), { code: 'config/unreadable', message: /limit of 1.0 MiB/ })
     await writeFile(path, '{"dns":{"port":53}}')
     assert.equal(settingsFrom([await readLayer(path)])['dns.port'], 53)
     await writeFile(

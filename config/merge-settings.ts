@@ -94,6 +94,8 @@ function errorIn(name: string, value: unknown, written: unknown): string | undef
   if (definition === undefined) return `${name}: there is no such setting${suggestion(name)}`
   if ('pattern' in definition) {
     if (typeof value === 'string' && value.length <= 1000 && definition.pattern.test(value)) return undefined
+    // The URL of an endpoint may contain a key.
+    if (/^chain\.(rpc|beacon)$/.test(name)) return `${name}: must be ${definition.expected}`
     return `${name}: must be ${definition.expected}, not ${excerpt(written)}`
   }
   const { min, max, unit } = definition

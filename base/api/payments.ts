@@ -27,15 +27,21 @@ export const paymentApi = defineRoutes({
   reports: {
     method: 'GET',
     path: '/inxt/usage-reports',
-    summary: 'Returns a page of the usage reports of all edges, oldest period first.',
+    summary: 'Returns a page of about 1 MiB of the usage reports of all edges, oldest period first.',
     caller: 'page',
+    rate: { perS: 10, burst: 100 },
     query: v.object({
       from: about(second, 'The periods begin at this time or later, in seconds since 1970.'),
       until: about(second, 'The periods begin before this time.'),
+      after: about(
+        v.optional(v.string()),
+        'It is empty for the first page. Without it, a page has whole periods, and a period above 15 MiB is refused.',
+      ),
     }),
     response: v.object({
       reports,
       next: about(v.nullable(wholeNumber), 'The `from` of the next page. It is null on the last page.'),
+      after: about(v.optional(v.string()), 'The `after` of the next page.'),
     }),
   },
   sendReports: {

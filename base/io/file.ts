@@ -7,11 +7,9 @@
 // one fixed temporary name per file, which leaves nothing behind but mixes the content of two processes (two
 // deployments, tests that share compiled contracts).
 
-import { createReadStream } from 'node:fs'
-import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { buffer } from 'node:stream/consumers'
-import { fileText } from '../bytes.ts'
+import { fileText, sizeText } from '../bytes.ts'
 import { Fault } from '../fault.ts'
 
 export interface Modes {
@@ -121,47 +119,91 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Reads a text file that a person wrote. Faults: `config/unreadable`, and `bytes/too-large` above `bytesMax`. */
-export async function readTextFile(path: string, bytesMax = 4 * 1024 * 1024): Promise<string> {
-  // A pipe or a device has no size, so the reading itself is limited. `end` is inclusive.
-  const bytes = await buffer(createReadStream(path, { end: bytesMax })).catch(cause => {
-    throw unreadable(path, cause)
-  })
-  if (bytes.length > bytesMax) throw new Fault('bytes/too-large', `${path} is larger than ${bytesMax} bytes`)
-  return fileText(bytes)
+/** The largest files that commands read, in bytes. docs/reference/limits.md lists the files of each kind. */
+export const fileLimits = {
+  /** A passphrase or a key. */
+  secret: 4096,
+  /** A file that a person writes. */
+  text: 1024 * 1024,
+  /** A file that inxt has written. */
+  json: 16 * 1024 * 1024,
+  /** A zone, or a file that grows with the network. V8 has no strings of more than 512 MiB. */
+  large: 500 * 1024 * 1024,
+} as const
+
+/** Returns the text of a file that a person wrote. Fault `config/unreadable`. */
+export async function readTextFile(
+  path: string,
+  bytesMax: number = fileLimits.text,
+  hint?: string,
+): Promise<string> {
+  return fileText(await readWholeFile(path, bytesMax, hint))
+}
+
+/** Like `readTextFile`, but returns undefined if the file does not exist. */
+export async function readOptionalText(
+  path: string,
+  bytesMax: number = fileLimits.text,
+): Promise<string | undefined> {
+  const bytes = await readBytes(path, bytesMax)
+  return bytes && fileText(bytes)
 }
 
 /** Returns undefined if the file does not exist. Throws `state/broken` if it is not JSON, or `config/unreadable`. */
-export async function readJson(path: string): Promise<unknown> {
-  let content: string
+export async function readJson(path: string, bytesMax: number = fileLimits.json): Promise<unknown> {
+  const text = await readOptionalText(path, bytesMax)
   try {
-    content = await readFile(path, 'utf8')
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw unreadable(path, cause)
-  }
-  try {
-    return JSON.parse(content)
+    return text === undefined ? undefined : JSON.parse(text)
   } catch (cause) {
     throw new Fault('state/broken', `${path} does not contain JSON.`, { cause })
   }
 }
 
-/** Returns undefined if the file does not exist. Throws `config/unreadable` if it is too large or unreadable. */
-export async function readBytes(path: string, bytesMax: number): Promise<Uint8Array | undefined> {
+/** Like `readWholeFile`, but returns undefined if the file does not exist. */
+export function readBytes(path: string, bytesMax: number): Promise<Buffer | undefined> {
+  return readWholeFile(path, bytesMax).catch((error: Fault) => {
+    if (errorCodeOf(error) !== 'ENOENT') throw error
+    return undefined
+  })
+}
+
+/** Returns the system's code, such as `EISDIR`, for a Fault of the functions that read. */
+export function errorCodeOf({ cause }: Error): string | undefined {
+  return (cause as NodeJS.ErrnoException | undefined)?.code
+}
+
+/** Throws `config/unreadable` if the file is missing, unreadable or too large. `hint` is for the first two. */
+export async function readWholeFile(path: string, bytesMax: number, hint?: string): Promise<Buffer> {
   try {
-    const file = await open(path, 'r')
-    try {
-      const { size } = await file.stat()
-      if (size > bytesMax)
-        throw new Fault('config/unreadable', `${path} has ${size} bytes; the limit is ${bytesMax}.`)
-      return await file.readFile()
-    } finally {
-      await file.close()
-    }
+    await using file = await open(path, 'r')
+    const stats = await file.stat()
+    if (stats.size > bytesMax) throw tooLarge(path, bytesMax)
+    // Pipes and devices have no size.
+    if (stats.isFile()) return await file.readFile()
+    return await collect(file.createReadStream({ autoClose: false }), path, bytesMax)
   } catch (cause) {
-    if (cause instanceof Fault) throw cause
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw unreadable(path, cause)
+    throw cause instanceof Fault ? cause : unreadable(path, cause, hint)
   }
+}
+
+/** Fault `config/unreadable` above the limit. */
+export async function readStandardInput(bytesMax: number): Promise<string> {
+  return (await collect(process.stdin, 'standard input', bytesMax)).toString('utf8')
+}
+
+async function collect(source: AsyncIterable<Buffer>, name: string, bytesMax: number): Promise<Buffer> {
+  const parts: Buffer[] = []
+  let bytes = 0
+  for await (const part of source) {
+    bytes += part.length
+    if (bytes > bytesMax) throw tooLarge(name, bytesMax)
+    parts.push(part)
+  }
+  return Buffer.concat(parts)
+}
+
+export function tooLarge(name: string, bytesMax: number): Fault {
+  return new Fault('config/unreadable', `${name} is larger than the limit of ${sizeText(bytesMax)}`, {
+    hint: 'Check that this is the right file, or make it smaller.',
+  })
 }

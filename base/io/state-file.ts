@@ -5,7 +5,7 @@
 
 import { isFault } from '../fault.ts'
 import { realClock } from './clock.ts'
-import { readJson, writeWhole } from './file.ts'
+import { fileLimits, readJson, writeWhole } from './file.ts'
 import type { Log } from './log.ts'
 
 /** Maximum age of the file when only times have changed. */
@@ -34,7 +34,7 @@ export async function openStateFile<T>(
   { parse, text }: StateCodec<T>,
   log: Log,
 ): Promise<StateFile<T>> {
-  const json = await readJson(file).catch(error => {
+  const json = await readJson(file, fileLimits.large).catch(error => {
     if (!isFault(error)) throw error
     return 'broken'
   })

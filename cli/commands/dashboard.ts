@@ -4,12 +4,14 @@ import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../dashboard/start.ts'
+import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal } from '../terminal.ts'
 
 interface DashboardOptions extends NetworkOptions {
   listen: string
   export?: string
+  publicRpc?: string
 }
 
 export async function dashboard(options: DashboardOptions): Promise<void> {
@@ -17,7 +19,8 @@ export async function dashboard(options: DashboardOptions): Promise<void> {
   const network = await findEdges(options)
   if (options.export !== undefined) {
     const { exportDashboard } = await import('../dashboard/export-as-site.ts')
-    await exportDashboard(options.export, { ...network, addresses: await addressesOf(network) })
+    const rpc = endpointsForOthers(network.rpc, options.publicRpc)
+    await exportDashboard(options.export, { ...network, rpc, addresses: await addressesOf(network) })
     return createTerminal().line(`\n  publish it with: inxt publish ${options.export} dashboard\n`)
   }
   const at = parseListenAddress('--listen', options.listen, 5390)

@@ -37,6 +37,7 @@ import {
 } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { requireSuffix } from '../../registry-contract/names/label.ts'
 import { confirmSpending } from '../cost-confirmation.ts'
+import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { readPassphrase } from '../passphrase-prompt.ts'
 import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
@@ -57,6 +58,7 @@ interface DeployCommand extends Roles {
   largePurchase?: number
   replace: boolean
   faucet?: string
+  publicRpc?: string
   yes: boolean
   json: boolean
 }
@@ -77,6 +79,7 @@ export async function deploy(options: DeployCommand): Promise<void> {
   const parameters = await parametersOf(options, preset)
   const receivers = receiversOf(options, parameters)
   const suffix = requireSuffix(options.suffix)
+  const sharedRpc = endpointsForOthers(options.rpc, options.publicRpc)
   const wallet = await openWallet(options, rpc!, chainId)
   const progress = options.json ? quiet : createTerminal()
   const artifacts = await progress.step('contracts compiled', () => compileContracts())
@@ -109,11 +112,12 @@ export async function deploy(options: DeployCommand): Promise<void> {
   }
   const profile = join(options.out, `${chainId}-network.json`)
   const { faucet } = options
-  await writeProfile(profile, { rpc: options.rpc, addresses, edges: [], ...(faucet && { faucet }) })
+  await writeProfile(profile, { rpc: sharedRpc, addresses, edges: [], ...(faucet && { faucet }) })
   if (options.json) return printJson({ file, profile, ...addresses })
   terminal.line(`\n  addresses of the contracts  ${terminal.paint('cyan', file)}`)
   terminal.line(`  profile for others          ${terminal.paint('cyan', profile)}`)
-  terminal.line('\n  Everybody who has the profile can use the network: inxt network add FILE')
+  const add = `inxt network add FILE${sharedRpc === '' ? ' --rpc URL' : ''}`
+  terminal.line(`\n  Everybody who has the profile can use the network: ${add}`)
   terminal.line(`  ${inxtSource(parameters.token, addresses)}\n`)
 }
 

@@ -1,6 +1,7 @@
 // `inxt network`: adds networks by their profile, lists them, chooses the one that commands use.
 
 import { isFault } from '../../base/fault.ts'
+import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import {
   addNetwork,
   currentNetwork,
@@ -9,15 +10,20 @@ import {
   openNetwork,
   useNetwork,
 } from '../../client/io/network-list.ts'
-import { addressesOf, publicProfile } from '../../client/network-profile.ts'
+import { addressesOf, profileOf } from '../../client/network-profile.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import { serverName } from '../../resolver/zone/edge-name-servers.ts'
+import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 
-export async function networkAdd(source: string, options: { name?: string; json: boolean }): Promise<void> {
-  const { name, network, token } = await addNetwork(source, options.name)
-  const { suffix, rpc, edges } = network
+export async function networkAdd(
+  source: string,
+  options: { name?: string; rpc?: string; json: boolean },
+): Promise<void> {
+  const { name, network, token } = await addNetwork(source, options)
+  const { suffix, edges } = network
+  const rpc = withoutKeys(network.rpc)
   if (options.json) return printJson({ name, suffix, rpc, edges, token })
   const { line } = createTerminal()
   line(`\n  added ${name}: its contracts are on the chain of ${rpc}`)
@@ -34,7 +40,7 @@ export async function networkList(options: { json: boolean }): Promise<void> {
   const rows = networks.map(({ suffix, rpc }, i) => ({
     name: names[i]!,
     suffix,
-    rpc,
+    rpc: withoutKeys(rpc),
     isCurrent: names[i] === current,
   }))
   if (options.json) return printJson(rows)
@@ -59,13 +65,14 @@ export async function networkUse(name: string): Promise<void> {
 const shownMax = 16
 
 /** Prints the profile that others can add. */
-export async function networkShow(options: NetworkOptions): Promise<void> {
+export async function networkShow(options: NetworkOptions & { publicRpc?: string }): Promise<void> {
   const network = await findEdges(options).catch(error => {
     if (!isFault(error)) throw error
     return findNetwork(options)
   })
   const edges = network.edges.slice(0, shownMax)
-  printJson(publicProfile({ ...network, edges, addresses: await addressesOf(network) }))
+  const rpc = endpointsForOthers(network.rpc, options.publicRpc)
+  printJson(profileOf({ ...network, rpc, edges, addresses: await addressesOf(network) }))
 }
 
 /** As many name servers as fit a response of 512 octets with their addresses (RFC 1034 §4.1 wants two). */

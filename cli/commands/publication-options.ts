@@ -13,6 +13,7 @@ export interface PublishingOptions extends AccountOptions {
   timeout: number
   copies?: number
   json: boolean
+  makePublic?: boolean
 }
 
 export function sessionOptions(
@@ -26,6 +27,7 @@ export function sessionOptions(
     copies: options.copies,
     onProgress: terminal.onProgress,
     passphrase: promptFor(options),
+    makePublic: options.makePublic,
     confirm: cost =>
       confirmCost(cost, createTerminal(options.json ? process.stderr : process.stdout), options.yes),
   }

@@ -40,7 +40,7 @@ async function siteOf(
   typedFolder: string | undefined,
   typedName: string | undefined,
   { build }: PublishOptions,
-): Promise<Pick<PublishRequest, 'folder' | 'name' | 'ignore'>> {
+): Promise<Pick<PublishRequest, 'folder' | 'name' | 'ignore'> & { readonly encrypt: boolean }> {
   const project = await readProject()
   const folder = typedFolder ?? project.folder
   if (folder === undefined) {
@@ -49,9 +49,11 @@ async function siteOf(
     })
   }
   const name = await siteLabel(typedName)
-  if (typedFolder !== undefined) return { folder, name }
+  const encrypt =
+    project.encrypt === true && (project.name === undefined || name === (await siteLabel(undefined)))
+  if (typedFolder !== undefined) return { folder, name, encrypt }
   if (build && project.build !== undefined) await runBuild(project.build)
-  return { folder, name, ignore: project.ignore ?? [] }
+  return { folder, name, encrypt, ignore: project.ignore ?? [] }
 }
 
 export async function publish(
@@ -60,7 +62,13 @@ export async function publish(
   options: PublishOptions,
 ): Promise<void> {
   const startedAt = performance.now()
-  const site = await siteOf(typedFolder, typedName, options)
+  const { encrypt: isProjectEncrypted, ...site } = await siteOf(typedFolder, typedName, options)
+  const encrypt = options.encrypt || isProjectEncrypted
+  if (encrypt && options.makePublic)
+    throw new Fault(
+      'input/invalid',
+      `--make-public contradicts ${options.encrypt ? '--encrypt' : '"encrypt" in inxt.json'}`,
+    )
   const network = await findEdges(options)
   // V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files.
   setFlagsFromString('--semi-space-growth-factor=1')
@@ -73,7 +81,7 @@ export async function publish(
     if (options.preview) return publishPreview(request, options, terminal, openedBy)
     return publishLive(request, options, terminal, { startedAt, openedBy })
   }
-  if (!options.encrypt) {
+  if (!encrypt) {
     await tryFunctions(request, terminal)
     if (options.readerPassphraseFile === undefined) return run(request)
     throw new Fault('input/invalid', '--reader-passphrase-file is only for sites with --encrypt')

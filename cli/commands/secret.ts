@@ -1,26 +1,26 @@
 // `inxt secret`: values for the functions of a site that only the edges of the site can read.
 
-import { text } from 'node:stream/consumers'
 import { parseEnv } from 'node:util'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { readTextFile } from '../../base/io/file.ts'
+import { fileLimits, readStandardInput, readTextFile } from '../../base/io/file.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { encodeGrant, grantText, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
 import { secretBytesMax, secretsPurpose, secretText } from '../../services/functions/site-secret.ts'
+import { askYesOrNo } from '../cost-confirmation.ts'
 import { type AdmittedEdges, admittedEdges } from '../edges-of-site.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 
-type SecretOptions = AccountOptions & { json: boolean }
+type SecretOptions = AccountOptions & { json: boolean; yes?: boolean }
 
 const grantMs = 60_000
 const timeoutMs = 10_000
@@ -33,15 +33,16 @@ export async function secretSet(
 ): Promise<void> {
   requireKey(key)
   const name = await siteLabel(typed)
-  const value = process.stdin.isTTY
-    ? await promptSecret(`Value of ${key}: `)
-    : (await text(process.stdin)).replace(/\r?\n$/, '')
-  requireValue(key, value)
-  const { isOpen } = await change(name, { [key]: value }, options)
+  await change(name, options, async ({ isOpen }) => {
+    if (isOpen) await warnOfReaders(name, options)
+    const value = process.stdin.isTTY
+      ? await promptSecret(`Value of ${key}: `)
+      : (await readStandardInput(fileLimits.text)).replace(/\r?\n$/, '')
+    requireValue(key, value)
+    return { [key]: value }
+  })
   if (options.json) return printJson({ name, key })
-  const terminal = createTerminal()
-  terminal.line(`Within ten seconds, the functions of ${name} read it as env.${key}.`)
-  if (isOpen) terminal.line(openText)
+  createTerminal().line(`Within ten seconds, the functions of ${name} read it as env.${key}.`)
 }
 
 /** Sets all values of a file such as `.dev.vars` or `.env`. */
@@ -58,14 +59,23 @@ export async function secretImport(
     requireValue(key, values[key]!)
   }
   const name = await siteLabel(typed)
-  const { isOpen } = await change(name, values, options)
+  await change(name, options, async ({ isOpen }) => {
+    if (isOpen) await warnOfReaders(name, options)
+    return values
+  })
   if (options.json) return printJson({ name, keys })
-  const terminal = createTerminal()
-  terminal.line(`Within ten seconds, the functions of ${name} read ${keys.join(', ')} in env.`)
-  if (isOpen) terminal.line(openText)
+  createTerminal().line(`Within ten seconds, the functions of ${name} read ${keys.join(', ')} in env.`)
 }
 
-const openText = 'All edges of this network may serve the site, so all their operators can read its secrets.'
+/** A script cannot answer a question, so it only gets the warning. Fault input/declined without consent. */
+async function warnOfReaders(name: string, { yes }: SecretOptions): Promise<void> {
+  const { line, paint } = createTerminal(process.stderr)
+  const what = `All edges of this network may serve ${name}, so all their operators can read its secrets.`
+  line(`${paint('yellow', 'warning')}: ${what}`)
+  line('A zone of your own admits only the edges that you choose (docs/publishing/functions.md).')
+  if (yes || !process.stdin.isTTY || (await askYesOrNo('Send the secret?'))) return
+  throw new Fault('input/declined', 'The secret was not sent.')
+}
 
 function requireValue(key: string, value: string): void {
   const bytes = Buffer.byteLength(value)
@@ -83,7 +93,7 @@ export async function secretRemove(
 ): Promise<void> {
   requireKey(key)
   const name = await siteLabel(typed)
-  await change(name, { [key]: null }, options)
+  await change(name, options, async () => ({ [key]: null }))
   if (options.json) printJson({ name, key })
   else createTerminal().line(`Within ten seconds, the functions of ${name} no longer have ${key}.`)
 }
@@ -120,9 +130,9 @@ function requireKey(key: string): void {
 /** Faults: name/taken, net/unreachable, secret/refused, chain/*, wallet/*. */
 async function change(
   name: string,
-  values: Readonly<Record<string, string | null>>,
   options: SecretOptions,
-): Promise<AdmittedEdges> {
+  valuesFor: (readers: AdmittedEdges) => Promise<Readonly<Record<string, string | null>>>,
+): Promise<void> {
   const { edges: live } = await findEdges(options)
   await using chain = await openChainFor(options)
   const [{ owner, zonehash }, wallet] = await Promise.all([
@@ -132,7 +142,7 @@ async function change(
   if (owner !== wallet.address.toLowerCase())
     throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet.address}`)
   const admitted = await admittedEdges(chain, live, name, cidOf(zonehash))
-  for (const [key, value] of Object.entries(values)) {
+  for (const [key, value] of Object.entries(await valuesFor(admitted))) {
     const secret = { key, value, at: Date.now() }
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature }))
@@ -145,7 +155,6 @@ async function change(
       })
     })
   }
-  return admitted
 }
 
 /** The answer of the first edge that can be reached. A refusal is an answer, too. */

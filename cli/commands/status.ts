@@ -2,6 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
@@ -27,12 +28,12 @@ export async function status(options: StatusOptions): Promise<void> {
       members: [],
       ...status,
     }))
-    return printJson({ rpc: network.rpc, edges })
+    return printJson({ rpc: withoutKeys(network.rpc), edges })
   }
   const terminal = createTerminal()
   terminal.line()
   printEdges(terminal, reports)
-  terminal.line(`\n  Ethereum endpoint: ${network.rpc}`)
+  terminal.line(`\n  Ethereum endpoint: ${withoutKeys(network.rpc)}`)
   if (chosen === undefined) terminal.line('  No edge answers. `inxt devnet` starts the devnet.')
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
   printProblems(terminal, reports, 'domains', ({ domains }) =>

@@ -126,12 +126,17 @@ export class VisitorRoutes implements AsyncDisposable {
     }
   }
 
-  async #plan(address: string, { name: typed, edgeRules }: Fields): Promise<PlanOverview> {
+  async #plan(
+    address: string,
+    { name: typed, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
+  ): Promise<PlanOverview> {
     const name = await siteLabel(typeof typed === 'string' ? typed : '')
     if (typeof edgeRules === 'string' && edgeRules !== '')
       await this.#folders.add(address, policyFile, Readable.from([utf8(edgeRules)]))
     const folder = this.#folders.pathOf(address)
-    const request = { network: await this.#findNetwork(), name, folder, isTemporary: true }
+    // The plan is for the plain files, also if they will be encrypted.
+    const makePublic = isEncrypted === true || isPublic === true
+    const request = { network: await this.#findNetwork(), name, folder, isTemporary: true, makePublic }
     const plan = await planPublication(request, true, address)
     const { files, bytes, ownership, changes, gasWei, rentWei, skipped, foldersWithoutIndex, ruleNotes } =
       plan

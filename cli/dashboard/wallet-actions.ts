@@ -2,6 +2,7 @@
 // here, by the same functions as the commands; the wallet in the browser only signs.
 
 import { Fault } from '../../base/fault.ts'
+import { publicEndpoints } from '../../base/text/endpoint-url.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -208,14 +209,21 @@ type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promis
 /** For the folder that the page has sent, or an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
-  { name: typed, isEncrypted }: Fields,
+  { name: typed, isEncrypted, makePublic }: Fields,
   run: FolderAction,
 ): Promise<unknown> {
   const name = await siteLabel(textOf(typed))
   const folder = context.folder()
   const onProgress: OnProgress = event =>
     context.page.onProgress({ ...event, title: event.title.replace(folder, 'the files') })
-  const request = { ...sessionOf(context), onProgress, name, folder, isTemporary: true }
+  const request = {
+    ...sessionOf(context),
+    onProgress,
+    name,
+    folder,
+    isTemporary: true,
+    makePublic: makePublic === true,
+  }
   if (isEncrypted !== true) return run(request, undefined)
   const key = await readSiteKey(`${name}.${context.network.suffix}`, undefined)
   return withEncryptedFolder(request, key, encrypted => run(encrypted, key))
@@ -233,7 +241,8 @@ function sessionOf(context: ActionContext): SessionOptions {
 
 function walletOf({ network, address, openWallet, page }: ActionContext): OpenWallet {
   if (openWallet !== undefined) return openWallet
-  const [url = ''] = network.rpc.split(',')
+  // The visitor may be a stranger.
+  const [url = ''] = publicEndpoints(network.rpc).split(',')
   const chain = { name: `INXT .${network.suffix}`, url: url.trim() }
   return async (rpc, chainId) =>
     createExternalWallet({ rpc, chainId, address, chain, request: page.askWallet })

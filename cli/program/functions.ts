@@ -23,18 +23,21 @@ export function addFunctions(program: Command): void {
 function addSecrets(program: Command): void {
   const secret = program.command('secret').description('set secrets for the functions of a site')
   const keyWords = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
+  const yes = ['--yes', 'do not ask if the operators of all edges can read the secret'] as const
   const load = () => import('../commands/secret.ts')
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
     .description('set a secret, which is read from standard input or a prompt and never shown again')
     .argument(...keyWords)
     .argument(...siteWords)
+    .option(...yes)
     .action(async (key, name, options) => (await load()).secretSet(key, name, options))
 
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
     .description('set all values of a file with lines such as API_KEY=value')
     .argument('<file>', 'file such as .dev.vars or .env')
     .argument(...siteWords)
+    .option(...yes)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
   example(withWallet(onChain(secret.command('list'))), 'inxt secret list mysite')

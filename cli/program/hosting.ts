@@ -6,6 +6,7 @@ import {
   collect,
   copiesOption,
   example,
+  makePublicOption,
   onChain,
   onNetwork,
   spending,
@@ -57,6 +58,7 @@ export function addHosting(program: Command): void {
     .argument('<file>', 'Compose file; docs/publishing/hosting.md says what it may contain')
     .argument(...nameWords)
     .option(...nearOption)
+    .option(...makePublicOption)
     .action(async (file, name, options) => (await load()).appDeploy(file, name, options))
 
   example(withJson(onNetwork(app.command('status'))), 'inxt app status myapp')

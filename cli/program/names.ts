@@ -1,7 +1,7 @@
 // `inxt name` and `inxt domain`: names in the registry, and DNS domains that show a site.
 
 import type { Command } from 'commander'
-import { example, onChain, spending, wholeNumber } from './options.ts'
+import { example, makePublicOption, onChain, spending, wholeNumber } from './options.ts'
 
 const nameWords = ['<name>', 'the name, without suffix'] as const
 const domainWords = ['<domain>', 'the domain, such as example.com'] as const
@@ -44,6 +44,7 @@ export function addNames(program: Command): void {
     .argument(...nameWords)
     .option('--content <cid>', 'root of the content; `none` removes it')
     .option('--force', 'accept content that no edge stores', false)
+    .option(...makePublicOption)
     .option('--zone <cid>', 'root of a signed zone; `none` removes it')
     .option(
       '--delegate <address>',

@@ -3,6 +3,11 @@
 import type { Command } from 'commander'
 import { example, onNetwork, wholeNumber, withJson, withWallet } from './options.ts'
 
+const publicRpc = [
+  '--public-rpc <url>',
+  'Ethereum endpoint for the profile that others get (default: yours, unless it has a key)',
+] as const
+
 export function addNetworks(program: Command): void {
   const network = program
     .command('network')
@@ -12,6 +17,7 @@ export function addNetworks(program: Command): void {
     .description('add a network after a check that its contracts are on its chain')
     .argument('<source>', 'URL, profile file, folder of a devnet, or domain that publishes its network')
     .option('--name <name>', 'name for the network (default: its suffix)')
+    .option('--rpc <url>', 'your own Ethereum endpoint, in place of that in the profile')
     .action(async (source, options) => (await import('../commands/network.ts')).networkAdd(source, options))
 
   example(withJson(network.command('list')), 'inxt network list')
@@ -25,6 +31,7 @@ export function addNetworks(program: Command): void {
 
   example(onNetwork(network.command('show')), 'inxt network show --data .inxt')
     .description('print the profile of a network, for others to add')
+    .option(...publicRpc)
     .action(async options => (await import('../commands/network.ts')).networkShow(options))
 
   example(withJson(onNetwork(network.command('delegation'))), 'inxt network delegation')
@@ -43,6 +50,7 @@ export function addNetworks(program: Command): void {
     .description('show the edges of a network, their answers and the versions of sites on a local web page')
     .option('--listen <address:port>', 'address of the page', '127.0.0.1:5390')
     .option('--export <folder>', 'write the page to a folder, to publish it as a site of the network')
+    .option(...publicRpc)
     .action(async options => (await import('../commands/dashboard.ts')).dashboard(options))
 
   example(withJson(onNetwork(program.command('why'))), 'inxt why mysite --client 198.51.100.7')
@@ -71,6 +79,7 @@ export function addDeployment(program: Command): void {
   )
     .description('deploy the contracts of a new network, or continue an interrupted deployment')
     .requiredOption('--rpc <url>', 'Ethereum endpoint')
+    .option(...publicRpc)
     .option('--out <folder>', 'folder for the contract addresses, one file per chain', 'deployments')
     .option(
       '--preset <name>',

@@ -68,6 +68,11 @@ export const copiesOption = [
   wholeNumber,
 ] as const
 
+export const makePublicOption = [
+  '--make-public',
+  'let a version that everybody can read replace an encrypted site',
+] as const
+
 /** For commands that send transactions. */
 export function spending(command: Command): Command {
   return withWallet(onChain(command)).option('--yes', 'accept the cost without a prompt', false)

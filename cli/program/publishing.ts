@@ -5,6 +5,7 @@ import {
   collect,
   copiesOption,
   example,
+  makePublicOption,
   onChain,
   spending,
   wholeNumber,
@@ -21,6 +22,7 @@ export const siteWords = [
 function publishing(command: Command): Command {
   return spending(command)
     .option(...copiesOption)
+    .option(...makePublicOption)
     .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }
 

@@ -3,8 +3,8 @@
 // Every page may request public data from edges. The rest comes from an endpoint of the chain. Signatures of reports
 // are not checked here: `inxt earnings verify` does that.
 
+import * as v from 'valibot'
 import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
-import type { UsageReportsResponse } from '../../base/api/payments.ts'
 import { paymentApi } from '../../base/api/payments.ts'
 import type { JsonRoute } from '../../base/api/response.ts'
 import { readResponse } from '../../base/api/response.ts'
@@ -12,7 +12,10 @@ import type { ResponseOf, Target } from '../../base/api/route.ts'
 import { targetOf } from '../../base/api/route.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readPaymentsTo } from '../../registry-contract/payments/io/read-payments.ts'
+import type { ReportSource } from '../../registry-contract/payments/report-pages.ts'
+import { reportPages } from '../../registry-contract/payments/report-pages.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import { usageReport } from '../../registry-contract/payments/usage-report.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import { PaymentOverviews, type PaymentSources } from './payment-overviews.ts'
 
@@ -86,13 +89,12 @@ export class PublicNetwork {
 
   async #reports(from: number, until: number): Promise<Map<number, UsageReport[]>> {
     const all: UsageReport[] = []
-    for (let next: number | null = from; next !== null; ) {
-      const answer: UsageReportsResponse = await this.#ask(paymentApi.reports, {
-        query: { from: next, until },
-      })
-      all.push(...(answer.reports as UsageReport[]))
-      next = answer.next !== null && answer.next > next ? answer.next : null
+    const source: ReportSource = {
+      page: query => this.#ask(paymentApi.reports, { query }),
+      pause: ms => new Promise(resolve => setTimeout(resolve, ms)),
     }
+    for await (const page of reportPages(source, from, until))
+      for (const report of page) if (v.is(usageReport, report)) all.push(report)
     return Map.groupBy(all, ({ start }) => start)
   }
 }

@@ -5,10 +5,9 @@
 // cache folder. If it cannot be read or written, all files are hashed.
 
 import { hash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
-import { writeWhole } from '../../base/io/file.ts'
+import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import type { ScannedFile } from '../../content/io/scan-folder.ts'
 
 const formatVersion = 1
@@ -98,7 +97,7 @@ interface Cache {
 async function readCache(file: string): Promise<Cache> {
   const nothing = { files: new Map() }
   try {
-    const { version, root, files } = JSON.parse(await readFile(file, 'utf8'))
+    const { version, root, files } = JSON.parse(await readTextFile(file, fileLimits.large))
     return version === formatVersion ? { root, files: new Map(files) } : nothing
   } catch {
     return nothing

@@ -47,7 +47,7 @@ test('whoever adds a network learns which token its names are paid with', async 
   useSettings(t, chain.folder)
   const profile = join(chain.folder, 'profile.json')
   await writeProfile(profile, { rpc: chain.anvil.url, addresses: chain.addresses, edges: [] })
-  const { name, token } = await addNetwork(profile, 'example')
+  const { name, token } = await addNetwork(profile, { name: 'example' })
   const { address } = chain.addresses.contracts.InxtToken
   assert.deepEqual([name, token], ['example', { chainId: 31_337, address, name: 'INXT' }])
   assert.deepEqual(await listNetworks(), ['example'])

@@ -1,17 +1,15 @@
 // The networks that a user has added, one profile each in the user's settings folder, and the one in use.
 
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { fileText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
-import { unreadable, writeWhole } from '../../base/io/file.ts'
+import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import {
   addressesOf,
   type Network,
   parseProfile,
-  profileBytesMax,
   profileName,
   readNetwork,
   writeProfile,
@@ -36,7 +34,7 @@ export async function listNetworks(): Promise<string[]> {
 
 /** Undefined if the user has chosen none. */
 export async function currentNetwork(): Promise<string | undefined> {
-  const name = (await readFile(currentFile(), 'utf8').catch(() => '')).trim()
+  const name = (await readTextFile(currentFile()).catch(() => '')).trim()
   return name === '' || name === devnetName ? undefined : name
 }
 
@@ -50,7 +48,7 @@ export async function openDevnet(folder: string): Promise<Network> {
   try {
     return await readNetwork(folder)
   } catch (error) {
-    const other = (await readFile(devnetFile(), 'utf8').catch(() => '')).trim()
+    const other = (await readTextFile(devnetFile()).catch(() => '')).trim()
     const running = other === '' ? undefined : await readNetwork(other).catch(() => undefined)
     if (!isFault(error, 'config/unreadable') || running === undefined || !isRunning(running.chainPid))
       throw error
@@ -92,9 +90,10 @@ export interface PayingToken {
  */
 export async function addNetwork(
   source: string,
-  wanted?: string,
+  { name: wanted, rpc }: { readonly name?: string; readonly rpc?: string },
 ): Promise<{ name: string; network: Network; token: PayingToken }> {
-  const network = await readSource(source)
+  const profile = await readSource(source)
+  const network = { ...profile, rpc: rpc ?? profile.rpc }
   const addresses = await addressesOf(network)
   const name = wanted ?? network.suffix
   if (!/^[a-z0-9][a-z0-9.-]{0,62}$/.test(name) || name === devnetName)
@@ -112,7 +111,8 @@ export async function addNetwork(
   await using chain = await openChain({ rpc: network.rpc, addresses, walletFile: '', passphrase: unused })
   const { address } = addresses.contracts.InxtToken
   const token = { address, name: await tokenName(chain.reader, address), chainId: addresses.chainId }
-  await writeProfile(profileFile(name), { ...network, addresses })
+  // The endpoint may contain the user's own key.
+  await writeProfile(profileFile(name), { ...network, addresses }, { file: 0o600 })
   return { name, network, token }
 }
 
@@ -132,19 +132,19 @@ async function readSource(source: string): Promise<Network> {
 /** A file or a devnet's folder. */
 async function findLocal(path: string): Promise<Network | undefined> {
   try {
-    return parseProfile(fileText(await readFile(path)), path)
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException
+    return parseProfile(await readTextFile(path), path)
+  } catch (error) {
+    const code = errorCodeOf(error as Error)
     if (code === 'EISDIR') return readNetwork(path)
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
-    throw cause instanceof Fault ? cause : unreadable(path, cause)
+    throw error
   }
 }
 
 async function download(url: string): Promise<string> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
-    const { status, body } = await client.request(url, { bytesMax: profileBytesMax, totalMs: fetchMs })
+    const { status, body } = await client.request(url, { bytesMax: fileLimits.text, totalMs: fetchMs })
     if (status !== 200) throw new Error(`status ${status}`)
     if (body === undefined) throw new Error('the response is too large')
     return body.toString('utf8')

@@ -1,9 +1,9 @@
 // The usage reports of a network, from its edges. Each edge stores those of all others.
 
 import * as v from 'valibot'
-import type { UsageReportsResponse } from '../../base/api/payments.ts'
 import { paymentApi, reportKey } from '../../base/api/payments.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import {
   createEarnings,
@@ -12,6 +12,8 @@ import {
   historyStart,
 } from '../../registry-contract/payments/calculate-earnings.ts'
 import { checkReport } from '../../registry-contract/payments/check-usage-report.ts'
+import type { ReportSource } from '../../registry-contract/payments/report-pages.ts'
+import { reportPages } from '../../registry-contract/payments/report-pages.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
 
 /** Edges whose reports are joined, so that one that leaves some out changes nothing. */
@@ -50,39 +52,45 @@ export async function fetchReports(
   from: number,
   until: number,
 ): Promise<Reports> {
-  const answers = await Promise.allSettled(edges.slice(0, askedMax).map(edge => reportsOf(edge, from, until)))
-  const received = answers.flatMap(answer => (answer.status === 'fulfilled' ? [answer.value] : []))
-  if (received.length === 0) {
-    const failed = answers.find(answer => answer.status === 'rejected')
-    throw failed?.reason ?? new Fault('net/unreachable', 'the network has no edge')
-  }
   const reports = new Map<string, UsageReport>()
-  for (const value of received.flat()) {
-    if (v.is(reportKey, value) && reports.has(`${value.start} ${value.peerKey}`)) continue
-    const report = validReport(value)
-    if (report !== undefined) reports.set(`${report.start} ${report.peerKey}`, report)
+  const readFrom = async (edge: EdgeEndpoint): Promise<void> => {
+    const source: ReportSource = {
+      page: query => callEdge(edge, paymentApi.reports, { query }),
+      pause: delay,
+    }
+    for await (const page of reportPages(source, from, until))
+      for (const value of page) {
+        if (v.is(reportKey, value) && reports.has(`${value.start} ${value.peerKey}`)) continue
+        const report = validReport(value)
+        if (report !== undefined) reports.set(`${report.start} ${report.peerKey}`, report)
+      }
   }
-  return Map.groupBy(reports.values(), ({ start }) => start)
-}
-
-async function reportsOf(edge: EdgeEndpoint, from: number, until: number): Promise<unknown[]> {
-  const all: unknown[] = []
-  for (let next: number | null = from; next !== null; ) {
-    const answer: UsageReportsResponse = await callEdge(edge, paymentApi.reports, {
-      query: { from: next, until },
-    })
-    all.push(...answer.reports)
-    next = answer.next !== null && answer.next > next ? answer.next : null
+  const waiting = [...edges]
+  let failure: unknown = new Fault('net/unreachable', 'the network has no edge')
+  /** An edge that fails is replaced by the next one. */
+  const readFromAny = async (): Promise<boolean> => {
+    for (let edge = waiting.shift(); edge !== undefined; edge = waiting.shift()) {
+      try {
+        await readFrom(edge)
+        return true
+      } catch (error) {
+        if (!isFault(error)) throw error
+        failure = error
+      }
+    }
+    return false
   }
-  return all
+  if (!(await Promise.all(Array.from({ length: askedMax }, readFromAny))).includes(true)) throw failure
+  // Pages of several edges arrive in any order.
+  const sorted = [...reports.values()].sort((a, b) => a.start - b.start || (a.peerKey < b.peerKey ? -1 : 1))
+  return Map.groupBy(sorted, ({ start }) => start)
 }
 
 function validReport(value: unknown): UsageReport | undefined {
   try {
     return checkReport(value)
   } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
+    return withoutFault(error)
   }
 }
 

@@ -12,6 +12,8 @@ export interface ProjectFile {
   readonly build?: string
   /** Files of the folder to leave out, in the syntax of .gitignore. */
   readonly ignore?: readonly string[]
+  /** Every publication of the project is encrypted, as with --encrypt. */
+  readonly encrypt?: boolean
   /** Name of an added network, or path of a profile. */
   readonly network?: string
   /** Suffix that the network must have, to prevent a publication to another one. */
@@ -39,14 +41,19 @@ export function parseProject(text: string, source: string): ProjectFile {
     return fail(['it is not a JSON object'])
   const errors = Object.entries(json).flatMap(([key, value]) => {
     if (key === '$schema') return []
-    if (key === 'ignore') return isPatterns(value) ? [] : ['"ignore" must be a list of texts']
+    if (key === 'ignore') return patternErrors(value)
+    if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
-      return [`"${key}" is unknown; use ${[...texts, 'ignore'].join(', ')}`]
+      return [`"${key}" is unknown; use ${[...texts, 'ignore', 'encrypt'].join(', ')}`]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a text`]
   })
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
 }
 
-function isPatterns(value: unknown): boolean {
-  return Array.isArray(value) && value.length <= patternsMax && value.every(one => typeof one === 'string')
+function patternErrors(value: unknown): string[] {
+  if (!Array.isArray(value) || value.some(one => typeof one !== 'string'))
+    return ['"ignore" must be a list of texts']
+  return value.length > patternsMax
+    ? [`"ignore" has ${value.length} patterns; the limit is ${patternsMax}`]
+    : []
 }

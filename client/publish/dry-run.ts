@@ -7,6 +7,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { readPrice, registrationGas } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { readGasPrice } from '../../registry-contract/io/wallet/wallet.ts'
 import { defaultWalletFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { addressesOf } from '../network-profile.ts'
 import { type OpenChain, openChain } from '../wallet/chain-access.ts'
@@ -43,6 +44,12 @@ export async function planPublication(
   const walletFile = network.walletFile || defaultWalletFile()
   const unused = async (): Promise<string> => ''
   await using chain = await openChain({ rpc: network.rpc, addresses, walletFile, passphrase: unused })
+  await keepEncrypted(chain, edges, {
+    name,
+    version: imported,
+    makePublic: request.makePublic,
+    publisher: undefined,
+  })
   const record = await readName(chain.reader, addresses, name)
   const isFree = (await chain.reader.now()) * 1000 >= record.expiresAt
   const live = isFree ? undefined : cidOf(record.contenthash)

@@ -8,6 +8,7 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import type { SkippedEntry } from '../../content/io/scan-folder.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
+import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
@@ -65,6 +66,8 @@ export async function withStoredFolder<T>(
   const summary = summaryOf(name, imported)
   await using session = await openSession(request, edges)
   const { account, monitor, steps, deadlineMs, copies } = session
+  const next = { name, version: imported, makePublic: request.makePublic, publisher: account.wallet.address }
+  await keepEncrypted(account.chain, edges, next)
   const owned = await ownName(account, name, isLive ? imported.root : undefined, session.confirm, steps)
   const { root } = summary
   const grant = await signGrant(account.wallet, name, root)

@@ -27,6 +27,8 @@ export interface SessionOptions {
   readonly openWallet?: OpenWallet | undefined
   /** Called before anything is spent, except on a devnet. Throw an error to cancel. */
   readonly confirm?: ConfirmCost
+  /** A version that everybody can read may replace an encrypted site. */
+  readonly makePublic?: boolean | undefined
 }
 
 export interface Session extends AsyncDisposable {

@@ -1,12 +1,12 @@
 // Publishes a signed zone on every live edge, in the same order as a site: validate it as an edge would, upload it,
 // wait until two edges store all of it, change the chain, query each edge for the SOA.
 
-import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sizeText, toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { unreadable } from '../../base/io/file.ts'
+import { fileLimits, readWholeFile } from '../../base/io/file.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
@@ -95,10 +95,7 @@ function hashOf({ root }: Imported): string {
 
 /** Validates the files as an edge will, before anything is paid for. */
 async function validateFiles({ zone, places }: ZoneFiles): Promise<ValidatedZone & { bytes: number }> {
-  const read = (file: string): Promise<Buffer> =>
-    readFile(file).catch(cause => {
-      throw unreadable(file, cause)
-    })
+  const read = (file: string): Promise<Buffer> => readWholeFile(file, fileLimits.large)
   const files = { zone: await read(zone), addresses: places === undefined ? undefined : await read(places) }
   const bytes = files.zone.length + (files.addresses?.length ?? 0)
   const bytesMax = settingDefinitions['zones.bytesMax'].default

@@ -92,9 +92,18 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
 /** Fault input/invalid for anything but http and https URLs separated by commas. */
 export function openEndpoints(list: string): Rpc[] {
   const urls = list.split(',').map(url => url.trim())
-  const wrong = urls.find(url => !/^https?:\/\/\S+$/.test(url) || !URL.canParse(url))
-  if (wrong !== undefined)
-    throw new Fault('input/invalid', `--rpc: ${JSON.stringify(wrong)} is not an http or https URL`)
+  if (list === '') {
+    throw new Fault('input/invalid', 'the profile of the network names no Ethereum endpoint', {
+      hint: 'Name your own with --rpc URL. `inxt network add PROFILE --rpc URL` keeps it for all commands.',
+    })
+  }
+  // The text is not quoted, because a key cannot be found in a malformed URL.
+  const wrong = urls.findIndex(url => !/^https?:\/\/\S+$/.test(url) || !URL.canParse(url))
+  if (wrong >= 0)
+    throw new Fault(
+      'input/invalid',
+      `--rpc: ${urls.length > 1 ? `entry ${wrong + 1}` : 'this'} is not an http or https URL`,
+    )
   // An edge asks again with the next block. A command would end at the first lost request.
   return createRpcs(list, { retryPausesMs: [100, 500, 1000] })
 }

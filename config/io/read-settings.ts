@@ -1,16 +1,12 @@
 // Reads settings from a preset, a file (JSON, at most 1 MiB) and the command line.
 
-import { readFile, stat } from 'node:fs/promises'
-import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { unreadable } from '../../base/io/file.ts'
+import { readTextFile } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import type { Settings } from '../all-settings.ts'
 import { type Layer, type RenamedSetting, renamedIn, settingsFrom } from '../merge-settings.ts'
 import { presets } from '../presets.ts'
-
-const bytesMax = 1024 * 1024
 
 export interface SettingsSources {
   readonly preset?: string
@@ -48,15 +44,7 @@ function presetLayer(name: string): Layer {
 
 /** Throws Fault config/unreadable or config/invalid. */
 export async function readLayer(path: string): Promise<Layer> {
-  let text: string
-  try {
-    const { size } = await stat(path)
-    if (size > bytesMax) throw new Fault('config/invalid', `${path}: larger than 1 MiB`)
-    text = fileText(await readFile(path))
-  } catch (cause) {
-    if (cause instanceof Fault) throw cause
-    throw unreadable(path, cause)
-  }
+  const text = await readTextFile(path)
   try {
     return { source: path, values: parseJsonText(text) }
   } catch (cause) {

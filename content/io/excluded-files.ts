@@ -4,12 +4,12 @@
 // are left out even if hidden names are included; only `include` publishes them, one by one. An ignore file has the
 // syntax of .gitignore.
 
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import ignorePackage from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { unreadable } from '../../base/io/file.ts'
+import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
 
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
@@ -128,8 +128,12 @@ function readIgnoreFile(folder: string): string {
 
 function contentOf(file: string): Buffer {
   try {
-    return readFileSync(file)
+    const stats = statSync(file)
+    if (stats.size > fileLimits.text) throw tooLarge(file, fileLimits.text)
+    // A pipe or a device would never end.
+    return stats.isFile() || stats.isDirectory() ? readFileSync(file) : Buffer.alloc(0)
   } catch (cause) {
+    if (cause instanceof Fault) throw cause
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return Buffer.alloc(0)
     throw unreadable(file, cause)
   }

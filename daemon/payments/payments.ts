@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { paymentApi, reportKey } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { dateOf, realClock } from '../../base/io/clock.ts'
+import { dateOf, delay, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
@@ -23,6 +23,8 @@ import {
   readPaymentTerms,
 } from '../../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../../registry-contract/payments/prices.ts'
+import type { ReportSource } from '../../registry-contract/payments/report-pages.ts'
+import { reportPages } from '../../registry-contract/payments/report-pages.ts'
 import {
   nearMax,
   periodStart,
@@ -233,10 +235,9 @@ async function fetchReports(
   start: number,
   periodS: number,
 ): Promise<void> {
-  const { reports } = await callEdge(edge, paymentApi.reports, {
-    query: { from: start, until: start + periodS },
-  })
-  acceptAll(payments, reports, periodS)
+  const source: ReportSource = { page: query => callEdge(edge, paymentApi.reports, { query }), pause: delay }
+  for await (const reports of reportPages(source, start, start + periodS))
+    acceptAll(payments, reports, periodS)
 }
 
 /** Stores the valid ones. An edge cannot vouch for the reports of others that it passes on. */
@@ -283,7 +284,7 @@ function createRoutes(payments: Payments, terms: () => Promise<PaymentTerms>): R
     throw new Fault('payment/refused', 'this edge has no wallet, so it approves no vouchers')
   }
   return {
-    ...serve(paymentApi.reports, ({ query }) => store.between(query.from, query.until)),
+    ...serve(paymentApi.reports, ({ query }) => store.page(query)),
     ...serve(paymentApi.sendReports, async ({ body: { reports }, client }) => {
       const { periodS } = await terms()
       for (const report of reports) if (!isStored(store, report)) limits.countSignature(client)

@@ -22,6 +22,7 @@ export function Publish({ onPublished }: PublishProps) {
   const [state, setState] = useState('')
   const [problem, setProblem] = useState('')
 
+  const { isEncrypted, makePublic } = settings
   const choose = (chosen: readonly SiteFile[]): void => {
     setFiles(chosen)
     setPlan(undefined)
@@ -33,7 +34,9 @@ export function Publish({ onPublished }: PublishProps) {
     try {
       await sendFiles(files, sent => setState(`Reading files: ${sent} of ${files.length}`))
       setState('Comparing with the live version…')
-      setPlan(await send<PlanOverview>('/plan', { name, edgeRules: edgeRules(settings) }))
+      setPlan(
+        await send<PlanOverview>('/plan', { name, isEncrypted, makePublic, edgeRules: edgeRules(settings) }),
+      )
     } catch (error) {
       setProblem((error as Error).message)
     }
@@ -74,7 +77,9 @@ export function Publish({ onPublished }: PublishProps) {
           {problem}
         </p>
       )}
-      {plan && <Plan plan={plan} isEncrypted={settings.isEncrypted} onPublished={onPublished} />}
+      {plan && (
+        <Plan plan={plan} isEncrypted={isEncrypted} makePublic={makePublic} onPublished={onPublished} />
+      )}
     </>
   )
 }
@@ -126,6 +131,7 @@ const owners = {
 interface PlanProps extends PublishProps {
   readonly plan: PlanOverview
   readonly isEncrypted: boolean
+  readonly makePublic: boolean
 }
 
 interface Published {
@@ -133,12 +139,12 @@ interface Published {
   readonly url?: string
 }
 
-function Plan({ plan, isEncrypted, onPublished }: PlanProps) {
+function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
   const action = useAction()
   const [published, setPublished] = useState<Published>()
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
-    const result = await action.run<Published>(kind, { name: plan.name, isEncrypted })
+    const result = await action.run<Published>(kind, { name: plan.name, isEncrypted, makePublic })
     setPublished(result)
     if (result !== undefined) onPublished(plan.name)
   }

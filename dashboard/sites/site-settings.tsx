@@ -2,6 +2,7 @@
 
 export interface SiteSettings {
   readonly isEncrypted: boolean
+  readonly makePublic: boolean
   /** The two-letter codes are separated by spaces. */
   readonly countries: string
   readonly preferred: string
@@ -9,7 +10,13 @@ export interface SiteSettings {
   readonly priceMax: string
 }
 
-export const noSettings: SiteSettings = { isEncrypted: false, countries: '', preferred: '', priceMax: '' }
+export const noSettings: SiteSettings = {
+  isEncrypted: false,
+  makePublic: false,
+  countries: '',
+  preferred: '',
+  priceMax: '',
+}
 
 /** The content of `_edges`; empty if the folder keeps its own. */
 export function edgeRules({ countries, preferred, priceMax }: SiteSettings): string {
@@ -57,6 +64,15 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         Only people with the link can read the site
       </label>
       <p class="soft">The files are encrypted before they leave this computer. Edges cannot read them.</p>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={settings.makePublic && !settings.isEncrypted}
+          disabled={settings.isEncrypted}
+          onChange={event => change({ ...settings, makePublic: event.currentTarget.checked })}
+        />
+        Make the site public if it is encrypted now
+      </label>
       <div class="row">
         {text('countries', 'Only edges in', 'Countries, separated by spaces. Empty: everywhere.', 'DE AT CH')}
         {text('preferred', 'If possible in', 'As long as an edge there serves.', 'DE')}

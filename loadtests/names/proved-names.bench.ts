@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { realClock } from '../../base/io/clock.ts'
-import { publicProfile } from '../../client/network-profile.ts'
+import { profileOf } from '../../client/network-profile.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
@@ -70,7 +70,7 @@ const chainAddress = machines.address(chainCity)
 const relay = join(import.meta.dirname, '../../test/bed/chain-relay.ts')
 await started(chainCity, [relay, chainAddress, `${chainPort}`, hostname, port], /ready/)
 const addresses = (await readAddresses(network.addressesFile))!
-const profile = publicProfile({ ...network, addresses, rpc: `http://${chainAddress}:${chainPort}` })
+const profile = profileOf({ ...network, addresses, rpc: `http://${chainAddress}:${chainPort}` })
 const profileFile = join(folder, 'network.json')
 await writeFile(profileFile, JSON.stringify(profile))
 

@@ -3,6 +3,7 @@
 
 import { Agent, request } from 'undici'
 import { Fault } from '../../base/fault.ts'
+import { hostWithoutKey } from '../../base/text/endpoint-url.ts'
 import type { BeaconEndpoint } from '../beacon/follow-finality.ts'
 
 export interface BeaconOptions {
@@ -31,7 +32,7 @@ async function readBounded(body: AsyncIterable<Uint8Array>, host: string, bytesM
 /** Faults of its methods: `chain/unreachable` (no answer, or not JSON with status 200), `bytes/too-large`. */
 export function createBeaconEndpoint(options: BeaconOptions): BeaconEndpoint & { close(): Promise<void> } {
   const { url, timeoutMs, bytesMax } = { ...defaults, ...options }
-  const { host } = new URL(url)
+  const host = hostWithoutKey(url)
   const agent = new Agent({ connections: 2, connect: { timeout: timeoutMs } })
 
   const exchange = async (path: string): Promise<{ status: number; text: string }> => {

@@ -9,6 +9,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
+import { hostWithoutKey, withoutKeys } from '../../base/text/endpoint-url.ts'
 import { limitOf } from './endpoint-limits.ts'
 import { createRequestRate } from './request-rate.ts'
 
@@ -58,7 +59,7 @@ const defaults = {
   onRequest: () => {},
 }
 
-function parseAnswer(text: string, id: number): RpcAnswer | undefined {
+function parseAnswer(text: string, id: number, hideKey: (text: string) => string): RpcAnswer | undefined {
   let answer: unknown
   try {
     answer = JSON.parse(text)
@@ -73,7 +74,7 @@ function parseAnswer(text: string, id: number): RpcAnswer | undefined {
     return {
       refusal: {
         code: typeof code === 'number' ? code : 0,
-        message: printable(String(message)),
+        message: printable(hideKey(String(message))),
         data: typeof data === 'string' ? data : '0x',
       },
     }
@@ -81,12 +82,12 @@ function parseAnswer(text: string, id: number): RpcAnswer | undefined {
   return result === undefined ? undefined : { result }
 }
 
-/** Errors of the HTTP client may quote the URL. */
-function withoutUrl(cause: unknown, url: string): Error {
-  const { message, stack } = cause instanceof Error ? cause : new Error(String(cause))
-  const error = new Error(message.replaceAll(url, new URL(url).host))
-  if (stack !== undefined) error.stack = stack.replaceAll(url, new URL(url).host)
-  return error
+/** Errors of the HTTP client and of the endpoint may quote the URL, or only its key. */
+function keyHider(url: string): (text: string) => string {
+  const shown = new Set(withoutKeys(url).split(/[^\w-]+/))
+  const keys = url.split(/[^\w-]+/).filter(word => word.length >= 8 && !shown.has(word))
+  return text =>
+    keys.reduce((rest, key) => rest.replaceAll(key, '...'), text.replaceAll(url, hostWithoutKey(url)))
 }
 
 /** Whether the endpoint was too slow, and not away. */
@@ -113,7 +114,8 @@ function retryAfterMs({ headers }: HttpResponse): number | undefined {
 
 export function createRpc(options: RpcOptions): Rpc {
   const { url, timeoutMs, bytesMax, rateWaitMsMax, retryPausesMs, onRequest } = { ...defaults, ...options }
-  const { host } = new URL(url)
+  const host = hostWithoutKey(url)
+  const hideKey = keyHider(url)
   // As many as the follower uses at a time.
   const client = createHttpClient({ connectionsMax: 8 })
   const headers = { 'content-type': 'application/json' }
@@ -128,14 +130,14 @@ export function createRpc(options: RpcOptions): Rpc {
     onRequest(method)
     const response = await client.request(url, question).catch(cause => {
       throw new Fault('chain/unreachable', `The Ethereum endpoint ${host} does not answer.`, {
-        cause: withoutUrl(cause, url),
+        cause: new Error(hideKey(cause instanceof Error ? cause.message : String(cause))),
       })
     })
     if (response.body === undefined) {
       throw new Fault('bytes/too-large', `The Ethereum endpoint answered with more than ${bytesMax} bytes.`)
     }
     const text = response.body.toString('utf8')
-    const answer = parseAnswer(text, id)
+    const answer = parseAnswer(text, id, hideKey)
     if (response.status === 429 || (answer && 'refusal' in answer && limitOf(answer.refusal) === 'rate')) {
       rate.rejected(realClock.now(), retryAfterMs(response))
       return 'too-fast'

@@ -3,45 +3,52 @@
 // Reports are public and signed by the edge's Ed25519 key, so that anybody can compute what edges earned
 // (calculate-earnings.ts). An edge's own report hardly counts for its own earnings: the others' reports do.
 
+import * as v from 'valibot'
 import { utf8 } from '../../base/bytes.ts'
-import { type PriceName, priceNames } from './prices.ts'
-
-export interface SiteUse {
-  /** The site is named by its label. */
-  readonly site: string
-  /** The site's owner pays. The address is in lower case. */
-  readonly payer: string
-  readonly service: string
-  readonly unit: string
-  /** The amount is a whole number of units (base/usage.ts). */
-  readonly amount: number
-}
-
-export interface UsageReport {
-  readonly chainId: number
-  /** It is 0x and 64 hexadecimal digits. */
-  readonly peerKey: string
-  /** Owner and address are those of the edge's entry in the registry. */
-  readonly owner: string
-  readonly address: string
-  /** The period starts at this second since the epoch. */
-  readonly start: number
-  /** Each price is INXT wei as decimal text (prices.ts). */
-  readonly prices: Readonly<Partial<Record<PriceName, string>>>
-  /**
-   * These are the keys of the nearest edges by measured round trip, among those that were alive throughout the period.
-   */
-  readonly near: readonly string[]
-  /** These are the keys of such edges that sent this one data that matched its hash. */
-  readonly verified: readonly string[]
-  readonly uses: readonly SiteUse[]
-  /** It is 0x and 128 hexadecimal digits. */
-  readonly signature: string
-}
+import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
+import { priceNames } from './prices.ts'
 
 export const nearMax = 8
 export const verifiedMax = 64
 export const usesMax = 10_000
+
+const text = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
+const keys = (countMax: number) => v.pipe(v.array(hex(32)), v.maxLength(countMax))
+
+const siteUse = v.object({
+  site: text(/^[a-z0-9-]{1,63}$/),
+  /** The owner of the site pays. */
+  payer: hex(20),
+  service: text(/^[a-z]{1,20}$/),
+  unit: text(/^[a-z-]{1,20}$/),
+  /** base/usage.ts defines the units. */
+  amount: wholeNumber,
+})
+
+export const usageReport = v.object({
+  chainId: wholeNumber,
+  /** Key, owner and address are those of the edge in the registry. */
+  peerKey: hex(32),
+  owner: hex(20),
+  address: text(/^[0-9a-f.:]{2,45}$/),
+  /** The period begins at this time, in seconds since the epoch. */
+  start: wholeNumber,
+  /** The prices are INXT wei in decimal digits. */
+  prices: v.record(v.picklist(priceNames), text(/^\d{1,30}$/)),
+  /** These edges were alive throughout the period, and have the shortest measured round trips. */
+  near: keys(nearMax),
+  /** These edges were alive throughout the period, and sent data that matched its hash. */
+  verified: keys(verifiedMax),
+  uses: v.pipe(
+    v.array(siteUse),
+    v.maxLength(usesMax),
+    v.check(uses => new Set(uses.map(useKey)).size === uses.length, 'lists a use twice'),
+  ),
+  signature: hex(64),
+})
+
+export type SiteUse = Infer<typeof siteUse>
+export type UsageReport = Infer<typeof usageReport>
 
 /** The bytes that the edge signs: all fields but the signature, in a fixed order. */
 export function reportBytes(report: Omit<UsageReport, 'signature'>): Uint8Array {

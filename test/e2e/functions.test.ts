@@ -305,6 +305,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       cwd: projectRoot,
     })
     assert.equal(set.code, 0, set.stderr)
+    assert.match(set.stderr, /all their operators can read/)
     const [first, ...others] = edges
     assert.match((await ask(first!, '{"name":"Ann","text":"at one edge"}')).stdout, /at one edge/)
     for (const edge of others) assert.match((await ask(edge)).stdout, /at one edge/)

@@ -5,7 +5,11 @@ import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { parseJson } from '../../base/schema.ts'
 import type { ResolverStatus } from '../../daemon/resolver/page-api.ts'
+import { apiTables } from '../manual/api-tables.ts'
 import { toolsMissing } from '../tools.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
 import { digAt, edgeView, fetchSite, insiderAndOutsider, publish, sha256 } from './reader.ts'
@@ -210,6 +214,45 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
       assert.match(stderr, says)
       assert.equal(stderr.trim().split('\n').length, 3, stderr)
     }
+  })
+
+  test('an edge serves every row of the API table, to its callers only, and as its schema says', async () => {
+    const [edge] = shared.network.edges
+    const params = {
+      name: 'welcome',
+      label: 'welcome',
+      domain: 'welcome',
+      host: 'welcome.inxt',
+      type: '_http._tcp',
+      hash: '0',
+      cid: (await callEdge(edge!, edgeApi.status)).content.holds[0]!,
+    }
+    const answered: string[] = []
+    for (const route of (await apiTables()).flatMap(({ routes }) => routes)) {
+      const { method, path, caller, response: schema } = route
+      const target = path.replace(/<(\w+)>/g, (_, name: keyof typeof params) => params[name])
+      const response = await fetch(
+        `http://${edge!.address}:${edge!.httpPort}${target}?name=welcome&key=name/inxt/welcome`,
+        { method },
+      )
+      const text = await response.text()
+      assert.doesNotMatch(text, /"code":"http\/40[45]"/, `${path} is not served`)
+      assert.equal(response.headers.has('access-control-allow-origin'), caller === 'page', path)
+      if (caller === 'publisher' || caller === 'edge')
+        assert.match(
+          text,
+          /^\{"code":"(access\/denied|(publish|certificate)\/refused|bytes\/malformed)"/,
+          path,
+        )
+      if (!response.ok || typeof schema !== 'object') continue
+      assert.deepEqual(
+        parseJson(schema, text, 'edge/failed', path),
+        JSON.parse(text),
+        `${path} has fields without a schema`,
+      )
+      answered.push(path)
+    }
+    assert.ok(answered.length >= 14, answered.join())
   })
 
   test('status: what every edge sees', async () => {

@@ -132,6 +132,61 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     assert.deepEqual([code, JSON.parse(stdout).error.code], [1, 'name/taken'])
   })
 
+  test('an encrypted site stays encrypted on any machine, until its owner makes it public', async () => {
+    await write('plans', 'team')
+    const { root: plain } = await json<Publication>('inxt publish team team')
+    await succeed('inxt publish --encrypt team team')
+    await write('salaries', 'team')
+    const { root: secret } = await json<Publication>('inxt publish --dry-run --make-public team team')
+    const refuses = async (line: string): Promise<void> => {
+      const { code, stdout } = await run(`HOME=$PWD/other ${line} --json`)
+      assert.deepEqual([code, JSON.parse(stdout).error?.code], [1, 'publish/discloses'], line)
+    }
+    await refuses('inxt publish team team')
+    await refuses('inxt publish --preview team team')
+    await refuses(`inxt promote team ${plain}`)
+    await refuses(`inxt name set team --content ${plain}`)
+    const library = publishFolder({
+      network: shared.network,
+      folder: join(shared.folder, 'team'),
+      name: 'team',
+    })
+    await assert.rejects(library, { code: 'publish/discloses' })
+    await succeed('inxt unpublish team')
+    await refuses('inxt publish team team')
+    for (const edge of edges)
+      assert.equal((await fetchSite(edge, edge.address, `/ipfs/${secret}?format=raw`)).status, 404)
+    await succeed('inxt publish --make-public team team')
+    await serves('salaries', 'team.inxt')
+  })
+
+  test('a provider’s key reaches no profile for others, no message and no world-readable file', async () => {
+    const key = '5f1c9a7e3b2d4c60a8e19d7b6f403c25'
+    const rpc = `'${shared.network.rpc}/?key=${key}'`
+    const lines = [
+      `inxt network show --rpc ${rpc} > shared.json`,
+      `inxt network add shared.json --name keyed --rpc ${rpc}`,
+      'inxt network list',
+      'inxt status --network keyed',
+      'inxt status --network keyed --json',
+      'inxt dashboard --network keyed --export exported',
+      `! inxt history mysite --rcp=${rpc}`,
+      `! inxt history mysite --rpc ${key}`,
+      `inxt edge init keyed-edge --network keyed --address 127.0.0.1 --https-port 0; test -f keyed-edge/edge.json`,
+    ]
+    const { code, stdout, stderr } = await run(lines.join(' && '))
+    assert.equal(code, 0, stdout + stderr)
+    assert.ok(!(stdout + stderr).includes(key), stdout + stderr)
+    const found = await succeed(
+      `grep -rl ${key} shared.json exported keyed-edge .config | xargs stat -c '%a %n'`,
+    )
+    assert.match(found, /^6[04]0 keyed-edge\/edge.json\n600 .config\/inxt\/networks\/keyed.json\n$/)
+    assert.match(
+      (await run('inxt history mysite --network shared.json')).stderr,
+      /names no Ethereum endpoint/,
+    )
+  })
+
   test('a project is recognised, built and published without arguments', async () => {
     await mkdir(join(shared.folder, 'project'))
     const packageJson = JSON.stringify({ scripts: { build: 'mkdir dist && echo built > dist/index.html' } })

@@ -8,13 +8,16 @@
 //
 // A second run keeps what is there, and changes only the settings that are given.
 
+import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { chmod } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
@@ -35,6 +38,9 @@ export interface InitOptions extends NetworkOptions {
   authority?: string
   json: boolean
 }
+
+/** deploy/systemd/inxt-edge.service runs the edge in this group. */
+const serviceGroup = 'inxt'
 
 /** Its terms are accepted by using it. */
 const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
@@ -75,7 +81,7 @@ export async function edgeInit(options: InitOptions): Promise<void> {
     await writeWhole(passphrase, `${secret}\n`, { file: 0o600 })
     await createKeystore({ file: wallet, passphrase: secret })
   }
-  await writeWhole(file, `${JSON.stringify(values, null, 2)}\n`)
+  await writeSettings(file, values)
   const results = await checkSettings({ data: folder, config: file, preset: 'internet', set: [] })
   const isReady = results.every(({ state }) => state !== 'failed')
   if (!isReady) process.exitCode = 1
@@ -87,6 +93,20 @@ export async function edgeInit(options: InitOptions): Promise<void> {
     isReady
       ? `\n  Start the edge: inxt edge --data ${folder} --config ${file}\n`
       : `\n  Solve what is marked above, then run: inxt doctor --data ${folder} --config ${file}\n`,
+  )
+}
+
+/** Settings with the key of a provider are for their owner, and for the group of the systemd service. */
+async function writeSettings(file: string, values: object): Promise<void> {
+  const text = `${JSON.stringify(values, null, 2)}\n`
+  const endpoints = Object.entries(values).filter(([name]) => /^chain(\.rpc|\.beacon)?$/.test(name))
+  if (!hasKey(JSON.stringify(endpoints))) return writeWhole(file, text)
+  await writeWhole(file, text, { file: 0o600 })
+  const isShared = spawnSync('chgrp', [serviceGroup, file]).status === 0
+  if (isShared) await chmod(file, 0o640)
+  const readers = isShared ? `its owner and the group ${serviceGroup}` : 'its owner'
+  createTerminal(process.stderr).line(
+    `\n  ${file} contains the key of a provider, so only ${readers} can read it.`,
   )
 }
 

@@ -1,11 +1,13 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
 import { Fault, isFault } from '../../../base/fault.ts'
+import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
-import { requireStored } from '../../../client/registry-from-edges.ts'
+import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { type Call, revertOf, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
@@ -201,6 +203,7 @@ async function warnIfUnserved(chain: OpenChain, contenthash: string): Promise<vo
 
 interface SetOptions extends NameOptions {
   force: boolean
+  makePublic?: boolean
   content?: string
   zone?: string
   delegate?: string
@@ -220,6 +223,16 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
     if (content !== undefined) {
       const contenthash = hashOf(content, '--content')
       if (!options.force) await requireServed(session.chain, contenthash)
+      const cid = cidOf(contenthash)
+      if (cid !== undefined) {
+        const next = {
+          name: label,
+          version: parseCid(cid),
+          makePublic: options.makePublic,
+          publisher: session.wallet.address,
+        }
+        await keepEncrypted(session.chain, await edgesInRegistry(session.chain), next)
+      }
       add('content', content, await calls.setContenthash(label, contenthash))
     }
     if (zone !== undefined) add('zone', zone, await calls.setZonehash(label, hashOf(zone, '--zone')))

@@ -4,9 +4,10 @@
 // resolver rejects the whole domain. So each key of the input and of the previous output must be in the key ring, at
 // least as a key that a rollover removed.
 
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { fileLimits, readBytes } from '../../../base/io/file.ts'
 import { keyTag } from '../../../resolver/dnssec/dnskey.ts'
 import { fileNameOf } from '../../../resolver/dnssec/key-file.ts'
 import { algorithmOf, type Keyring } from '../../../resolver/dnssec/keyring.ts'
@@ -35,8 +36,9 @@ export function requireKnownInput(
 
 /** Checks the file that will be replaced, if there is one. Throws Fault `config/invalid`. */
 export async function requireKnownOutput(file: string, apex: Name, ring: Keyring | undefined): Promise<void> {
-  const text = await readFile(file, 'latin1').catch(() => '')
-  const [tag] = unknownKeys(readMaster(text.slice(0, headChars), { origin: apex }).records, apex, ring)
+  const text =
+    (await readBytes(file, fileLimits.large).catch(withoutFault))?.toString('latin1', 0, headChars) ?? ''
+  const [tag] = unknownKeys(readMaster(text, { origin: apex }).records, apex, ring)
   if (tag === undefined) return
   throw new Fault('config/invalid', `${file} was signed by key ${tag}, which is not in the folder`, {
     hint: 'Use --keys to name its folder. To start with new keys, move the file away.',

@@ -8,10 +8,8 @@
 // one set of addresses only, and a signature for each set would make the file half as large again. Browsers avoid the
 // extra round trip by requesting the addresses at the same time.
 
-import { readFile } from 'node:fs/promises'
-import { fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { unreadable } from '../../../base/io/file.ts'
+import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { parseIpv4, parseIpv6 } from '../../../base/ip-address.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { siteAlpn } from '../../../daemon/live-edges.ts'
@@ -75,7 +73,7 @@ export async function readAdmittedEdges(
       hint: 'Use --edges to name a file with the admitted edges.',
     })
   }
-  return admit(parseEdges(await readText(file), file), options, apex)
+  return admit(parseEdges(await readTextFile(file, fileLimits.json), file), options, apex)
 }
 
 export function admit(
@@ -105,14 +103,6 @@ function ownerOf(text: string, apex: Name): Name {
   return text === '@'
     ? apex
     : labelsOf(foldCase(parseName(text))).reduceRight<Name>((name, label) => childOf(label, name), apex)
-}
-
-async function readText(file: string): Promise<string> {
-  try {
-    return fileText(await readFile(file))
-  } catch (cause) {
-    throw unreadable(file, cause)
-  }
 }
 
 export interface ListedEdge extends AdmittedEdge {

@@ -5,12 +5,13 @@
 // to be done: the file changed, the registry lists other edges, a third of the signatures' lifetime is left, or the
 // chain does not name this version yet. Without --every it checks once, for cron and systemd timers.
 
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileText, sizeText } from '../../../base/bytes.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { fileLimits, readTextFile, readWholeFile } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
@@ -224,7 +225,7 @@ async function reasonForPlaces(
   session: PublishSession,
   options: PublishOptions,
 ): Promise<string | undefined> {
-  const bytes = await readFile(signed.places).catch(() => undefined)
+  const bytes = await readWholeFile(signed.places, fileLimits.large).catch(() => undefined)
   if (bytes === undefined) return 'no addresses have been signed yet'
   const bundle = decodePresignedAddresses(bytes)
   if (bundle.serial !== serialOf(signed.records)) return 'the presigned addresses belong to another version'
@@ -232,7 +233,7 @@ async function reasonForPlaces(
   const listed =
     edges === undefined
       ? parseEdges(JSON.stringify(await registeredEdges(session.chain, session.live)), 'the edge registry')
-      : parseEdges(fileText(await readFile(edges)), edges)
+      : parseEdges(await readTextFile(edges, fileLimits.json), edges)
   const admitted = listed
     .flatMap(({ ipv4, ipv6 }) => [ipv4, ipv6])
     .filter(addressBytes => addressBytes !== undefined)

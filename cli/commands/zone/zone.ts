@@ -3,9 +3,9 @@
 // The signed zone is validated before it replaces the previous file. Keys are made on first use and stay on this
 // machine; only the signed file and the DS records for the registrar are published.
 
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { assert, Fault } from '../../../base/fault.ts'
-import { unreadable, writeWhole } from '../../../base/io/file.ts'
+import { readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { readKeys } from '../../../resolver/dnssec/io/key-folder.ts'
 import type { Keyring } from '../../../resolver/dnssec/keyring.ts'
@@ -118,7 +118,7 @@ export async function readZoneFile(file: string): Promise<string> {
     const { size } = await stat(file)
     if (size > fileBytesMax)
       throw new Fault('bytes/too-large', `${file} has ${size} octets; the limit is ${fileBytesMax}`)
-    return await readFile(file, 'latin1')
+    return (await readWholeFile(file, fileBytesMax)).toString('latin1')
   } catch (cause) {
     if (cause instanceof Fault) throw cause
     throw unreadable(file, cause)

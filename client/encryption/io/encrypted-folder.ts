@@ -1,16 +1,16 @@
 // Publishes an encrypted copy of a folder, which lies in the user's cache folder until the publication has ended.
 
-import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { cacheFolder, settingsFolder } from '../../../base/io/environment-variables.ts'
-import { readJson, unreadable, writeWhole } from '../../../base/io/file.ts'
+import { cacheFolder } from '../../../base/io/environment-variables.ts'
+import { fileLimits, readWholeFile, unreadable } from '../../../base/io/file.ts'
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
 import { type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
 import { keyFromPassphrase, type SiteKey } from '../site-key.ts'
+import { storedSiteKey } from './stored-site-key.ts'
 
 /** A pass phrase of a few words; the cost of PBKDF2 cannot replace them. */
 const passphraseLengthMin = 12
@@ -121,31 +121,12 @@ async function readScript(name: string): Promise<string> {
 
 /** Fault input/invalid for a short pass phrase, config/unreadable. */
 export async function readSiteKey(host: string, passphraseFile: string | undefined): Promise<SiteKey> {
-  if (passphraseFile === undefined) return { key: await storedKey(host) }
-  const text = await readFile(passphraseFile, 'utf8').catch(cause => {
-    throw unreadable(passphraseFile, cause)
-  })
+  if (passphraseFile === undefined) return { key: await storedSiteKey(host) }
+  const text = (await readWholeFile(passphraseFile, fileLimits.secret)).toString('utf8')
   if (text.trim().length < passphraseLengthMin) {
     throw new Fault('input/invalid', `the pass phrase for readers has ${text.trim().length} characters`, {
       hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
     })
   }
   return keyFromPassphrase(text, host)
-}
-
-/** Kept, so that links still work after the next publication. Faults: state/broken, state/unwritten. */
-async function storedKey(host: string): Promise<Uint8Array> {
-  const file = join(settingsFolder(), 'site-keys', `${host}.json`)
-  const stored = (await readJson(file)) as { version?: unknown; key?: unknown } | undefined
-  if (stored !== undefined) {
-    const key = Buffer.from(`${stored?.key}`, 'base64url')
-    if (stored?.version === 1 && key.length === 32) return key
-    throw new Fault('state/broken', `${file} contains no key of a site`, {
-      hint: 'Restore the file, or delete it: then readers need a new link.',
-    })
-  }
-  const key = randomBytes(32)
-  const text = JSON.stringify({ version: 1, key: key.toString('base64url') })
-  await writeWhole(file, `${text}\n`, { file: 0o600, folder: 0o700 })
-  return key
 }

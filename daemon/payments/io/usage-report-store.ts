@@ -3,7 +3,10 @@
 // An own report and the sums that it covers are written in one transaction: after a crash nothing is reported twice.
 
 import { join } from 'node:path'
-import type { UsageReportsResponse } from '../../../base/api/payments.ts'
+import type { paymentApi, UsageReportsResponse } from '../../../base/api/payments.ts'
+import type { QueryOf } from '../../../base/api/route.ts'
+import { utf8 } from '../../../base/bytes.ts'
+import { Fault } from '../../../base/fault.ts'
 import { inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'
@@ -11,8 +14,8 @@ import type { UsageReport } from '../../../registry-contract/payments/usage-repo
 export interface ReportStore {
   /** Reports of the period that begins at `start`, in the order of their edges. */
   of(start: number): UsageReport[]
-  /** Reports of whole periods that begin from `from` on and before `until`, oldest first; at least of one period. */
-  between(from: number, until: number): UsageReportsResponse
+  /** Returns the encoded response of `paymentApi.reports`. Fault bytes/too-large. */
+  page(query: QueryOf<typeof paymentApi.reports>): Uint8Array
   has(start: number, peerKey: string): boolean
   /** Keeps the first report of each edge for a period. False if it cannot be written. */
   add(report: UsageReport): boolean
@@ -27,8 +30,10 @@ export interface ReportStore {
 
 export type Counted = Readonly<Record<string, Readonly<Record<string, number>>>>
 
-/** Reports in one response, unless one period has more. */
-const listedMax = 2000
+/** A page ends before the report that would exceed this size, unless that is its first one. */
+const pageBytes = 1024 * 1024
+/** Clients of release 42b76520 cannot continue within a period, and accept responses of 16 MiB. */
+const wholePeriodBytesMax = 15 * 1024 * 1024
 const bytesMax = 1024 * 1024 * 1024
 
 /** Faults as `openDatabase`. */
@@ -46,7 +51,7 @@ export async function openReportStore(folder: string, log: Pick<Log, 'warn'>): P
   })
   const ofPeriod = database.prepare('SELECT report FROM report1 WHERE start = ? ORDER BY peer')
   const listed = database.prepare(
-    'SELECT start, report FROM report1 WHERE start >= ? AND start < ? ORDER BY start, peer LIMIT ?',
+    'SELECT start, peer, report FROM report1 WHERE (start, peer) > (?, ?) AND start < ? ORDER BY start, peer',
   )
   const one = database.prepare('SELECT 1 FROM report1 WHERE start = ? AND peer = ?')
   const put = database.prepare('INSERT OR IGNORE INTO report1 VALUES (?, ?, ?)')
@@ -69,14 +74,8 @@ export async function openReportStore(folder: string, log: Pick<Log, 'warn'>): P
   }
   return {
     of,
-    between(from, until) {
-      const rows = listed.all(from, until, listedMax)
-      if (rows.length < listedMax) return { reports: rows.map(parse), next: null }
-      // The last period may continue after the limit.
-      const [first, last] = [Number(rows[0]!['start']), Number(rows.at(-1)!['start'])]
-      if (first === last) return { reports: of(first), next: first + 1 }
-      return { reports: rows.filter(row => row['start'] !== last).map(parse), next: last }
-    },
+    page: ({ from, until, after }) =>
+      pageOf(listed.iterate(from, after ?? '', until) as Iterable<ReportRow>, after === undefined),
     has: (start, peerKey) => one.get(start, peerKey) !== undefined,
     add: report => attempt(() => void add(report)),
     counted: () => JSON.parse(String(readCounted.get()?.['counted'] ?? '{}')) as Counted,
@@ -90,4 +89,32 @@ export async function openReportStore(folder: string, log: Pick<Log, 'warn'>): P
     deleteBefore: start => void attempt(() => void remove.run(start)),
     close: () => database.close(),
   }
+}
+
+type ReportRow = { readonly start: number; readonly peer: string; readonly report: string }
+
+/** The reports are stored as JSON, so a page needs no parsing. */
+function pageOf(rows: Iterable<ReportRow>, hasWholePeriods: boolean): Uint8Array {
+  const taken: ReportRow[] = []
+  const encode = (page: readonly ReportRow[], rest: Omit<UsageReportsResponse, 'reports'>): Uint8Array =>
+    utf8(`{"reports":[${page.map(({ report }) => report).join()}],${JSON.stringify(rest).slice(1)}\n`)
+  let bytes = 0
+  for (const row of rows) {
+    bytes += row.report.length
+    const last = taken.at(-1)
+    if (last !== undefined && bytes > pageBytes) {
+      if (!hasWholePeriods) return encode(taken, { next: last.start, after: last.peer })
+      if (row.start !== taken[0]!.start)
+        return encode(
+          taken.filter(({ start }) => start !== row.start),
+          { next: row.start },
+        )
+      if (bytes > wholePeriodBytesMax)
+        throw new Fault('bytes/too-large', 'the usage reports of one period do not fit a response', {
+          hint: 'Update inxt, or read the period in pages with the parameter "after".',
+        })
+    }
+    taken.push(row)
+  }
+  return encode(taken, { next: null })
 }

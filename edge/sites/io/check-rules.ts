@@ -4,10 +4,9 @@
 // The rule files are parsed as an edge parses them, and redirects are followed through the folder, which also finds
 // redirect loops and rewrites to missing files. All errors are reported at once, each with file and line.
 
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { unreadable } from '../../../base/io/file.ts'
+import { fileLimits, readWholeFile } from '../../../base/io/file.ts'
 import { findRedirectLoops } from '../redirect-loops.ts'
 import type { LineError } from '../redirects.ts'
 import { type RuleError, type RuleFile, readRules, ruleFiles, type SiteRules } from '../rule-files.ts'
@@ -32,7 +31,7 @@ const otherRuleFiles = [
 export async function checkRules(folder: string, files: ReadonlySet<string>): Promise<CheckedRules> {
   const published = ruleFiles.filter(name => files.has(name))
   const given = await Promise.all(
-    published.map(async name => [name, await readRuleFile(join(folder, name))] as const),
+    published.map(async name => [name, await readWholeFile(join(folder, name), fileLimits.json)] as const),
   )
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))
@@ -87,12 +86,6 @@ export function rulesText({ redirects, headers }: SiteRules): string {
     .map(([count, one, many]) => `${count} ${count === 1 ? one : many}`)
   const origins = redirects.origins.length === 0 ? [] : [`answers from ${redirects.origins.join(', ')}`]
   return [...counts, ...origins].join(', ')
-}
-
-async function readRuleFile(path: string): Promise<Uint8Array> {
-  return readFile(path).catch(cause => {
-    throw unreadable(path, cause)
-  })
 }
 
 function isServed(files: ReadonlySet<string>, path: string): boolean {

@@ -12,7 +12,7 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { fileLimits, readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { createRpc, type Rpc } from '../json-rpc.ts'
 import { foundryBinary } from './foundry.ts'
@@ -62,7 +62,7 @@ const pausePerWrite = 5
 
 /** Returns whether the file exists. Throws `state/broken` if anvil could not start from it. */
 async function checkState(file: string): Promise<boolean> {
-  const state = await readJson(file)
+  const state = await readJson(file, fileLimits.large)
   if (state === undefined) return false
   const { block, accounts } = (state ?? {}) as Record<string, unknown>
   const whole = [block, accounts].every(part => typeof part === 'object' && part !== null)

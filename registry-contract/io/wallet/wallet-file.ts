@@ -4,12 +4,10 @@
 // An unencrypted key is accepted only for the chain id of development chains, whose coins have no value. For any other
 // chain the result is an error instead of a possible loss.
 
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
-import { unreadable } from '../../../base/io/file.ts'
+import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { openKeystore, parseKeystore } from './keystore.ts'
 import type { WalletKey } from './wallet.ts'
 
@@ -60,12 +58,8 @@ export async function readWalletAddress(file: string): Promise<string | undefine
   return parseKeystore(await readWallet(file), file)?.address
 }
 
-async function readWallet(file: string): Promise<string> {
-  try {
-    return fileText(await readFile(file))
-  } catch (cause) {
-    throw unreadable(file, cause, hint)
-  }
+function readWallet(file: string): Promise<string> {
+  return readTextFile(file, fileLimits.text, hint)
 }
 
 function unencryptedKey(text: string): WalletKey | undefined {
