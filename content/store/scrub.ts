@@ -24,11 +24,11 @@ export type ScrubOptions = {
 }
 
 export function createScrub(options: ScrubOptions, now: number): Scrub {
-  let place = options.position ?? ''
+  let position = options.position ?? ''
   const rest = (): string[] =>
     options
       .keys()
-      .filter(key => key > place)
+      .filter(key => key > position)
       .sort()
       .reverse()
   let left = rest()
@@ -40,19 +40,19 @@ export function createScrub(options: ScrubOptions, now: number): Scrub {
       if (left.length === 0) {
         nextAt = Math.max(now, passAt + options.passMsMin)
         if (now < nextAt) return undefined
-        place = ''
+        position = ''
         left = rest()
         passAt = now
         nextAt = now + (left.length === 0 ? options.passMsMin : 0)
       }
       const key = left.pop()
-      place = key ?? place
+      position = key ?? position
       return key
     },
     checked(sizeBytes, now) {
       nextAt = now + (1000 * sizeBytes) / options.bytesPerS
     },
     nextAt: () => nextAt,
-    position: () => place,
+    position: () => position,
   }
 }
