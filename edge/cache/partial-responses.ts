@@ -10,7 +10,11 @@ import { storable } from './storable.ts'
 
 interface PartialExchange {
   readonly request: { readonly method: string; readonly fields: readonly Field[] }
-  readonly response: { readonly status: number; readonly fields: readonly Field[] }
+  readonly response: {
+    readonly status: number
+    readonly fields: readonly Field[]
+    readonly sizeBytes: number | undefined
+  }
   /** Both times are in ms. */
   readonly times: { readonly requestedAt: number; readonly receivedAt: number }
 }
@@ -20,10 +24,17 @@ export function wholeBytesOf(
   { request, response, times }: PartialExchange,
   { heuristic, sharesCookies }: { readonly heuristic: Heuristic; readonly sharesCookies: boolean },
 ): number | undefined {
-  const ranges = fieldLines(response.fields, 'content-range')
-  const total = /^bytes \d{1,15}-\d{1,15}\/(\d{1,15})$/.exec(ranges[0] ?? '')?.[1]
-  if (response.status !== 206 || ranges.length !== 1 || total === undefined) return undefined
+  const total = totalBytesOf(response)
+  if (total === undefined) return undefined
   const whole = { status: 200, fields: withDate(response.fields, times.receivedAt) }
   const freshness = freshnessOf(whole, times, heuristic)
-  return storable({ request, response: whole, freshness, sharesCookies }) ? Number(total) : undefined
+  return storable({ request, response: whole, freshness, sharesCookies }) ? total : undefined
+}
+
+function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']): number | undefined {
+  // An origin may ignore the range and send everything (RFC 9110 §14.2).
+  if (status === 200) return sizeBytes
+  const ranges = fieldLines(fields, 'content-range')
+  const total = /^bytes \d{1,15}-\d{1,15}\/(\d{1,15})$/.exec(ranges[0] ?? '')?.[1]
+  return status === 206 && ranges.length === 1 && total !== undefined ? Number(total) : undefined
 }

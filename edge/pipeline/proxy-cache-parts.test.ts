@@ -40,6 +40,14 @@ describe('range requests without a stored response', () => {
     assert.equal(fieldValue(whole[0]!.fields, 'if-range'), undefined)
   })
 
+  test('fetch it also from an origin that ignores ranges', async () => {
+    const { get, forwarded } = createTestCache(() => respond('0123456789', lasts))
+    assert.equal((await get('/', ['Range', 'bytes=2-3'])).text, '0123456789')
+    await turns()
+    assert.equal((await get('/', ['Range', 'bytes=7-8'])).text, '78')
+    assert.equal(forwarded.length, 2)
+  })
+
   test('do not fetch it if it is not cacheable or too long', async () => {
     const part =
       (value: string): Answer =>

@@ -25,7 +25,8 @@ export function parseRange(
   sizeBytes: number,
 ): readonly ByteRange[] | 'whole' | 'unsatisfiable' {
   const list = /^bytes=(.*)$/i.exec(value.trim())?.[1]
-  if (list === undefined) return 'whole'
+  // Content-Range cannot express a part of an empty file, and players that always send a range need the file.
+  if (list === undefined || sizeBytes === 0) return 'whole'
   const specs = list.split(',', rangesMax + 1)
   if (specs.length > rangesMax) return 'whole'
   const ranges: ByteRange[] = []
@@ -35,8 +36,6 @@ export function parseRange(
     if (range !== 'unsatisfiable') ranges.push(range)
   }
   if (ranges.length === 0) return 'unsatisfiable'
-  // "-5" of an empty file is satisfiable, but Content-Range cannot express it.
-  if (sizeBytes === 0) return 'whole'
   return overlap(ranges) ? 'whole' : ranges
 }
 
