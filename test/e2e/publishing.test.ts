@@ -152,7 +152,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
       name: 'team',
     })
     await assert.rejects(library, { code: 'publish/discloses' })
-    await succeed('inxt unpublish team')
+    await succeed('inxt unpublish team --yes')
     await refuses('inxt publish team team')
     for (const edge of edges)
       assert.equal((await fetchSite(edge, edge.address, `/ipfs/${secret}?format=raw`)).status, 404)

@@ -1,0 +1,66 @@
+// How clients read the responses of edges: of the last release, of later ones, and of edges that send nonsense.
+//
+// released-responses.json has responses of a devnet of release 42b76520, by method and path.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { edgeApi } from '../base/api/edge.ts'
+import { hostingApi } from '../base/api/hosting.ts'
+import { paymentApi } from '../base/api/payments.ts'
+import { publisherApi } from '../base/api/publisher.ts'
+import { type JsonRoute, readResponse } from '../base/api/response.ts'
+import { checkReport } from '../registry-contract/payments/check-usage-report.ts'
+import { apiTables } from './manual/api-tables.ts'
+import released from './released-responses.json' with { type: 'json' }
+
+const routes = (await apiTables()).flatMap(table => table.routes)
+
+test('responses of the last release pass their schemas, and lose no field', () => {
+  for (const [key, json] of Object.entries(released)) {
+    const route = routes.find(({ method, path }) => `${method} ${path}` === key) as JsonRoute
+    assert.deepEqual(readResponse(route, 'edge', 200, JSON.stringify(json)), json, key)
+  }
+  const { reports } = released['GET /inxt/usage-reports']
+  assert.deepEqual(reports.map(checkReport), reports)
+})
+
+test('fields and words of later versions are tolerated', () => {
+  const text = '{"state":"hibernating","root":"","why":"","later":[1]}'
+  assert.deepEqual(readResponse(hostingApi.instance, 'edge', 200, text), {
+    state: 'failing',
+    root: '',
+    why: '',
+  })
+})
+
+test('an invalid response is an error that names the edge, the route and the field', () => {
+  const rows = [
+    ['<html>', 'the response of 192.0.2.1 to /inxt/holders/<cid> is not JSON'],
+    [
+      '{"holders":[{"peer":"a"}]}',
+      'the response of 192.0.2.1 to /inxt/holders/<cid>: "holders.0.address" is missing',
+    ],
+  ] as const
+  for (const [text, message] of rows)
+    assert.throws(() => readResponse(edgeApi.holders, '192.0.2.1', 200, text), {
+      code: 'edge/failed',
+      message,
+    })
+})
+
+test('an error has the code of what happened, also from an edge of the last release', () => {
+  const refused = '{"code":"publish/refused","what":"no"}'
+  const rows: [route: JsonRoute, status: number, text: string, code: string][] = [
+    [publisherApi.missing, 403, refused, 'publish/refused'],
+    [publisherApi.logs, 403, refused, 'access/denied'],
+    [publisherApi.setSecret, 403, refused, 'secret/refused'],
+    [hostingApi.command, 403, refused, 'access/denied'],
+    [paymentApi.voucher, 403, refused, 'payment/refused'],
+    [edgeApi.status, 507, '{"code":"store/full","what":"full"}', 'store/full'],
+    [edgeApi.status, 403, '{"code":"of/later","what":"no"}', 'edge/failed'],
+    [edgeApi.status, 502, '<html>', 'edge/failed'],
+    [edgeApi.status, 429, '', 'net/limited'],
+  ]
+  for (const [route, status, text, code] of rows)
+    assert.throws(() => readResponse(route, 'edge', status, text), { code }, `${route.path} ${text}`)
+})
