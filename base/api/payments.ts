@@ -50,6 +50,7 @@ export const paymentApi = defineRoutes({
     summary: 'Delivers usage reports. The edge stores those that a registered edge has signed.',
     caller: 'anybody',
     refusal: 'payment/refused',
+    rate: { perS: 20, burst: 200 },
     bytesMax: 8 * 1024 * 1024,
     body: v.object({ reports }),
     response: v.object({}),

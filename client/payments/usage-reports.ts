@@ -18,10 +18,10 @@ import type { UsageReport } from '../../registry-contract/payments/usage-report.
 
 /** Edges whose reports are joined, so that one that leaves some out changes nothing. */
 const askedMax = 5
-/** Reports of one request to an edge. */
+/** An edge checks 50 new reports at once (daemon/http/api-rate-limits.ts). */
 const sentMax = 40
 
-/** By the start of their period. */
+/** The keys are the starts of the periods. */
 export type Reports = ReadonlyMap<number, readonly UsageReport[]>
 
 export interface PaidPeriods {
@@ -96,8 +96,21 @@ function validReport(value: unknown): UsageReport | undefined {
 
 /** Gives an edge the reports that it may lack. */
 export async function sendReports(edge: EdgeEndpoint, reports: readonly UsageReport[]): Promise<void> {
-  for (let i = 0; i < reports.length; i += sentMax) {
-    const body = { reports: reports.slice(i, i + sentMax) }
-    await callEdge(edge, paymentApi.sendReports, { body })
+  let batch: UsageReport[] = []
+  let bytes = 0
+  const send = () => callEdge(edge, paymentApi.sendReports, { body: { reports: batch } })
+  for (const report of reports) {
+    const size = JSON.stringify(report).length
+    if (
+      batch.length === sentMax ||
+      (batch.length > 0 && bytes + size > paymentApi.sendReports.bytesMax / 2)
+    ) {
+      await send()
+      batch = []
+      bytes = 0
+    }
+    batch.push(report)
+    bytes += size
   }
+  if (batch.length > 0) await send()
 }
