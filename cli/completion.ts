@@ -11,19 +11,19 @@ interface Word {
   readonly description: string
 }
 
-interface Place {
-  /** Commands before the cursor, separated by spaces; '' at the start. */
+interface Completion {
+  /** These are the commands before the cursor, separated by spaces. */
   readonly path: string
   readonly words: readonly Word[]
 }
 
-function placesOf(command: Command, path = ''): Place[] {
+function completionsOf(command: Command, path = ''): Completion[] {
   const below = command.commands.map(one => ({ text: one.name(), description: one.description() }))
   const options = command.options.flatMap(({ long, hidden, description }) =>
     long && !hidden ? [{ text: long, description }] : [],
   )
   const words = [...below, ...options, { text: '--help', description: 'display help for command' }]
-  const inside = command.commands.flatMap(one => placesOf(one, `${path} ${one.name()}`.trim()))
+  const inside = command.commands.flatMap(one => completionsOf(one, `${path} ${one.name()}`.trim()))
   return [{ path, words }, ...inside]
 }
 
@@ -31,9 +31,9 @@ function placesOf(command: Command, path = ''): Place[] {
 const quoted = (text: string): string => `'${text.replaceAll("'", '')}'`
 
 /** zsh runs the script of bash by its own emulation. */
-function bashScript(places: readonly Place[]): string {
-  const paths = places.flatMap(({ path }) => (path === '' ? [] : [quoted(path)]))
-  const cases = places.map(
+function bashScript(completions: readonly Completion[]): string {
+  const paths = completions.flatMap(({ path }) => (path === '' ? [] : [quoted(path)]))
+  const cases = completions.map(
     ({ path, words }) => `    ${quoted(path)}) words=${quoted(words.map(({ text }) => text).join(' '))} ;;`,
   )
   return `_inxt() {
@@ -52,8 +52,8 @@ complete -o default -F _inxt inxt
 `
 }
 
-function fishScript(places: readonly Place[]): string {
-  const lines = places.flatMap(({ path, words }) => {
+function fishScript(completions: readonly Completion[]): string {
+  const lines = completions.flatMap(({ path, words }) => {
     const above = path === '' ? [] : path.split(' ')
     const below = words.filter(({ text }) => !text.startsWith('--')).map(({ text }) => text)
     const conditions = above.map(name => `__fish_seen_subcommand_from ${name}`)
@@ -68,11 +68,11 @@ function fishScript(places: readonly Place[]): string {
 }
 
 export function completionScript(program: Command, shell: Shell): string {
-  const places = placesOf(program)
-  if (shell === 'fish') return fishScript(places)
+  const completions = completionsOf(program)
+  if (shell === 'fish') return fishScript(completions)
   const prefix =
     shell === 'zsh'
       ? 'autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n'
       : ''
-  return prefix + bashScript(places)
+  return prefix + bashScript(completions)
 }

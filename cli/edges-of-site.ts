@@ -56,7 +56,7 @@ export async function admittedEdges(
   return { edges, isOpen: isAdmitted === undefined }
 }
 
-/** Undefined if the owner's zone admits all edges. Fault config/invalid for a zone that is not served. */
+/** Returns undefined if the owner's zone admits all edges. Fault config/invalid if the zone is not served. */
 export function admissionOf(
   files: PublishedFiles,
   name: string,

@@ -18,15 +18,15 @@ import { readPassphrase } from './passphrase-prompt.ts'
 import { readProject } from './project.ts'
 
 export interface NetworkOptions {
-  /** Name of an added network, a profile, or a devnet's folder. */
+  /** It is the name of an added network, a profile, or the folder of a devnet. */
   readonly network?: string
-  /** Folder of a devnet. */
+  /** This is the folder of a devnet. */
   readonly data?: string
-  /** One endpoint, or several separated by commas. */
+  /** Several endpoints are separated by commas. */
   readonly rpc?: string
-  /** File that a deployment wrote. */
+  /** `inxt deploy` writes this file. */
   readonly addresses?: string
-  /** Some edges of a network without a profile; the others are in the registry. */
+  /** A network without a profile starts from these edges. The registry has the others. */
   readonly knownEdges?: readonly NetworkEdge[]
 }
 
@@ -108,7 +108,7 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
   })
 }
 
-/** To standard error, as with `--json` the result is on standard output. */
+/** The note goes to standard error, because standard output may be JSON. */
 function noteEarlier({ hash, sentAt }: SentTransaction): void {
   const time = new Date(sentAt).toISOString().slice(0, 16).replace('T', ' ')
   process.stderr.write(
@@ -124,7 +124,7 @@ export function promptFor({ passphraseFile }: AccountOptions): (walletFile: stri
   return walletFile => readPassphrase({ file: passphraseFile }, walletFile)
 }
 
-/** Undefined if the options name no chain and there is no network. */
+/** Returns undefined if the options name no chain and there is no network. */
 export async function openChainIfAny(options: AccountOptions): Promise<OpenChain | undefined> {
   try {
     return await openChainFor(options)

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { isFault } from '../base/fault.ts'
 import { choosePassphrase } from './passphrase-prompt.ts'
 
-test('a new pass phrase has at least eight characters', async t => {
+test('a new passphrase has at least eight characters', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-passphrase-'))
   t.after(() => rm(folder, { recursive: true }))
   const file = join(folder, 'phrase')

@@ -1,4 +1,4 @@
-// Prompts for pass phrases and keys on the terminal, without echo.
+// Prompts for passphrases and keys on the terminal, without echo.
 // Prompts go to standard error, so that standard output stays one JSON object with `--json`.
 
 import { createInterface } from 'node:readline'
@@ -11,27 +11,27 @@ import { configuredPassphrase, type PassphraseSource } from '../base/io/passphra
 const lengthMin = 8
 const otherSources = `Name a file with --passphrase-file, or set ${passphraseVariable}.`
 
-/** The pass phrase of an existing wallet. Faults: config/unreadable, wallet/locked without a terminal. */
+/** The passphrase of an existing wallet. Faults: config/unreadable, wallet/locked without a terminal. */
 export async function readPassphrase(source: PassphraseSource, file: string): Promise<string> {
-  return (await configuredPassphrase(source)) ?? prompt(`Pass phrase of ${file}: `)
+  return (await configuredPassphrase(source)) ?? prompt(`Passphrase of ${file}: `)
 }
 
-/** The pass phrase of a new wallet, typed twice. Fault input/invalid if it is too short or the two differ. */
+/** The passphrase of a new wallet, typed twice. Fault input/invalid if it is too short or the two differ. */
 export async function choosePassphrase(source: PassphraseSource): Promise<string> {
   const given = await configuredPassphrase(source)
-  const chosen = given ?? (await prompt('New pass phrase: '))
+  const chosen = given ?? (await prompt('New passphrase: '))
   if (chosen.length < lengthMin) {
-    throw new Fault('input/invalid', `The pass phrase has ${chosen.length} characters.`, {
+    throw new Fault('input/invalid', `The passphrase has ${chosen.length} characters.`, {
       hint: `Choose at least ${lengthMin} characters; several words are best.`,
     })
   }
-  if (given === undefined && (await prompt('Repeat the pass phrase: ')) !== chosen) {
-    throw new Fault('input/invalid', 'The two pass phrases differ.', { hint: 'Type the same one twice.' })
+  if (given === undefined && (await prompt('Repeat the passphrase: ')) !== chosen) {
+    throw new Fault('input/invalid', 'The two passphrases differ.', { hint: 'Type the same one twice.' })
   }
   return chosen
 }
 
-/** A secret that is not a pass phrase, such as a private key. Fault wallet/locked without a terminal. */
+/** A secret that is not a passphrase, such as a private key. Fault wallet/locked without a terminal. */
 export async function promptSecret(question: string): Promise<string> {
   return prompt(question, 'Name a file that contains it with --from, or use `--from -` for standard input.')
 }
@@ -46,7 +46,7 @@ async function prompt(question: string, instead = otherSources): Promise<string>
   process.stderr.write(question)
   try {
     return await new Promise((resolve, reject) => {
-      const cancel = (): void => reject(new Fault('wallet/locked', 'No pass phrase was typed.'))
+      const cancel = (): void => reject(new Fault('wallet/locked', 'No passphrase was typed.'))
       input.once('SIGINT', cancel)
       input.once('close', cancel)
       input.question('', resolve)

@@ -8,7 +8,7 @@ import { type ProjectFile, parseProject, projectFileName } from '../client/proje
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 
-/** Empty without a file. Faults: config/invalid, config/unreadable. */
+/** Returns an empty project if there is no file. Faults: config/invalid, config/unreadable. */
 export async function readProject(): Promise<ProjectFile> {
   const text = await readOptionalText(projectFileName)
   return text === undefined ? {} : parseProject(text, projectFileName)
@@ -27,7 +27,7 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
   return label
 }
 
-/** Its output goes to standard error, as standard output may be JSON. Fault build/failed. */
+/** The output goes to standard error, because standard output may be JSON. Fault build/failed. */
 export async function runBuild(command: string): Promise<void> {
   process.stderr.write(`\n  $ ${command}\n`)
   const child = spawn(command, { shell: true, stdio: ['ignore', process.stderr, process.stderr] })

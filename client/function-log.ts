@@ -8,9 +8,9 @@ import { encodeGrant, grantText, logsRoot } from '../registry-contract/signed/up
 import type { NetworkEdge } from './network-profile.ts'
 
 export interface FunctionLogLine {
-  /** Address of the edge. */
+  /** The edge is named by its IP address. */
   readonly edge: string
-  /** ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly at: number
   readonly level: string
   readonly text: string
@@ -20,7 +20,7 @@ export interface LogRequest {
   readonly wallet: Pick<Wallet, 'sign'>
   readonly edges: readonly NetworkEdge[]
   readonly name: string
-  /** The system's clock, in ms. */
+  /** Returns the system time in ms. */
   readonly now: () => number
 }
 

@@ -1,6 +1,6 @@
 // The library behind the commands, for programs that publish to a network or read its state:
 //   import { openNetwork, publish, status } from 'inxt'
-// Nothing here prints or prompts; progress, pass phrases and consent are callbacks (docs/publishing/library.md).
+// Nothing here prints or prompts; progress, passphrases and consent are callbacks (docs/publishing/library.md).
 
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
 import { readSiteKey, withEncryptedFolder } from './encryption/io/encrypted-folder.ts'

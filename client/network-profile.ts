@@ -20,31 +20,31 @@ export interface NetworkEdge {
   readonly address: string
   readonly dnsPort: number
   readonly httpPort: number
-  /** 0 if the edge has no HTTPS. */
+  /** It is 0 if the edge has no HTTPS. */
   readonly httpsPort: number
   readonly overlayPort: number
-  /** 0 if the edge is not a process of a local devnet. */
+  /** It is 0 unless the edge is a process of a local devnet. */
   readonly pid: number
 }
 
 export interface Network {
-  /** Version of the format. */
+  /** This is the version of the file format. */
   readonly version: 1
   readonly suffix: string
-  /** Ethereum endpoints, separated by commas. It is empty if each user brings an endpoint. */
+  /** The Ethereum endpoints are separated by commas. It is empty if each user brings an endpoint. */
   readonly rpc: string
-  /** The contracts, as `inxt deploy` writes them. Devnets of earlier versions have `addressesFile` only. */
+  /** `inxt deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
-  /** Empty if the profile has no wallet. */
+  /** It is empty if the profile has no wallet. */
   readonly walletFile: string
-  /** Some edges, or none: the others are in the registry on the chain. */
+  /** The list may be incomplete or empty. The registry on the chain has all edges. */
   readonly edges: readonly NetworkEdge[]
-  /** Process id of a devnet's chain, otherwise 0. */
+  /** It is 0 unless the chain is a process of a local devnet. */
   readonly chainPid: number
-  /** Where a devnet shows its sites below `localhost`; absent if it does not. */
+  /** A devnet shows its sites below `localhost` at this port. */
   readonly localhostPort?: number
-  /** URL that gives INXT and ETH of a test network away. */
+  /** This URL gives away INXT and ETH of a test network. */
   readonly faucet?: string
 }
 

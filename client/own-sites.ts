@@ -7,13 +7,13 @@ import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface OwnSite {
   readonly name: string
-  /** False for a delegate, who may publish but not transfer the name. */
+  /** It is false for a delegate, who may publish but not transfer the name. */
   readonly isOwner: boolean
-  /** Milliseconds since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly expiresAt: number
-  /** The live version; null for a name without a site. */
+  /** It is null if the name has no live version. */
   readonly cid: string | null
-  /** Claimed by the account for this site. */
+  /** The account has claimed these domains for this site. */
   readonly domains: readonly string[]
 }
 

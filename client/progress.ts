@@ -4,7 +4,7 @@
 export interface ProgressEvent {
   /** All events of one step have the same number. Steps may overlap. */
   readonly step: number
-  /** What the step does, in English. It may change while the step runs. */
+  /** The title is in English, and may change while the step runs. */
   readonly title: string
   readonly state: 'running' | 'done' | 'failed'
   /** Completed part of the step, from 0 to 1; undefined if its total is unknown. */

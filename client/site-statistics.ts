@@ -13,13 +13,13 @@ import type { NetworkEdge } from './network-profile.ts'
 
 export interface Traffic {
   readonly requests: number
-  /** Bytes of response bodies. */
+  /** Only the bodies of responses count. */
   readonly bytes: number
-  /** Requests that needed no other edge and no origin. */
+  /** These requests needed no other edge and no origin. */
   readonly cacheHits: number
-  /** Responses that functions of the site made. */
+  /** Functions of the site made these responses. */
   readonly functions: number
-  /** Responses with status 400 to 599, and the part of them from 500. */
+  /** `errors` counts the statuses 400 to 599, and `serverErrors` those from 500. */
   readonly errors: number
   readonly serverErrors: number
 }
@@ -32,13 +32,13 @@ export type Countries = Readonly<Record<string, number>>
 
 export interface SiteStatistics {
   readonly name: string
-  /** Each day until today in UTC, oldest first. */
+  /** The days are in UTC and end with today. */
   readonly days: readonly (Traffic & { readonly day: string; readonly countries: Countries })[]
-  /** What each edge served in these days. DNS names an edge near the visitor, so this shows where visitors are. */
+  /** DNS names an edge near the visitor, so the traffic of each edge shows where visitors are. */
   readonly edges: readonly (Traffic & { readonly address: string })[]
   /** Edges whose figures are missing in the sums. */
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
-  /** Sums of other services. */
+  /** These are the sums of the services other than traffic. */
   readonly services: readonly { readonly service: string; readonly unit: string; readonly amount: number }[]
 }
 
@@ -47,13 +47,13 @@ export interface StatisticsRequest {
   readonly edges: readonly NetworkEdge[]
   readonly name: string
   readonly days: number
-  /** The system's clock, in ms. */
+  /** This is the system time in ms. */
   readonly now: number
 }
 
 type Usage = UsageResponse['usage']
 
-/** Longer than clocks differ, and short because the grant is sent without encryption. */
+/** The grant must outlast a difference between clocks, and expire soon if it is stolen. */
 const grantMs = 10 * 60_000
 const dayMs = 86_400_000
 const timeoutMs = 5000

@@ -7,7 +7,7 @@ import type { Network, NetworkEdge } from './network-profile.ts'
 
 export interface EdgeReport {
   readonly edge: NetworkEdge
-  /** Undefined if the edge did not answer. */
+  /** It is undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
 }
 

@@ -274,7 +274,7 @@ describe('payments', () => {
     const attempts = await Promise.all(
       ['', ''].map(passphrase => client.post('/sign-in/local', { passphrase })),
     )
-    assert.equal(attempts.filter(({ text }) => text.includes('Another pass phrase')).length, 1)
+    assert.equal(attempts.filter(({ text }) => text.includes('Another passphrase')).length, 1)
     await client.signInLocally('')
     assert.equal(JSON.parse(await client.get('/visitor')).address, owner.address)
     const before = JSON.parse(await client.get('/account')) as AccountOverview

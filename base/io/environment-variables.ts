@@ -6,7 +6,7 @@ import { join } from 'node:path'
 
 /** The network of a command without `--network`: a name, a profile or a folder. */
 export const networkVariable = 'INXT_NETWORK'
-/** The pass phrase of a wallet or a key for commands without `--passphrase-file`. */
+/** The passphrase of a wallet or a key for commands without `--passphrase-file`. */
 export const passphraseVariable = 'INXT_PASSPHRASE'
 /** `off` for a program without the add-ons of `native/`; the path of a build selects that one. */
 const nativeVariable = 'INXT_NATIVE'

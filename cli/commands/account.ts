@@ -68,7 +68,7 @@ async function stateOf(chain: OpenChain, contracts: PaymentContracts, payer: str
   return { payer, account, approvers, now }
 }
 
-/** Before the account may be empty: the withdrawal term of most networks. */
+/** The warning comes this long before the account is empty. It is the withdrawal term of most networks. */
 const warningS = 7 * 86_400
 
 const dayText = (seconds: number): string =>

@@ -64,7 +64,7 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   if (options.json) return printJson({ name, address, file })
   const terminal = createTerminal()
   terminal.line(`\n  ${address} can publish ${name}, and do nothing else with it.`)
-  terminal.line(`  Its key is in ${file}, encrypted. Give a build server the file and its pass phrase:`)
+  terminal.line(`  Its key is in ${file}, encrypted. Give a build server the file and its passphrase:`)
   terminal.line(`  INXT_PASSPHRASE=… inxt publish FOLDER ${name} --wallet ${file} --yes\n`)
 }
 

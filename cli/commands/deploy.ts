@@ -121,7 +121,7 @@ export async function deploy(options: DeployCommand): Promise<void> {
   terminal.line(`  ${inxtSource(parameters.token, addresses)}\n`)
 }
 
-/** Who can obtain INXT, and how. */
+/** Tells the founder who can obtain INXT, and how. */
 function inxtSource(token: TokenSource, { contracts }: Addresses): string {
   switch (token.kind) {
     case 'existing':
@@ -163,7 +163,7 @@ function presetOf(options: DeployCommand, chainId: number): string {
 
 type TokenOptions = Pick<DeployCommand, 'token' | 'supply' | 'holder' | 'sale' | 'largePurchase'>
 
-/** Where INXT comes from, as far as the options say so. */
+/** Lists the sources of INXT that the options name. */
 function sourcesIn({ token, supply, sale }: TokenOptions): unknown[] {
   return [token, supply, sale].filter(one => one !== undefined)
 }

@@ -86,7 +86,6 @@ function interruptible(terminal: Terminal, signal: AbortSignal): Terminal {
 interface RunningDevnet {
   readonly network: Network
   readonly edges: readonly RunningEdge[]
-  /** Names of the published sites. */
   readonly sites: readonly string[]
   readonly resolver: LocalResolver | undefined
   readonly dashboard: string | undefined
@@ -128,7 +127,7 @@ async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promis
   return { network, edges, sites, resolver, dashboard: await openDashboard(plan, network, stack) }
 }
 
-/** Its address; undefined if another dashboard uses the port, or if the page is not built. */
+/** Returns the address of the page, or undefined if its port is taken or the page is not built. */
 async function openDashboard(plan: DevnetPlan, network: Network, stack: Stack): Promise<string | undefined> {
   const at = { address: plan.resolverAddress, port: dashboardPort }
   try {
@@ -141,7 +140,7 @@ async function openDashboard(plan: DevnetPlan, network: Network, stack: Stack): 
   }
 }
 
-/** One certificate authority for all edges, so that there is only one root certificate to trust. */
+/** All edges share one certificate authority, so that there is only one root certificate to trust. */
 async function createAuthority({ authorityFolder: folder }: DevnetPlan): Promise<void> {
   const ownNames = ['localhost'] as const
   await openLocalAuthority({ folder, suffixes: [suffix], ownNames, clock: realClock, serves: () => false })

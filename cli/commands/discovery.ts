@@ -22,12 +22,12 @@ import { domainBelow, networkOf } from './service/register.ts'
 import { serviceFolder } from './service/settings-folder.ts'
 
 interface DiscoveryOptions extends PublishingOptions {
-  /** Data folder of an edge on this machine. */
+  /** This is the data folder of an edge on this machine. */
   edge?: string
   allow: string[]
 }
 
-/** Who shows the network: an edge, or the resolver of this user. */
+/** The program that announces the local network: an edge, or the resolver of this user. */
 interface Proxy {
   readonly file: string
   readonly key: string

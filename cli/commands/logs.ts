@@ -10,7 +10,7 @@ import { createTerminal, printJson } from '../terminal.ts'
 
 const pauseMs = 1000
 
-/** With `follow`, until a signal. */
+/** With `follow`, it runs until a signal arrives. */
 export async function logs(
   typed: string | undefined,
   options: AccountOptions & { json: boolean; follow: boolean },

@@ -61,7 +61,7 @@ export async function networkUse(name: string): Promise<void> {
   createTerminal().line(`\n  commands use ${name}; --network and INXT_NETWORK choose another one\n`)
 }
 
-/** With some edges, which know the others. */
+/** A profile needs only a few edges, because they know the others. */
 const shownMax = 16
 
 /** Prints the profile that others can add. */
@@ -75,10 +75,10 @@ export async function networkShow(options: NetworkOptions & { publicRpc?: string
   printJson(profileOf({ ...network, rpc, edges, addresses: await addressesOf(network) }))
 }
 
-/** As many name servers as fit a response of 512 octets with their addresses (RFC 1034 §4.1 wants two). */
+/** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
 const serversMax = 6
 
-/** Only edges at the port where resolvers look for name servers. */
+/** Lists only edges at port 53, because resolvers look for name servers nowhere else. */
 export async function networkDelegation(options: NetworkOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
   const { suffix } = chain.addresses

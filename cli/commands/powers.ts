@@ -14,7 +14,7 @@ import { requireAddress } from './wallet/parse-address.ts'
 interface ChangeOptions extends AccountOptions {
   yes: boolean
   json: boolean
-  /** For a wallet with several signers, which sends it elsewhere. */
+  /** The transaction is printed instead of sent, for a wallet with several signers. */
   print: boolean
 }
 

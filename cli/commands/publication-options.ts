@@ -85,7 +85,7 @@ export function printAddresses(terminal: Terminal, urls: readonly string[], netw
   for (const url of urls) terminal.line(`  ${terminal.paint('cyan', url)}`)
 }
 
-/** In the time zone of the reader. */
+/** Formats a time in the local time zone. */
 export function timeText(at: number): string {
   const date = new Date(at)
   const two = (value: number): string => `${value}`.padStart(2, '0')

@@ -2,6 +2,7 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve, sep } from 'node:path'
+import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
@@ -186,10 +187,7 @@ async function isFolder(path: string): Promise<boolean> {
   return found?.isDirectory() === true
 }
 
-async function liveRoot(
-  name: string,
-  options: NetworkOptions,
-): Promise<ReturnType<typeof parseCid> | undefined> {
+async function liveRoot(name: string, options: NetworkOptions): Promise<CID | undefined> {
   await using chain = await openChainFor(options)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   const cid = cidOf(contenthash)

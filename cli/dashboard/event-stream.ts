@@ -9,7 +9,7 @@ import type { ProgressEvent } from '../../client/progress.ts'
 import type { IngressResponse } from '../../edge/semantics/message.ts'
 import { WalletError } from '../../registry-contract/io/wallet/external-wallet.ts'
 
-/** What an action can do with the page that started it. */
+/** An action reports to the page that started it, and asks the wallet there. */
 export interface Page {
   readonly onProgress: (event: ProgressEvent) => void
   /** Asks the wallet in the browser. Rejects with a WalletError. */

@@ -6,7 +6,7 @@ import { writeWhole } from '../../base/io/file.ts'
 import { type PublicNetwork, writeProfile } from '../../client/network-profile.ts'
 import { pagePolicy, readPageFiles } from './page-files.ts'
 
-/** Where `inxt network add` finds the profile of a domain, too. */
+/** `inxt network add` looks for the profile of a domain at the same path. */
 const profilePath = '/.well-known/inxt-network.json'
 
 /** The page queries edges and endpoints of the chain, whose addresses nobody knows in advance. */

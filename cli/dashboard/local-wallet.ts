@@ -1,5 +1,5 @@
 // The wallet file of this machine, for visitors without a wallet in their browser. To sign in with it, a visitor enters
-// its pass phrase, which is kept in memory until the sign-in ends. The key of a devnet is not encrypted and worth
+// its passphrase, which is kept in memory until the sign-in ends. The key of a devnet is not encrypted and worth
 // nothing.
 
 import type { LocalWallet } from '../../client/dashboard/network-overview.ts'
@@ -13,12 +13,12 @@ import {
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 
 export interface UnlockedWallet {
-  /** In lower case. */
+  /** The address is in lower case. */
   readonly address: string
   readonly open: OpenWallet
 }
 
-/** Faults as `openChainFor`, and `wallet/locked` for a wrong pass phrase. */
+/** Faults as `openChainFor`, and `wallet/locked` for a wrong passphrase. */
 export async function unlockWallet(options: AccountOptions, passphrase: string): Promise<UnlockedWallet> {
   await using chain = await openChainFor(options)
   const { chainId } = chain.addresses
@@ -30,7 +30,7 @@ export async function unlockWallet(options: AccountOptions, passphrase: string):
   }
 }
 
-/** Null if there is none that can be used. */
+/** Returns null if this machine has no usable wallet. */
 export async function findLocalWallet(options: AccountOptions): Promise<LocalWallet | null> {
   await using chain = await openChainFor(options)
   const address = await readWalletAddress(chain.walletFile).catch(() => undefined)

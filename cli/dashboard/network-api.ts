@@ -68,7 +68,7 @@ export class NetworkAnswers {
     return await ownSites(chain, account)
   }
 
-  /** What is missing until a domain shows the site of this account. */
+  /** Says what is missing before a domain shows the site of this account. */
   async domain(typed: string, owner: string): Promise<DomainOverview> {
     const domain = requireDomain(typed)
     const account = requireAddress(owner, 'an address')

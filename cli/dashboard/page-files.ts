@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { bytesResponse, type Field, type IngressResponse } from '../../edge/semantics/message.ts'
 
-/** By path. */
+/** The keys are the paths of URLs. */
 export type PageFiles = ReadonlyMap<string, Uint8Array>
 
 /** `npm install` builds the page; an installed package contains it. */
@@ -48,7 +48,7 @@ export async function readPageFiles(): Promise<PageFiles> {
   return new Map(names.map((name, i) => [`/${name === 'index.html' ? '' : name}`, files[i]!]))
 }
 
-/** Undefined if there is no such file. */
+/** Returns undefined if there is no such file. */
 export function fileResponse(files: PageFiles, path: string): IngressResponse | undefined {
   const bytes = files.get(path)
   if (bytes === undefined) return undefined

@@ -6,14 +6,15 @@ import type { AccountOverview, EarningsOverview, Receipt } from '../../client/da
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { openChainFor } from '../open-chain.ts'
 
 interface PaymentAnswers {
-  /** Without an address that of the wallet. Faults as in `PaymentOverviews`. */
+  /** The default address is that of the wallet. It throws the Faults of `PaymentOverviews`. */
   account(address: string | null, now: number): Promise<AccountOverview>
   earnings(edge: string, now: number): Promise<EarningsOverview>
   receipts(query: URLSearchParams, now: number): Promise<Receipt[]>
-  /** After a payment, so that the next answer shows it. */
+  /** Call this after a payment, so that the next answer shows it. */
   forget(): void
 }
 
@@ -21,7 +22,7 @@ interface PaymentAnswers {
 const keptMs = 5000
 const keptMax = 20
 
-export function createPaymentAnswers(options: Parameters<typeof openChainFor>[0]): PaymentAnswers {
+export function createPaymentAnswers(options: AccountOptions): PaymentAnswers {
   const kept = new Map<string, { readonly at: number; readonly answer: Promise<unknown> }>()
   const shared = <T>(
     key: string,

@@ -17,9 +17,9 @@ const sessionMs = 12 * 3_600_000
 const countMax = 100
 
 export interface Visitor {
-  /** In lower case. */
+  /** The address is in lower case. */
   readonly address: string
-  /** Milliseconds since the epoch, as all times here. */
+  /** All times in this file are in ms since the epoch. */
   readonly expiresAt: number
   /** Opens the wallet file of this machine; undefined for a wallet in the browser. */
   readonly openWallet?: OpenWallet | undefined
@@ -30,7 +30,7 @@ interface Admission extends Pick<Visitor, 'address' | 'expiresAt'> {
 }
 
 interface Prompt extends Visitor {
-  /** Host and port of the page that asked. */
+  /** These are the host and port of the page that asked. */
   readonly host: string
   readonly text: string
 }
@@ -39,7 +39,6 @@ export interface SignInRequest {
   readonly address: string
   readonly host: string
   readonly chainId: number
-  /** Suffix of the network. */
   readonly suffix: string
   readonly now: number
 }
@@ -96,7 +95,7 @@ export class SignIn {
     return { address, expiresAt, token }
   }
 
-  /** Who sends a request with this `Authorization` field. Fault `wallet/refused` without a valid token. */
+  /** Returns the sender of a request with this `Authorization` field. Fault `wallet/refused` for a bad token. */
   visitorOf(authorization: string | undefined, now: number): Visitor {
     const visitor = this.#visitors.get(tokenIn(authorization))
     if (visitor !== undefined && now <= visitor.expiresAt) return visitor
@@ -117,7 +116,7 @@ function keep<Value>(entries: Map<string, Value>, key: string, value: Value): vo
   if (entries.size > countMax) entries.delete(entries.keys().next().value!)
 }
 
-/** Undefined for a text that is no signature. */
+/** Returns undefined if `signature` is malformed. */
 function signerOf(text: string, signature: string): string | undefined {
   try {
     return verifyMessage(text, signature).toLowerCase()

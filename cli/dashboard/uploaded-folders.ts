@@ -28,7 +28,7 @@ interface Folder {
 }
 
 export class ReceivedFolders implements AsyncDisposable {
-  /** By account. */
+  /** The keys are the addresses of accounts. */
   readonly #folders = new Map<string, Folder>()
   readonly #limits: FolderLimits
 
@@ -69,7 +69,7 @@ export class ReceivedFolders implements AsyncDisposable {
     }
   }
 
-  /** Where the files are. Fault `input/invalid` if the account has sent none. */
+  /** Returns the folder with the files. Fault `input/invalid` if the account has sent none. */
   pathOf(account: string): string {
     return this.#requireFolder(account).path
   }

@@ -106,7 +106,7 @@ export class VisitorRoutes implements AsyncDisposable {
 
   /** Each check takes 128 MiB and half a second, so there is one at a time. */
   async #unlock(passphrase: string): Promise<UnlockedWallet> {
-    if (this.#isUnlocking) throw new Fault('net/limited', 'Another pass phrase is being checked.')
+    if (this.#isUnlocking) throw new Fault('net/limited', 'Another passphrase is being checked.')
     this.#isUnlocking = true
     try {
       return await unlockWallet(this.#options, passphrase)

@@ -41,11 +41,11 @@ import { ownEdges } from './owned-edges.ts'
 export interface ActionContext {
   readonly network: Network
   readonly options: NetworkOptions
-  /** The account that signed in. */
+  /** This account has signed in. */
   readonly address: string
-  /** The wallet file on this machine; undefined for the wallet in the browser. */
+  /** It opens the wallet file on this machine. Without it, the wallet in the browser signs. */
   readonly openWallet?: OpenWallet | undefined
-  /** Where the files are that the page has sent. */
+  /** Returns the folder with the files that the page has sent. */
   readonly folder: () => string
   readonly page: Page
 }
@@ -165,14 +165,14 @@ function requireAmount(typed: unknown): bigint {
 interface AccountState {
   readonly chain: OpenChain
   readonly account: Account
-  /** In seconds, by the chain or the system: the later one. */
+  /** This is the later one of the chain's time and the system time, in seconds. */
   readonly now: number
 }
 
 interface AccountChange {
   readonly title: string
   readonly calls: readonly string[]
-  /** What the account gets of the wallet, in INXT wei. */
+  /** The wallet pays this into the account, in INXT wei. */
   readonly inxt: bigint
 }
 
@@ -206,7 +206,7 @@ function openable({ network }: ActionContext, urls: readonly string[]): string[]
 
 type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promise<unknown>
 
-/** For the folder that the page has sent, or an encrypted copy of it. */
+/** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
   { name: typed, isEncrypted, makePublic }: Fields,

@@ -22,7 +22,7 @@ import { type DevnetPlan, publisherAccount } from './plan.ts'
 const one = 10n ** 18n
 /** A thousand stakes, or as many years of any label. */
 const inxtEach = 100_000n * one
-/** Some hundred thousand transactions at anvil's usual price. */
+/** This pays for several hundred thousand transactions at anvil's usual gas price. */
 const etherEach = 100n * one
 const funded = 10
 
@@ -65,6 +65,5 @@ async function deployOrReplace(
   }
 }
 
-/** For the terminal. */
 export const replacementLine =
   'the chain was empty, so new contracts were created: names, claims and stakes are gone (publish your sites again)'

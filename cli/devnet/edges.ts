@@ -53,7 +53,7 @@ async function prepareEdges(): Promise<void> {
 
 export interface StartOptions {
   readonly preset?: 'devnet' | 'internet'
-  /** Command prefix, such as `['ip', 'netns', 'exec', name]`. */
+  /** The edge runs behind this command prefix, such as `['ip', 'netns', 'exec', name]`. */
   readonly inside?: readonly string[]
   /** Replaces those for edges that are mostly idle. */
   readonly nodeFlags?: readonly string[] | undefined

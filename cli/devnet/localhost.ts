@@ -13,7 +13,7 @@ export interface LocalSites extends AsyncDisposable {
 
 const hostPattern = /^((?:[a-z0-9-]+\.)+)localhost(?::\d+)?$/i
 
-/** Undefined if another program uses the port. */
+/** Returns undefined if another program uses the port. */
 export async function serveOnLocalhost(
   port: number,
   suffix: string,

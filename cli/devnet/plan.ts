@@ -16,7 +16,7 @@ export interface DevnetOptions {
   overlayPort: number
   chainPort: number
   network: number
-  /** False publishes the first site only. */
+  /** If this is false, only the first site is published. */
   examples?: boolean
 }
 
@@ -30,13 +30,13 @@ export interface EdgePlan {
 
 export interface DevnetPlan extends DevnetOptions {
   readonly rpc: string
-  /** Folder of the certificate authority of all edges. */
+  /** All edges share the certificate authority in this folder. */
   readonly authorityFolder: string
   readonly chainFolder: string
-  /** File with the addresses of the contracts. */
+  /** The deployment writes the addresses of the contracts to this file. */
   readonly addressesFile: string
   readonly networkFile: string
-  /** Address of the local resolver. Its ports are those of the edges' DNS and of its page. */
+  /** The local resolver listens here, at the DNS port of the edges and at the port of its page. */
   readonly resolverAddress: string
   readonly members: readonly EdgePlan[]
 }
@@ -83,7 +83,7 @@ export function planDevnet(options: DevnetOptions): DevnetPlan {
   }
 }
 
-/** All addresses and ports that the devnet will use. */
+/** Lists all addresses and ports that the devnet will use. */
 export function endpointsOf(
   plan: DevnetPlan,
 ): { address: string; port: number; flag: string; udp: boolean }[] {

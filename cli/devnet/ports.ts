@@ -8,7 +8,7 @@ import { Fault } from '../../base/fault.ts'
 export interface Endpoint {
   readonly address: string
   readonly port: number
-  /** The option that sets this port, for the error message. */
+  /** The error message names this option, which sets the port. */
   readonly flag: string
   readonly udp: boolean
 }

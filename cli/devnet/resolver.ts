@@ -14,7 +14,7 @@ import type { DevnetPlan } from './plan.ts'
 const cacheBytesMax = 16 * 1024 * 1024
 const pagePort = 5380
 
-/** Undefined if another resolver uses the port. */
+/** Returns undefined if another resolver uses the port. */
 export async function startDevnetResolver(
   { resolverAddress: address, dnsPort, data }: DevnetPlan,
   network: Network,

@@ -10,7 +10,7 @@ interface Running {
   readonly network: Network
   readonly sites: readonly string[]
   readonly resolver: LocalResolver | undefined
-  /** Its address. */
+  /** This is the address of the dashboard, if it runs. */
   readonly dashboard: string | undefined
 }
 

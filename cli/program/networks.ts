@@ -61,7 +61,7 @@ export function addNetworks(program: Command): void {
     .action(async (name, options) => (await import('../commands/why.ts')).why(name, options))
 }
 
-/** For those who create a network. */
+/** Adds the commands for the founders of a network. */
 export function addDeployment(program: Command): void {
   example(
     withWallet(onNetwork(program.command('faucet'))),

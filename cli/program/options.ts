@@ -6,7 +6,7 @@ import { type Command, Help, InvalidArgumentError, Option } from 'commander'
 const networkGroup = 'Network:'
 const walletGroup = 'Wallet:'
 
-/** For an option that may be repeated. */
+/** Collects the values of an option that may be repeated. */
 export const collect = (value: string, previous: string[]): string[] => [...previous, value]
 
 export function wholeNumber(text: string): number {
@@ -40,7 +40,7 @@ function add(command: Command, group: string, options: readonly (readonly [strin
   return command
 }
 
-/** For commands about a network. Without these options: INXT_NETWORK, `inxt network use`, then the folder .inxt. */
+/** Adds the options that choose a network. cli/open-chain.ts has the order in which they apply. */
 export function onNetwork(command: Command): Command {
   return add(command, networkGroup, [
     ['--network <name>', 'network to use: a name, a profile or a folder (default: INXT_NETWORK)'],
@@ -49,7 +49,7 @@ export function onNetwork(command: Command): Command {
   ])
 }
 
-/** For commands that read a chain. */
+/** Adds the options of commands that read a chain. */
 export function onChain(command: Command): Command {
   const file = 'file with the contract addresses, written by `inxt deploy`'
   return withJson(add(onNetwork(command), networkGroup, [['--addresses <file>', file]]))
@@ -58,7 +58,7 @@ export function onChain(command: Command): Command {
 export function withWallet(command: Command): Command {
   return add(command, walletGroup, [
     ['--wallet <file>', 'wallet file'],
-    ['--passphrase-file <file>', 'file with the pass phrase (default: INXT_PASSPHRASE, or a prompt)'],
+    ['--passphrase-file <file>', 'file with the passphrase (default: INXT_PASSPHRASE, or a prompt)'],
   ])
 }
 
@@ -73,7 +73,7 @@ export const makePublicOption = [
   'let a version that everybody can read replace an encrypted site',
 ] as const
 
-/** For commands that send transactions. */
+/** Adds the options of commands that send transactions. */
 export function spending(command: Command): Command {
   return withWallet(onChain(command)).option('--yes', 'accept the cost without a prompt', false)
 }

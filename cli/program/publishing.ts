@@ -18,7 +18,7 @@ export const siteWords = [
   'name of the site, without suffix (default: the one in inxt.json)',
 ] as const
 
-/** For commands that wait until the edges have a version. */
+/** Adds the options of commands that wait until the edges have a version. */
 function publishing(command: Command): Command {
   return spending(command)
     .option(...copiesOption)
@@ -38,8 +38,8 @@ export function addPublishing(program: Command): void {
     .option('--preview', 'publish under an address of its own; the site stays as it is', false)
     .option('--dry-run', 'show what would change and what it would cost, and do nothing', false)
     .option('--no-build', 'do not run the build command of inxt.json')
-    .option('--encrypt', 'encrypt the site: only people with its link or pass phrase can read it', false)
-    .option('--reader-passphrase-file <file>', 'with --encrypt: file with the pass phrase for readers')
+    .option('--encrypt', 'encrypt the site: only people with its link or passphrase can read it', false)
+    .option('--reader-passphrase-file <file>', 'with --encrypt: file with the passphrase for readers')
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')
     .description('publish a folder as a site, or as a preview that only its own address shows')
@@ -138,7 +138,7 @@ function addDeployKeys(program: Command): void {
     .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')
     .option(
       '--key-passphrase-file <file>',
-      'file with the pass phrase of the key (default: as for the wallet)',
+      'file with the passphrase of the key (default: as for the wallet)',
     )
     .action(async (name, options) => (await import('../commands/deploy-key.ts')).deployKeyNew(name, options))
 

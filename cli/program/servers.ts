@@ -83,7 +83,7 @@ export function addServe(program: Command): void {
     .action((car, options) => serveHttp({ ...options, car }))
 }
 
-/** For commands about one edge. */
+/** Adds the options of commands about one edge. */
 function onEdge(command: Command): Command {
   return command
     .option('--data <folder>', 'folder for the identity, content and state of the edge')

@@ -10,8 +10,8 @@ function withKeys(command: Command, isZoneRequired = true): Command {
   return withJson(
     named
       .option('--keys <folder>', 'key folder (default: one for each zone in your settings folder)')
-      .option('--passphrase-file <file>', 'file with the pass phrase (default: INXT_PASSPHRASE, or a prompt)')
-      .option('--seal', 'encrypt new keys with a pass phrase', false)
+      .option('--passphrase-file <file>', 'file with the passphrase (default: INXT_PASSPHRASE, or a prompt)')
+      .option('--seal', 'encrypt new keys with a passphrase', false)
       .option('--trust-clock', 'continue although the system clock seems to be wrong', false),
   )
 }

@@ -9,7 +9,7 @@ export interface WalletRequest {
   readonly params: readonly unknown[]
 }
 
-/** What the page sends back. */
+/** The page sends this back after its wallet has answered. */
 export interface WalletAnswer {
   readonly id: string
   readonly result?: unknown

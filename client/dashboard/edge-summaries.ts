@@ -8,7 +8,7 @@ export interface EdgeOverview {
   readonly address: string
   readonly httpPort: number
   readonly httpsPort: number
-  /** Undefined if the edge does not answer. */
+  /** It is undefined if the edge does not answer. */
   readonly report: EdgeFigures | undefined
   /** A page of a site cannot query every edge: then `seen` is all that is known. */
   readonly isUnread?: boolean
@@ -25,10 +25,10 @@ export interface EdgeFigures {
   readonly closedPorts: readonly string[]
   /** Other edges received wrong data from it, so DNS does not name it. */
   readonly isExcluded: boolean
-  /** Since its start. */
+  /** The edge counts them from its start. */
   readonly requests: number
   readonly queries: number
-  /** Round trips to other edges in ms, by address. */
+  /** The round trips to other edges are in ms, and the keys are their addresses. */
   readonly rttMs: Readonly<Record<string, number>>
 }
 
@@ -44,7 +44,7 @@ export function isUp({ report, isUnread = false, seen }: EdgeOverview): boolean 
 
 interface EdgeReport {
   readonly edge: Pick<NetworkEdge, 'number' | 'address' | 'httpPort' | 'httpsPort'>
-  /** Undefined if the edge did not answer. */
+  /** It is undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
 }
 

@@ -9,43 +9,43 @@ import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 
 export interface SiteOverview {
   readonly name: string
-  /** Newest first. */
+  /** The newest version is first. */
   readonly versions: readonly SiteVersion[]
-  /** Published from this machine and never live, newest first. */
+  /** These were published from this machine and were never live. The newest is first. */
   readonly previews: readonly { readonly cid: string; readonly publishedAt: number }[]
-  /** Addresses of the edges that store all of the live version. */
+  /** The edges at these addresses store all of the live version. */
   readonly holders: readonly string[]
 }
 
 export interface DomainOverview {
   readonly domain: string
-  /** Its name servers are those of the account that asks. */
+  /** The domain is delegated to the name servers of the account that asks. */
   readonly isServed: boolean
   /** Continues the sentence that begins with the domain. */
   readonly state: string
-  /** To be entered at the registrar of the domain. */
+  /** The owner enters these at the registrar of the domain. */
   readonly nameServers: readonly { readonly host: string; readonly addresses: readonly string[] }[]
 }
 
 /** The wallet file of the machine that serves the dashboard. */
 export interface LocalWallet {
-  /** In lower case. */
+  /** The address is in lower case. */
   readonly address: string
-  /** Without a pass phrase it is that of a devnet. */
+  /** Only the wallet of a devnet is not encrypted. */
   readonly isEncrypted: boolean
 }
 
-/** Who signed in to the dashboard. */
+/** The account that has signed in to the dashboard. */
 export interface VisitorOverview {
-  /** In lower case. */
+  /** The address is in lower case. */
   readonly address: string
   readonly ethWei: string
   readonly inxtWei: string
-  /** Addresses of edges that the account owns or runs. */
+  /** The account owns or runs the edges at these addresses. */
   readonly edges: readonly string[]
 }
 
-/** What a publication changes and costs, before anything is spent. */
+/** The changes and the cost of a publication, before anything is spent. */
 export interface PlanOverview {
   readonly name: string
   readonly files: number
@@ -53,7 +53,7 @@ export interface PlanOverview {
   readonly ownership: PublicationPlan['ownership']
   readonly gasWei: string
   readonly rentWei: string
-  /** The first ones, and the number of all. */
+  /** Only the first changes are listed. `changed` counts all of them. */
   readonly changes: readonly FileChange[]
   readonly changed: number
   /** Paths of files that are not published. */

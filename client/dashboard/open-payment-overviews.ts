@@ -6,7 +6,7 @@ import { listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { PaymentOverviews } from './payment-overviews.ts'
 
-/** One is enough to look at; payments are checked with more. */
+/** The dashboard only shows the figures. Commands that pay or verify ask more edges. */
 const askedMax = 2
 
 export function openPaymentOverviews(chain: OpenChain): PaymentOverviews {

@@ -81,7 +81,7 @@ export class PaymentOverviews {
     })
   }
 
-  /** What is behind one row of `spending` or `days`. */
+  /** Lists the reported use behind one row of `spending` or `days`. */
   async receipts(request: ReceiptRequest, now: number): Promise<Receipt[]> {
     const edges = await this.#sources.registeredEdges()
     const peerKey = edges.find(({ addresses }) => addresses.includes(request.edge ?? ''))?.peerKey

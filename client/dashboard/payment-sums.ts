@@ -24,16 +24,16 @@ export interface AccountOverview {
   readonly dailyMaxWei: string
   /** Milliseconds since the epoch; null if edges may take nothing. */
   readonly fundedUntil: number | null
-  /** When the withdrawal term is over, a week in most networks: before that there is time to deposit more. */
+  /** The page warns from this time on: one withdrawal term before the account is empty. */
   readonly warnsFrom: number | null
   readonly withdrawal: { readonly wei: string; readonly at: number } | null
-  /** Newest day first, largest amount first. */
+  /** The newest day is first, and within a day the largest amount. */
   readonly spending: readonly UseOfDay[]
 }
 
-/** What one edge reported for one site, service and unit on a day, and what is paid for it. */
+/** The use that one edge reported for one site, service and unit on a day, with its cost. */
 export interface Receipt {
-  /** Address of the edge. */
+  /** The edge is named by its IP address. */
   readonly edge: string
   readonly payer: string
   readonly unit: string
@@ -41,27 +41,27 @@ export interface Receipt {
   readonly wei: string
   /** Whether reports of other edges support all of it; small amounts are paid by the word of the edge. */
   readonly isConfirmed: boolean
-  /** The signed reports of all edges for these periods. */
+  /** This URL returns the signed reports of all edges for these periods. */
   readonly url: string
 }
 
 export interface EarningsOverview {
   readonly peerKey: string
   readonly address: string
-  /** Earned and not collected yet, by owners with an account. */
+  /** Owners with an account owe this, and the edge has not collected it yet. */
   readonly dueWei: string
-  /** By owners without an account, who pay nothing. */
+  /** Owners without an account used this, and pay nothing. */
   readonly lostWei: string
-  /** When the oldest use began that is not paid yet, in milliseconds; null without one. */
+  /** The oldest unpaid use began at this time, in ms. It is null if everything is paid. */
   readonly dueSince: number | null
   readonly paidWei: string
-  /** What comes in 30 days if they are like those since the first earnings shown. */
+  /** The earnings that are shown are projected to 30 days. */
   readonly monthWei: string
   readonly days: readonly UseOfDay[]
   readonly payments: readonly { readonly start: number; readonly end: number; readonly wei: string }[]
-  /** Periods of the last week in which others saw the edge, and all of them: the availability bonus. */
+  /** The availability bonus depends on the periods of the last week in which other edges saw this one. */
   readonly seen: { readonly periods: number; readonly of: number }
-  /** Edges that verified data of this one, and all others, in the last period. */
+  /** In the last period, `by` of the `of` other edges verified data from this one. */
   readonly verified: { readonly by: number; readonly of: number }
 }
 
@@ -89,9 +89,9 @@ function byDay(earnings: readonly Earning[]): UseOfDay[] {
 export interface AccountState {
   readonly balance: bigint
   readonly dailyMax: bigint
-  /** Announced for withdrawal. */
+  /** The owner has announced the withdrawal of this amount. */
   readonly leaving: bigint
-  /** In seconds since the epoch; 0 if nothing was announced. */
+  /** The time is in seconds since the epoch. It is 0 if no withdrawal is announced. */
   readonly withdrawableAt: number
 }
 
@@ -167,15 +167,14 @@ export function receiptsOf(
 }
 
 export interface EarningSources {
-  /** In seconds. */
+  /** The time is in seconds since the epoch. */
   readonly now: number
   readonly peerKey: string
   readonly address: string
-  /** By the start of their period. */
+  /** The keys are the starts of the periods. */
   readonly reports: ReadonlyMap<number, readonly UsageReport[]>
-  /** What this edge earned. */
   readonly earnings: readonly Earning[]
-  /** Oldest first. */
+  /** The oldest payment is first. */
   readonly payments: readonly EdgePayment[]
   /** Whether an account has approvers: without them it pays nobody. */
   readonly hasApprovers: (payer: string) => Promise<boolean>
@@ -223,7 +222,7 @@ const month = '(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*'
 /** Labels that spreadsheets would read as a truth value, a number or a date: true, 1e5, 2026-12, mar-1, 1-may. */
 const ambiguous = new RegExp(`^(true|false|[\\d-]*\\d(e-?\\d+)?|${month}-?\\d+|\\d+-?${month}(-?\\d+)?)$`)
 
-/** For spreadsheets: one line for each day, site and service. Sites stay text there. */
+/** Writes one line for each day, site and service. Spreadsheets read the names of sites as text. */
 export function spendingCsv(spending: readonly UseOfDay[]): string {
   const inxt = (wei: string): string => {
     const digits = wei.padStart(19, '0')

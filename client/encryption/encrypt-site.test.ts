@@ -57,7 +57,7 @@ test('an encrypted site shows neither names nor content, and changes only where 
   assert.deepEqual(changed.map(([path]) => path.split('/')[0]).sort(), ['inxt-files', 'inxt-index'])
 })
 
-test('the key of a site is kept, or made from a pass phrase of some length', async t => {
+test('the key of a site is kept, or made from a passphrase of some length', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-site-key-'))
   const settings = process.env['XDG_CONFIG_HOME']
   process.env['XDG_CONFIG_HOME'] = folder

@@ -1,9 +1,9 @@
-// Encrypts a folder before it is published, for readers who have its key or pass phrase.
+// Encrypts a folder before it is published, for readers who have its key or passphrase.
 //
 // The published folder contains a page that asks for the key and the service worker that decrypts (io/reader-page.ts,
 // io/reader-worker.ts), the index, and one file of encrypted bytes for each file of the site:
 //
-//   key of the site   32 random bytes, or made from a pass phrase (site-key.ts)
+//   key of the site   32 random bytes, or made from a passphrase (site-key.ts)
 //   inxt-index        12 bytes IV, then AES-256-GCM of the paths, keys, sizes and media types as JSON
 //   inxt-files/…      chunks of 256 KiB in AES-256-GCM; IV: number of the chunk, then 1 for the last chunk
 //
@@ -19,7 +19,7 @@ import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { iterations, type SiteKey } from './site-key.ts'
 
 const chunkBytes = 262_144
-/** Only the edge could apply them, and it cannot read them. */
+/** Rules have no effect, because the edge would have to read them. */
 const ruleFiles = ['_redirects', '_headers']
 
 /** Supplies the bytes of files, and takes what is to be published. */

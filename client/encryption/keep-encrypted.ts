@@ -21,11 +21,11 @@ import { hasSiteKey } from './io/stored-site-key.ts'
 
 export interface NextVersion {
   readonly name: string
-  /** A folder on this machine, or the root of a version that edges store. */
+  /** It is a folder on this machine, or the root of a version that edges store. */
   readonly version: Imported | CID
   /** The owner has said that everybody may read the site from now on. */
   readonly makePublic: boolean | undefined
-  /** The account that publishes. A dry run may not know it. */
+  /** A dry run does not know the account that will publish. */
   readonly publisher: string | undefined
 }
 

@@ -4,14 +4,14 @@ import { createHash, pbkdf2Sync } from 'node:crypto'
 
 export interface SiteKey {
   readonly key: Uint8Array
-  /** With a pass phrase: what browsers need to compute the key. */
+  /** Browsers need the salt to compute the key from a passphrase. */
   readonly salt?: Uint8Array
 }
 
 /** Rounds of PBKDF2-SHA-256, as OWASP recommends (2023): half a second for each guess. */
 export const iterations = 600_000
 
-/** `host` makes the salt: the same pass phrase gives other keys for other sites. */
+/** `host` makes the salt: the same passphrase gives other keys for other sites. */
 export function keyFromPassphrase(passphrase: string, host: string): SiteKey {
   const salt = createHash('sha256').update(`inxt site ${host}`).digest().subarray(0, 16)
   const text = passphrase.trim().normalize('NFKC')
@@ -19,14 +19,14 @@ export function keyFromPassphrase(passphrase: string, host: string): SiteKey {
 }
 
 /**
- * Without a pass phrase, the link opens the site by itself. Browsers do not send the part after `#`. Otherwise the key
+ * Without a passphrase, the link opens the site by itself. Browsers do not send the part after `#`. Otherwise the key
  * stays out of the output of commands.
  */
 export function readerLink(url: string, { key, salt }: SiteKey): string {
   return salt === undefined ? `${url}#key=${Buffer.from(key).toString('base64url')}` : url
 }
 
-/** With the key of an encrypted site, and without http, over which browsers decrypt nothing. */
+/** Adds the key of an encrypted site, and prefers HTTPS, because browsers decrypt nothing over HTTP. */
 export function readerLinks(urls: readonly string[], key: SiteKey | undefined): readonly string[] {
   if (key === undefined) return urls
   const secure = urls.filter(url => url.startsWith('https:'))

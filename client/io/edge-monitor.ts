@@ -11,7 +11,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 export interface EdgeMonitor extends Disposable {
   /** Edges that have not failed. */
   live(): readonly NetworkEdge[]
-  /** False for an edge that was never watched, because only others can reach it. */
+  /** Returns false for an edge that is not watched because only other edges can reach it. */
   hasFailed(address: string): boolean
   /** Aborts when the edge fails. */
   signalOf(edge: NetworkEdge): AbortSignal

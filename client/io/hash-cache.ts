@@ -14,20 +14,20 @@ const formatVersion = 1
 
 export interface FileHash {
   readonly cid: string
-  /** Size of all blocks together. */
+  /** This is the size of all blocks together. */
   readonly totalBytes: number
   readonly blocks: readonly (readonly [cid: string, bytes: number])[]
 }
 
-/** What the folder contained at the publication before. Edges that store it lack only what has changed since. */
+/** The content of the folder at its last publication. Edges that store it lack only the changes. */
 export interface EarlierVersion {
   readonly root: string
-  /** Blocks of its files: all, or fewer. */
+  /** The set may lack some blocks of its files. */
   readonly blocks: ReadonlySet<string>
 }
 
 export interface HashCache {
-  /** Undefined at the first publication. */
+  /** It is undefined at the first publication. */
   readonly earlier: EarlierVersion | undefined
   /** Called before a file is read. */
   get(file: ScannedFile): FileHash | undefined
@@ -37,7 +37,7 @@ export interface HashCache {
   save(root: string): Promise<void>
 }
 
-/** Without blocks for a file of one block. */
+/** A file of one block has no list of blocks. */
 type Entry = readonly [stamp: string, cid: string, totalBytes: number, blocks?: FileHash['blocks']]
 
 /** The cache of one published folder, which is given by its real path. */
@@ -72,7 +72,7 @@ export async function openHashCache(folder: string, at = cacheFolder(), now = Da
   }
 }
 
-/** False if a later change could have the same times. */
+/** Returns false if a later change could have the same timestamps. */
 function isSettled(stamp: string, readAt: number): boolean {
   const changedAtNs = stamp.split(',').slice(2).map(BigInt)
   // Linux file systems have a tick of at most 10 ms. Those that count seconds only (FAT: two) give whole milliseconds.
@@ -89,7 +89,7 @@ function blocksOf(files: ReadonlyMap<string, Entry>): Set<string> {
 }
 
 interface Cache {
-  /** Undefined in the file of an earlier release. */
+  /** Files of the first release have no root. */
   readonly root?: string
   readonly files: ReadonlyMap<string, Entry>
 }

@@ -15,7 +15,7 @@ import {
   writeProfile,
 } from '../network-profile.ts'
 
-/** Where a domain publishes the profile of its network (RFC 8615). */
+/** A domain publishes the profile of its network at this path (RFC 8615). */
 const wellKnownPath = '/.well-known/inxt-network.json'
 const fetchMs = 20_000
 /** The devnet in the folder `.inxt`, which needs no profile. */
@@ -32,7 +32,7 @@ export async function listNetworks(): Promise<string[]> {
   return files.flatMap(file => (file.endsWith('.json') ? [file.slice(0, -5)] : [])).sort()
 }
 
-/** Undefined if the user has chosen none. */
+/** Returns undefined if the user has chosen none. */
 export async function currentNetwork(): Promise<string | undefined> {
   const name = (await readTextFile(currentFile()).catch(() => '')).trim()
   return name === '' || name === devnetName ? undefined : name

@@ -7,11 +7,11 @@ import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
 
 export interface KnownPreview {
-  /** Suffix of the network. */
+  /** The suffix identifies the network. */
   readonly suffix: string
   readonly name: string
   readonly cid: string
-  /** Milliseconds since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly publishedAt: number
 }
 
@@ -20,7 +20,7 @@ const previewsMax = 200
 
 const previewsFile = (): string => join(settingsFolder(), 'previews.json')
 
-/** Newest first. A damaged file counts as empty. */
+/** Returns the newest preview first. A damaged file counts as empty. */
 export async function listPreviews(): Promise<readonly KnownPreview[]> {
   try {
     const { version, previews } = ((await readJson(previewsFile())) ?? {}) as Record<string, unknown>

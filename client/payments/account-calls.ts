@@ -10,7 +10,7 @@ import { chooseApprovers } from './choose-approvers.ts'
 export interface AccountRules {
   /** Most that all edges together may take a day, in INXT wei. */
   readonly dailyMax?: bigint | undefined
-  /** Accounts of edges' servers. */
+  /** Approvers are the accounts that the servers of edges use. */
   readonly approvers?: readonly string[] | undefined
 }
 

@@ -29,13 +29,13 @@ import { fetchEarnings, type Reports, sendReports } from './usage-reports.ts'
 
 /** Approvers accept no longer spans, and accounts keep no longer allowances. */
 const spanDaysMax = 30
-/** Each costs 20,000 gas. With more accounts, the smallest bills are left out. */
+/** Each bill costs 20,000 gas. With more accounts, the smallest bills are left out. */
 const billsMax = 500
 
 export interface Claim {
   readonly voucher: Voucher
   readonly approvers: Approvers
-  /** What the accounts can pay now: less than the bills if one is empty. */
+  /** The accounts can pay this now. It is less than the bills if an account is empty. */
   readonly payable: bigint
   readonly earnings: readonly Earning[]
 }
@@ -45,7 +45,7 @@ export interface Unpaid {
   readonly periodS: number
   readonly claims: readonly Claim[]
   readonly reports: Reports
-  /** Earned from owners without an account or approvers, so nobody pays it, in INXT wei. */
+  /** Nobody pays these INXT wei, because the owners have no account or no approvers. */
   readonly lost: bigint
 }
 
@@ -119,7 +119,7 @@ export async function unpaidEarnings(
   return { peerKey, periodS: terms.periodS, claims, reports, lost }
 }
 
-/** Who must sign for a period; undefined if nobody does, and nobody pays. */
+/** Returns the approvers who must sign for a period. Without any, nobody pays. */
 function approversOf({ start }: Earning, account: Account): string | undefined {
   const { approversId, approversFrom, formerId, formerFrom } = account
   if (approversFrom !== 0 && start >= approversFrom) return approversId

@@ -12,18 +12,18 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { fetchEarnings } from './usage-reports.ts'
 
 export interface VerifiedPayment {
-  /** Null for an edge that is not registered any more. */
+  /** It is null for an edge that is no longer registered. */
   readonly peerKey: string | null
   readonly address: string | null
-  /** The span that was paid, in seconds since the epoch. */
+  /** The payment covers this span, in seconds since the epoch. */
   readonly epoch: { readonly start: number; readonly end: number }
-  /** What the edge billed, in INXT wei. */
+  /** The edge billed this amount, in INXT wei. */
   readonly claimed: bigint
-  /** The amount that follows from the reports. */
+  /** This amount follows from the reports. */
   readonly recomputed: bigint
 }
 
-/** Oldest first. Faults of the chain, and `net/unreachable` if no edge answers. */
+/** Returns the oldest payment first. Faults: chain/*, and net/unreachable if no edge answers. */
 export async function verifyPayments(chain: OpenChain): Promise<VerifiedPayment[]> {
   const { reader, rpc, addresses } = chain
   const [terms, payments, edges] = await Promise.all([

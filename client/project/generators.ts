@@ -1,7 +1,7 @@
 // Recognises the generator of a site by its files, to know the folder that it writes and the command that starts it.
 
 export interface ProjectFiles {
-  /** Names in the project's folder; folders end with '/'. */
+  /** These are the entries of the project's folder. Names of folders end with '/'. */
   readonly names: ReadonlySet<string>
   readonly packageJson: PackageJson | undefined
 }
@@ -13,17 +13,17 @@ interface PackageJson {
 }
 
 export interface DetectedSite {
-  /** Undefined for a folder with finished pages. */
+  /** It is undefined for a folder with finished pages. */
   readonly generator: string | undefined
   readonly folder: string
   readonly build: string | undefined
-  /** What the user has to know, in one sentence. */
+  /** `inxt init` prints this sentence. */
   readonly note?: string
 }
 
 interface Generator {
   readonly name: string
-  /** One of the names must match. */
+  /** One entry of the project's folder must match. */
   readonly files: RegExp
   readonly folder: string
   readonly command: string
@@ -32,7 +32,7 @@ interface Generator {
   readonly note?: string
 }
 
-/** In this order, because SvelteKit and others contain a configuration of Vite. */
+/** The order matters, because SvelteKit and others contain a configuration of Vite. */
 const generators: readonly Generator[] = [
   {
     name: 'SvelteKit',
@@ -72,10 +72,10 @@ const runners = [
   ['bun.lock', 'bun run'],
 ] as const
 
-/** Where finished pages often are; '.' is the project itself. */
+/** Finished pages are often in one of these folders. '.' is the project itself. */
 const finished = ['dist/', 'build/', 'public/', '_site/', 'site/', 'out/', 'www/']
 
-/** Undefined if nothing looks like a site. */
+/** Returns undefined if nothing looks like a site. */
 export function detectSite({ names, packageJson }: ProjectFiles): DetectedSite | undefined {
   const packages = { ...packageJson?.dependencies, ...packageJson?.devDependencies }
   const all = [...names]

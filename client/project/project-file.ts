@@ -4,17 +4,16 @@ import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 
 export interface ProjectFile {
-  /** Folder of the site, relative to the file. */
+  /** The path is relative to the project file. */
   readonly folder?: string
-  /** Name of the site. */
   readonly name?: string
-  /** Command for a shell that makes the folder. */
+  /** A shell runs this command to create the folder. */
   readonly build?: string
-  /** Files of the folder to leave out, in the syntax of .gitignore. */
+  /** The patterns have the syntax of .gitignore. */
   readonly ignore?: readonly string[]
   /** Every publication of the project is encrypted, as with --encrypt. */
   readonly encrypt?: boolean
-  /** Name of an added network, or path of a profile. */
+  /** It is the name of an added network, or the path of a profile. */
   readonly network?: string
   /** Suffix that the network must have, to prevent a publication to another one. */
   readonly suffix?: string

@@ -10,14 +10,14 @@ import type { GetBlock } from '../../content/dag/resolve-path.ts'
 export interface FileChange {
   readonly path: string
   readonly change: 'added' | 'changed' | 'removed'
-  /** In the second version; 0 if it is removed. */
+  /** It is 0 for a removed file. */
   readonly bytes: number
-  /** In the first version; 0 if it is added. */
+  /** It is 0 for an added file. */
   readonly bytesBefore: number
 }
 
 export interface SiteTree {
-  /** Undefined for a site without files. */
+  /** It is undefined for a site without files. */
   readonly root: CID | undefined
   /** Called for folders, and for files of several blocks whose size is unknown. */
   readonly get: GetBlock

@@ -13,14 +13,14 @@ import type { Steps } from '../progress.ts'
 
 export interface Resolution {
   readonly address: string
-  /** Time from the confirmed transaction to the first answer of this edge with the new root. */
+  /** It counts from the confirmed transaction to the first answer of this edge with the new root. */
   readonly resolvedMs: number
 }
 
 export interface Confirmation {
   readonly monitor: EdgeMonitor
   readonly deadlineMs: number
-  /** The expected answer, for the error message. */
+  /** The error message names this as the expected answer. */
   readonly what: string
 }
 

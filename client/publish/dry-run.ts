@@ -1,5 +1,5 @@
-// `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded, sent or signed, so no pass
-// phrase is needed.
+// `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded, sent or signed, so no
+// passphrase is needed.
 
 import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -18,14 +18,14 @@ import { cidOf, contentGas } from './point-name.ts'
 import { localTree } from './read-local-folder.ts'
 
 export interface PublicationPlan extends FolderSummary {
-  /** `unknown` if there is no wallet whose address can be read without its pass phrase. */
+  /** `unknown` if there is no wallet whose address can be read without its passphrase. */
   readonly ownership: 'free' | 'yours' | 'taken' | 'unknown'
-  /** Compared with the live version. */
+  /** The folder is compared with the live version. */
   readonly changes: readonly FileChange[]
   readonly expenses: readonly Expense[]
-  /** At today's price. */
+  /** The estimate uses the current gas price. */
   readonly gasWei: bigint
-  /** Rent in units of 1e-18 INXT. */
+  /** The unit is 1e-18 INXT. */
   readonly rentWei: bigint
 }
 
@@ -93,7 +93,7 @@ async function ownershipOf(
   publisher: string | undefined,
 ): Promise<PublicationPlan['ownership']> {
   try {
-    // A wallet without an address in its file is one of a devnet, which needs no pass phrase.
+    // A wallet without an address in its file is one of a devnet, which needs no passphrase.
     const address =
       publisher ?? (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
     return publishers.includes(address.toLowerCase()) ? 'yours' : 'taken'

@@ -28,19 +28,17 @@ export interface FolderRequest extends SessionOptions, SelectionOptions {
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
 }
 
-/** What a publication says about the folder. */
 export interface FolderSummary {
   readonly name: string
   readonly root: string
   readonly files: number
   readonly bytes: number
-  /** Number of names that begin with a dot and were not published. */
+  /** So many names begin with a dot and were not published. */
   readonly hiddenLeftOut: number
-  /** Everything in the folder that was not published. */
   readonly skipped: readonly SkippedEntry[]
   /** Folders with pages but without index.html: their own address is not found. */
   readonly foldersWithoutIndex: readonly string[]
-  /** Lines of the site's rules without effect, and similar. */
+  /** The notes name rules of the site that have no effect. */
   readonly ruleNotes: readonly string[]
 }
 
@@ -48,7 +46,7 @@ export interface StoredFolder {
   readonly session: Session
   readonly owned: OwnedName
   readonly root: CID
-  /** Authorization header for the edges. */
+  /** This is the value of the Authorization header. */
   readonly grant: string
   readonly summary: FolderSummary & StoredSite
 }

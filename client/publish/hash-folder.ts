@@ -22,7 +22,7 @@ import { checkEdgePolicy } from '../io/check-edge-policy.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
 
-/** Where the bytes of a block are: in a file, or here for the blocks of folders. */
+/** The bytes of a block are in a file. The blocks of folders are kept in memory. */
 interface BlockSource {
   readonly bytes: number
   readonly from: ScannedFile | Block
@@ -32,14 +32,14 @@ export interface Imported {
   readonly root: CID
   readonly files: number
   readonly bytes: number
-  /** Size of each file by its path. */
+  /** The keys are the paths of the files. */
   readonly sizes: ReadonlyMap<string, { readonly sizeBytes: number }>
   readonly skipped: readonly SkippedEntry[]
   /** Folders with pages but without index.html; '/' is the site itself. */
   readonly foldersWithoutIndex: readonly string[]
-  /** Lines of the site's rules without effect, and similar. */
+  /** The notes name rules of the site that have no effect. */
   readonly ruleNotes: readonly string[]
-  /** By CID, in the order of the first pass. */
+  /** The keys are CIDs, in the order of the first pass. */
   readonly blocks: ReadonlyMap<string, BlockSource>
   /** The earlier version of the same folder; undefined if it is unknown. */
   readonly earlier?: EarlierVersion | undefined

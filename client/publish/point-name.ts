@@ -32,7 +32,7 @@ export function contenthashOf(root: CID): string {
   return `0x${toHex(encodeContenthash(root))}`
 }
 
-/** Undefined for an empty hash (`0x`) and for content that edges do not serve: owners can store any bytes. */
+/** Returns undefined for an empty hash (`0x`), and for other bytes that edges do not serve. */
 export function cidOf(contenthash: string): string | undefined {
   try {
     return formatCid(decodeContenthash(fromHex(contenthash)!))
@@ -93,7 +93,7 @@ export async function ownName(
 
 export interface PointedName {
   readonly sequence: number
-  /** Undefined if the chain already named this root. */
+  /** It is undefined if the name pointed to this root already. */
   readonly transaction: string | undefined
   readonly blockNumber: number
   /** The owner has published a zone for the name. */

@@ -10,13 +10,13 @@ import type { StoredSite } from './store-copies.ts'
 import { whenRegistered } from './upload-missing-blocks.ts'
 
 export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite {
-  /** By HTTPS if the edges use the usual port, otherwise by HTTP. */
+  /** It uses HTTPS if the edges listen at the usual port, and HTTP otherwise. */
   readonly url: string
   readonly cid: string
   readonly urls: readonly string[]
-  /** Until when edges serve it, in milliseconds since the epoch. */
+  /** Edges serve the preview until this time, in ms since the epoch. */
   readonly expiresAt: number
-  /** Addresses of the edges that serve it. */
+  /** The edges at these addresses serve the preview. */
   readonly edges: readonly string[]
 }
 

@@ -26,11 +26,11 @@ import { type StoredSite, storeCopies } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface SwitchRequest extends SessionOptions, SelectionOptions {
-  /** Label of the site. */
+  /** The name has no suffix. */
   readonly name: string
-  /** CID of the version. */
+  /** The version is named by its CID. */
   readonly root: string
-  /** Folder with the files of that version, for the case that no edge stores it any more. */
+  /** If no edge stores the version any more, it is uploaded again from this folder. */
   readonly folder?: string | undefined
 }
 

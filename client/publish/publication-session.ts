@@ -16,12 +16,12 @@ import { copiesNeeded } from './store-copies.ts'
 
 export interface SessionOptions {
   readonly network: Network
-  /** For each wait: replication, confirmation. */
+  /** The limit applies to each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number
   /** The number of edges that must store a version before the name changes. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
   readonly onProgress?: OnProgress
-  /** Returns the pass phrase of the wallet if its file is encrypted. */
+  /** Returns the passphrase of the wallet if its file is encrypted. */
   readonly passphrase?: (walletFile: string) => Promise<string>
   /** Replaces the wallet of the network profile: one whose key is elsewhere. */
   readonly openWallet?: OpenWallet | undefined
@@ -35,9 +35,9 @@ export interface Session extends AsyncDisposable {
   readonly suffix: string
   readonly account: Account
   readonly monitor: EdgeMonitor
-  /** The edges that were live at the start. */
+  /** These edges were live at the start. */
   readonly edges: readonly NetworkEdge[]
-  /** All edges of the network. */
+  /** This list includes the edges that did not answer. */
   readonly allEdges: readonly NetworkEdge[]
   readonly steps: Steps
   readonly deadlineMs: number
@@ -76,7 +76,7 @@ export async function openSession(options: SessionOptions, edges: readonly Netwo
 }
 
 async function noPassphrase(walletFile: string): Promise<string> {
-  throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no pass phrase for it`)
+  throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no passphrase for it`)
 }
 
 async function noConsent(): Promise<void> {
@@ -85,10 +85,10 @@ async function noConsent(): Promise<void> {
 
 export interface LiveVersion extends Receipts {
   readonly sequence: number
-  /** Undefined if the chain already named this root. */
+  /** It is undefined if the name pointed to this root already. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
-  /** Addresses of edges that failed during the publication. */
+  /** The edges at these addresses failed during the publication. */
   readonly failedEdges: readonly string[]
   readonly urls: readonly string[]
 }

@@ -31,7 +31,7 @@ import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 /** The signed files beside the owner's master file. */
 export interface ZoneFiles {
   readonly zone: string
-  /** Undefined if no addresses are presigned. */
+  /** This file has the presigned addresses, if there are any. */
   readonly places: string | undefined
 }
 
@@ -43,7 +43,7 @@ export interface ZonePublication {
   readonly bytes: number
   readonly uploadedTo: string
   readonly holders: readonly string[]
-  /** Undefined if the chain already named this version. */
+  /** It is undefined if the name pointed to this version already. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
 }

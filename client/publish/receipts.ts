@@ -13,11 +13,12 @@ import { blockHash } from '../../registry-contract/io/name-history.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import type { SiteVersion } from './version-history.ts'
 import { siteHistory } from './version-history.ts'
 
 export interface Receipts {
   readonly receipts: readonly Receipt[]
-  /** Addresses of edges that did not sign that they serve the version: unreachable, late, or of an earlier release. */
+  /** The edges at these addresses signed no receipt: they are unreachable, late, or of the first release. */
   readonly withoutReceipt: readonly string[]
 }
 
@@ -58,7 +59,7 @@ export function isSigned(receipt: Receipt): boolean {
 
 export interface CheckedReceipt {
   readonly receipt: Receipt
-  /** Undefined if the receipt is valid. */
+  /** It is undefined if the receipt is valid. */
   readonly problem: string | undefined
 }
 
@@ -71,7 +72,7 @@ export async function checkReceipts(
 ): Promise<CheckedReceipt[]> {
   const { rpc, addresses } = chain
   const keys = new Set((await listEdges(chain)).map(({ peerKey }) => peerKey))
-  const histories = new Map<string, ReturnType<typeof siteHistory>>()
+  const histories = new Map<string, Promise<SiteVersion[]>>()
   const problemOf = async (receipt: Receipt): Promise<string | undefined> => {
     const { chainId, host, root, block, peerKey } = receipt
     if (!isSigned(receipt)) return 'the signature is not that of the edge'

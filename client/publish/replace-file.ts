@@ -14,11 +14,11 @@ import { goLive, type LiveVersion, openSession, type SessionOptions } from './pu
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface ReplaceRequest extends SessionOptions {
-  /** Label of the site. */
+  /** The name has no suffix. */
   readonly name: string
-  /** CID of its present version. */
+  /** This is the CID of the current version. */
   readonly root: string
-  /** Name of a file in the folder itself. */
+  /** The file lies directly in the root folder. */
   readonly file: string
   readonly bytes: Uint8Array
 }

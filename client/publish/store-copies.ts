@@ -23,7 +23,7 @@ export interface CopiesRequest {
 export interface StoredSite {
   readonly uploadedTo: string
   readonly uploadedBlocks: number
-  /** The addresses of the edges that store all of it. */
+  /** The edges at these addresses store all of the version. */
   readonly holders: readonly string[]
 }
 
@@ -87,7 +87,7 @@ export async function storeCopies(
 const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')
 
 class Copies {
-  /** The edges that did not accept the version, by their address. */
+  /** These edges did not accept the version. The keys are their addresses. */
   readonly failures = new Map<string, Fault>()
   readonly #request: CopiesRequest
   readonly #monitor: EdgeMonitor

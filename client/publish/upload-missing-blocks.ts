@@ -19,7 +19,7 @@ import { type CopiesRequest, type StoredSite, storeCopies } from './store-copies
 
 export interface UploadRequest extends CopiesRequest {
   readonly imported: Imported
-  /** The value of the Authorization header. */
+  /** This is the value of the Authorization header. */
   readonly grant: string
 }
 

@@ -8,16 +8,16 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf } from './point-name.ts'
 
 export interface SiteVersion {
-  /** Null if the name had no content from then on, or content that edges do not serve. */
+  /** It is null if the name had no content from then on, or content that edges do not serve. */
   readonly cid: string | null
-  /** Time of the block in milliseconds since the epoch. */
+  /** The time of the block is in ms since the epoch. */
   readonly at: number
   readonly block: number
-  /** The account that published it. */
+  /** This account published the version. */
   readonly by: string
 }
 
-/** Newest first: the first one is live. Only those since the last registration of the name. Faults chain/*. */
+/** Returns the versions since the last registration of the name, with the live one first. Faults: chain/*. */
 export async function siteHistory(
   { rpc, addresses, edges }: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
   label: string,

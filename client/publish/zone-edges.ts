@@ -10,13 +10,13 @@ import { followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-/** One entry of the file that `inxt zone sign --edges` reads. */
+/** An entry of the file that `inxt zone sign --edges` reads. */
 export interface ListedAddress {
   readonly ipv4?: string
   readonly ipv6?: string
-  /** Port for HTTPS; absent if the edge does not serve it. */
+  /** It is absent if the edge serves no HTTPS. */
   readonly httpsPort?: number
-  /** Indices into the list, nearest first. */
+  /** These are indices into the list, with the nearest edge first. */
   readonly near?: readonly number[]
 }
 
@@ -31,22 +31,22 @@ export async function registeredEdges(
   const statuses = await Promise.allSettled(
     live.map(edge => callEdge(edge, edgeApi.status, { timeoutMs: 3000 })),
   )
-  const places = new Map(listed.map(({ ipv4 }, place) => [ipv4, place]))
+  const indices = new Map(listed.map(({ ipv4 }, index) => [ipv4, index]))
   const near = new Map<number, number[]>()
   for (const outcome of statuses) {
     if (outcome.status === 'rejected') continue
     const [self, ...others] = outcome.value.members
-    const own = self && places.get(self.host)
+    const own = self && indices.get(self.host)
     if (own === undefined) continue
     const rttMs = ({ rttMs }: EdgeStatus['members'][number]): number =>
       rttMs.predicted ?? rttMs.measured ?? Number.POSITIVE_INFINITY
-    const ranked = others.toSorted((a, b) => rttMs(a) - rttMs(b)).map(({ host }) => places.get(host))
+    const ranked = others.toSorted((a, b) => rttMs(a) - rttMs(b)).map(({ host }) => indices.get(host))
     near.set(
       own,
-      ranked.filter(place => place !== undefined),
+      ranked.filter(index => index !== undefined),
     )
   }
-  return listed.map((edge, place) => ({ ...edge, ...(near.has(place) && { near: near.get(place)! }) }))
+  return listed.map((edge, index) => ({ ...edge, ...(near.has(index) && { near: near.get(index)! }) }))
 }
 
 async function readRegistry(

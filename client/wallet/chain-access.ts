@@ -17,17 +17,17 @@ import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/
 export type OpenWallet = (rpc: Rpc, chainId: number) => Promise<Wallet>
 
 export interface ChainOptions {
-  /** One endpoint, or several separated by commas: the first is used, all of them vouch for block headers. */
+  /** Endpoints are separated by commas. The first one is used, and all of them confirm block headers. */
   readonly rpc: string
   readonly addresses: Addresses
-  /** Some edges of the network, which know the others. */
+  /** These edges are asked if the endpoint cannot list the events of the registry. */
   readonly edges?: readonly EdgeEndpoint[]
   readonly walletFile: string
   /** Replaces the wallet in the file: one whose key is elsewhere. */
   readonly openWallet?: OpenWallet | undefined
   /** Called once for an encrypted wallet, when something must be signed. */
   readonly passphrase: (walletFile: string) => Promise<string>
-  /** As in WalletOptions. */
+  /** It is called for a transaction that an earlier run has sent. */
   readonly onEarlier?: WalletOptions['onEarlier']
 }
 

@@ -5,16 +5,16 @@ import type { GasPrice } from '../../registry-contract/io/wallet/wallet.ts'
 export interface Expense {
   readonly what: string
   readonly gas: number
-  /** In units of 1e-18 INXT. */
+  /** The unit is 1e-18 INXT. */
   readonly inxt: bigint
 }
 
 export interface CostSummary {
   readonly expenses: readonly Expense[]
   readonly gasPrice: GasPrice
-  /** Balance of the payer, in wei. */
+  /** This is the balance of the payer, in wei. */
   readonly eth: bigint
-  /** Balance of the payer, in units of 1e-18 INXT; undefined if the transactions cost no INXT. */
+  /** This is the balance of the payer, in 1e-18 INXT. It is undefined if the transactions cost no INXT. */
   readonly inxt?: bigint
   readonly payer: string
 }

@@ -18,7 +18,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly status: () => EdgeStatus
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
-  /** The certificate of a host, encrypted for the edge that requests it. */
+  /** Returns the certificate of a host, sealed for the edge that requests it. */
   readonly certificate: (host: string, question: string) => Promise<ResponseOf<typeof peerApi.certificate>>
 }
 

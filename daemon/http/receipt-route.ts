@@ -20,12 +20,12 @@ interface ReceiptOptions {
   readonly versionOf: (
     label: string,
   ) => Promise<{ readonly root: string; readonly sequence: number } | undefined>
-  /** The newest block that was read; undefined before the first. */
+  /** Returns the newest block that the edge has read, if there is one. */
   readonly head: () => Receipt['block'] | undefined
   readonly storesAll: (root: string) => boolean
   readonly publicKey: Uint8Array
   readonly sign: (bytes: Uint8Array) => Uint8Array
-  /** The system's clock. */
+  /** Returns the system time in ms. */
   readonly now: () => number
 }
 

@@ -17,12 +17,12 @@ import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { createClientLimits } from './api-rate-limits.ts'
 
-/** Enough for every command; the answer has about 250 bytes for each. */
+/** No command needs more edges. Each takes about 250 bytes of the response. */
 const edgesMax = 1000
 const claimsMax = 100
 const blocksMax = 50
 
-/** At the same time. Each takes a second of the disk for a million names. */
+/** So many copies are sent at a time. A million names keep the disk busy for a second. */
 const copiesMax = { all: 8, client: 2 }
 
 function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.edges> {
@@ -45,9 +45,9 @@ function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.e
 export interface RegistryRoutesOptions {
   readonly registry: Pick<Registry, 'edges' | 'claims' | 'labelOf'>
   readonly changeBlocks: ChangeBlocks
-  /** Where the registry is stored. */
+  /** The registry is stored in this file. */
   readonly file: string
-  /** A steady clock in ms. */
+  /** Returns a monotonic time in ms. */
   readonly now: () => number
 }
 

@@ -22,7 +22,7 @@ export interface CidSubdomains {
   isPreviewHost(host: string): boolean
 }
 
-/** Undefined if the operator switched it off. */
+/** Returns undefined if the operator has turned the subdomains off. */
 export function createCidSubdomains(
   network: Pick<Network, 'named'>,
   previews: Pick<Previews, 'has'> | undefined,

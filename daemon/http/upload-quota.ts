@@ -11,7 +11,7 @@ import { Fault } from '../../base/fault.ts'
 
 export interface UploadQuotaOptions {
   readonly siteBytesMax: number
-  /** How long a root is stored after its last block. */
+  /** A root is stored this long after its last block arrived. */
   readonly uploadTtlMs: number
 }
 
@@ -38,7 +38,7 @@ export interface UploadQuota {
 const sitesMax = 2
 /** Versions of one name: one every three seconds. */
 const rootsMax = 200
-/** Each costs the rent of a name. */
+/** Each name costs its owner rent, so nobody can fill the table cheaply. */
 const namesMax = 5000
 
 interface RootUse {
@@ -48,7 +48,7 @@ interface RootUse {
   readonly at: number
 }
 
-/** In the order of their last block. */
+/** The roots are in the order in which their last blocks arrived. */
 type Roots = Map<string, RootUse>
 
 export function createUploadQuota({ siteBytesMax, uploadTtlMs: graceMs }: UploadQuotaOptions): UploadQuota {

@@ -31,7 +31,7 @@ export interface UploadsOptions extends GrantCheckOptions {
   /** Whether the operator refuses this name or root. */
   readonly isDenied?: (name: string, root: string) => boolean
   readonly siteBytesMax: number
-  /** How long content is stored that no name refers to yet. */
+  /** Content that no name refers to yet is stored this long. */
   readonly uploadTtlMs: number
   readonly steadyNow: () => number
 }

@@ -107,7 +107,7 @@ function LocalSignIn({ wallet: { address, isEncrypted }, busy, signIn }: LocalSi
     <form class="local" onSubmit={submit}>
       {isEncrypted && (
         <label>
-          Pass phrase of {addressText(address)}
+          Passphrase of {addressText(address)}
           <input type="password" name="passphrase" autocomplete="current-password" required />
         </label>
       )}

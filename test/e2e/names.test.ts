@@ -139,7 +139,7 @@ describe('names', () => {
     for (const [name, says] of rows) await fails(['name', 'register', name, '--yes', '--data', data], says)
   })
 
-  test('wallets: encrypted, never overwritten, and useless without the pass phrase', async () => {
+  test('wallets: encrypted, never overwritten, and useless without the passphrase', async () => {
     const folder = join(place.folder, 'wallets')
     await mkdir(folder)
     const at = (name: string): string => join(folder, name)

@@ -30,6 +30,7 @@ import {
 } from '../../../services/hosting/application.ts'
 import { readCompose } from '../../../services/hosting/compose-file.ts'
 import { composeBytesMax } from '../../../services/hosting/compose-yaml.ts'
+import type { Needs } from '../../../services/hosting/placement.ts'
 import { imageArchitecture, type Machine, misfit } from '../../../services/hosting/placement.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
@@ -96,7 +97,7 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
 /** The machines that fit, nearest first. Spare ones replace machines that vanish. Fault input/invalid. */
 function chooseMachines(
   all: readonly Machine[],
-  needs: Parameters<typeof misfit>[1],
+  needs: Needs,
   { count, countMax: most = count }: Pick<Application, 'count' | 'countMax'>,
 ): Machine[] {
   const fitting = all.filter(machine => misfit(machine, needs) === undefined).slice(0, most + sparesMax)
@@ -184,7 +185,7 @@ function urlOf({ suffix, edges }: Network, name: string): string {
   return new URL(`http://${name}.${suffix}:${edges[0]!.httpPort}/`).href
 }
 
-/** As the first edge that answers sees it. Faults: name/invalid, net/unreachable. */
+/** Returns the view of the first edge that answers. Faults: name/invalid, net/unreachable. */
 export async function readApplication({ edges }: Network, name: string): Promise<ApplicationResponse> {
   const asked = edges.map(edge =>
     callEdge(edge, hostingApi.application, { params: { name }, timeoutMs: askMs }),

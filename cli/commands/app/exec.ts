@@ -16,7 +16,7 @@ interface ExecOptions extends AccountOptions {
 }
 
 const grantMs = 60_000
-/** Longer than a command may take there. */
+/** This is longer than the machine lets a command run. */
 const timeoutMs = 70_000
 
 /** The exit code is that of the command. */

@@ -7,10 +7,10 @@ import type { Network } from '../../../client/network-profile.ts'
 import { byDistance, type Machine, type Needs } from '../../../services/hosting/placement.ts'
 
 const timeoutMs = 10_000
-/** Enough for `inxt app deploy`, which takes at most 24. */
+/** `inxt app deploy` takes at most 24 machines. */
 const limit = 100
 
-/** Nearest first: to the edges that store the site `near`, otherwise to this machine. Faults of the edges. */
+/** Sorts by the distance to the edges that store the site `near`, or else to this machine. Faults of the edges. */
 export async function readMachines(network: Network, needs: Needs, near?: string): Promise<Machine[]> {
   const { processors, memoryBytes, countries = [], bytesPerS, priceMaxInxt } = needs
   const query = {

@@ -60,7 +60,7 @@ async function keysAt(at: Pick<DnsQuery, 'server' | 'port' | 'name'>): Promise<U
 export interface DomainState {
   readonly claims: Awaited<ReturnType<typeof listClaims>>
   readonly edges: readonly RegisteredEdge[]
-  /** The answer of the parent zone. */
+  /** This is the answer of the parent zone. */
   readonly finding: LookupResult
   readonly result: ClaimResult<ClaimEntry>
 }
@@ -108,7 +108,7 @@ export function delegationOf(finding: LookupResult): { hosts: NameServer[]; ds?:
   return { hosts, ...(finding.ds && { ds: finding.ds.map(dsText) }) }
 }
 
-/** In the format of zone files: tag, algorithm, digest type, digest. */
+/** Formats a DS record as zone files do: tag, algorithm, digest type, digest. */
 function dsText(rdata: Uint8Array): string {
   const [high = 0, low = 0, algorithm, digestType] = rdata
   return `${(high << 8) | low} ${algorithm} ${digestType} ${toHex(rdata.subarray(4))}`

@@ -104,7 +104,7 @@ export async function domainRelease(typed: string, options: SpendOptions): Promi
 
 interface Spent {
   readonly payer: string
-  /** Undefined if nothing had to be changed. */
+  /** It is undefined if nothing had to be changed. */
   readonly transaction: string | undefined
 }
 

@@ -12,7 +12,7 @@ import { delegationOf, keysAtAny } from './domain-lookup.ts'
 
 export interface WatchedDomain {
   readonly claim: ClaimEntry
-  /** The name servers to enter at the registrar. */
+  /** The owner enters these name servers at the registrar. */
   readonly servers: readonly NameServer[]
   readonly edges: readonly RegisteredEdge[]
   readonly roots: readonly string[]

@@ -35,10 +35,10 @@ import { openTrialListeners } from './trial-listeners.ts'
 
 export interface CheckResult {
   readonly name: string
-  /** `warning`: the edge works, with a limitation. */
+  /** With `warning`, the edge works but has a limitation. */
   readonly state: 'ok' | 'warning' | 'failed'
   readonly what: string
-  /** What to do; empty for `ok`. */
+  /** The hint says what to do. It is empty for `ok`. */
   readonly hint: string
 }
 
@@ -46,9 +46,9 @@ export interface CheckContext {
   readonly settings: Settings
   readonly folder: string
   readonly chain: OpenChain
-  /** Address of the operator's wallet; undefined without one. */
+  /** This is the address of the operator's wallet, if there is one. */
   readonly operator: string | undefined
-  /** The key of the edge; undefined before its first start. */
+  /** The edge has no key before its first start. */
   readonly peerKey: string | undefined
   /** Other edges, any of which can check ports. */
   readonly others: readonly { readonly address: string; readonly httpPort: number }[]
@@ -94,7 +94,7 @@ function checkAddress({ settings }: CheckContext): CheckResult {
   )
 }
 
-/** Without other edges, only a clock that is behind shows: the newest block of an idle chain may be old. */
+/** Only a clock that is behind the chain can be detected, because the newest block of an idle chain is old. */
 const behindChainMsMax = 60_000
 
 async function checkClock({ chain, others }: CheckContext): Promise<CheckResult> {
@@ -316,7 +316,7 @@ async function checkHosting({ settings }: CheckContext): Promise<CheckResult> {
   return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')
 }
 
-/** All checks, in the order in which an operator would solve them. */
+/** Runs all checks, in the order in which an operator would fix their problems. */
 export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
   const { settings } = context
   const own = { address: settings['edge.address'], httpPort: settings['http.port'] }

@@ -74,7 +74,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
 
 interface ReloadContext {
   readonly options: EdgeOptions
-  /** Undefined while it starts: then only the log file is opened again. */
+  /** It is undefined while the edge starts. A signal then only reopens the log file. */
   readonly edge: Edge | undefined
   readonly log: Log
   readonly reopen: (file?: string) => void

@@ -4,7 +4,7 @@
 //   <folder>/edge.json            settings, for `inxt edge --config`; --config names another file
 //   <folder>/contracts.json       addresses of the contracts
 //   <folder>/operator.json        wallet that registers the edge, encrypted
-//   <folder>/operator.passphrase  its pass phrase, since an edge starts without a person
+//   <folder>/operator.passphrase  its passphrase, since an edge starts without a person
 //
 // A second run keeps what is there, and changes only the settings that are given.
 
@@ -42,7 +42,7 @@ export interface InitOptions extends NetworkOptions {
 /** deploy/systemd/inxt-edge.service runs the edge in this group. */
 const serviceGroup = 'inxt'
 
-/** Its terms are accepted by using it. */
+/** An operator who uses this authority accepts its terms. */
 const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
 
 export async function edgeInit(options: InitOptions): Promise<void> {
@@ -110,7 +110,7 @@ async function writeSettings(file: string, values: object): Promise<void> {
   )
 }
 
-/** Some edges of the profile, other than this one. */
+/** Returns the URLs of up to three other edges of the profile. */
 function snapshotsFrom({ edges }: Network, own: string): string {
   const others = edges.filter(({ address }) => address !== own).slice(0, 3)
   return others.map(({ address, httpPort }) => `http://${address}:${httpPort}`).join()

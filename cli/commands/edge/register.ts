@@ -34,10 +34,10 @@ import { createTerminal, quiet } from '../../terminal.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { identityIn } from './leave.ts'
 
-/** What `authorize` prints and `register` reads. */
+/** `authorize` prints this, and `register` reads it. */
 interface Authorization {
   readonly owner: string
-  /** The account on the server. */
+  /** The server of the edge uses this account. */
   readonly operatorKey: string
   readonly place: EdgePlace
   readonly proof: OwnerProof
@@ -93,12 +93,12 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
 
 interface Step {
   readonly expense: Expense
-  /** Its title afterwards. */
+  /** The step has this title when it has finished. */
   readonly done: string
   send(): Promise<Receipt>
 }
 
-/** Undefined if nobody offers the edge to the wallet. */
+/** Returns undefined if nobody offers the edge to the wallet. */
 async function acceptStep(
   rpc: Rpc,
   options: EdgeTransactionsOptions,

@@ -30,12 +30,12 @@ interface NameSession {
   readonly wallet: Wallet
   readonly registrar: NameTransactions
   readonly name: NormalizedLabel
-  /** For progress; silent with --json. */
+  /** It prints nothing with --json. */
   readonly terminal: Terminal
   agree(expenses: readonly Expense[]): Promise<void>
 }
 
-/** Opens what every command needs, and closes it. The label is validated before the pass phrase is requested. */
+/** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
   options: NameOptions,
@@ -117,7 +117,7 @@ interface Transaction {
   readonly todo: string
   readonly done: string
   readonly call: Call
-  /** INXT wei. */
+  /** The unit is INXT wei. */
   readonly inxt?: bigint
   readonly attempt?: Attempt
 }

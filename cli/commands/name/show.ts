@@ -30,7 +30,7 @@ type Proof = 'verified' | 'failed' | 'unavailable'
 interface Proven {
   readonly record: NameRecord
   readonly proof: Proof
-  /** Why the proof failed or is not available. */
+  /** It says why the proof failed or is not available. */
   readonly why: string
   readonly block: number | undefined
 }

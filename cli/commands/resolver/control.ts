@@ -11,7 +11,7 @@ import { parseType } from '../../../resolver/wire/codes.ts'
 import { createTerminal, durationText, printJson } from '../../terminal.ts'
 
 export interface ControlOptions {
-  /** Where the page of the resolver listens. */
+  /** The page of the resolver listens at this address and port. */
   readonly page: string
   readonly json: boolean
 }

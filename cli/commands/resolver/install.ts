@@ -13,7 +13,7 @@ import { createTerminal } from '../../terminal.ts'
 import { installDns, type SystemChange, uninstallDns } from './system-dns.ts'
 
 export interface InstallOptions {
-  /** Where the resolver answers. */
+  /** The resolver answers at this address. */
   readonly server?: string
   /** Folder of the system whose files are changed. */
   readonly root: string

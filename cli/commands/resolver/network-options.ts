@@ -15,7 +15,7 @@ const edgesEveryMs = 10 * 60_000
 
 /** Headers by the signatures of validators, in place of a majority of the endpoints. */
 export interface BeaconOptions {
-  /** URLs of beacon nodes, joined by commas. */
+  /** The URLs of the beacon nodes are separated by commas. */
   readonly beacon: string
   readonly checkpoint: string
   /** Keeps the newest block that was verified. */

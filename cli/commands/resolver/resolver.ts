@@ -44,7 +44,7 @@ export interface ResolverOptions extends NetworkOptions {
   readonly records: readonly string[]
   readonly privateDomain: readonly string[]
   readonly queryLog: LogLevel
-  /** `off`, or an address with a port. */
+  /** It is `off`, or an address with a port. */
   readonly page: string
   readonly gateway?: string
   readonly gatewayHttps?: string
@@ -64,8 +64,8 @@ const quickCompilation = [
  * would grow from 15 MB to 60 MB before V8 collects its garbage.
  */
 const smallHeap = ['--semi-space-growth-factor=1', '--heap-growing-percent=40']
-/** Where programs look for a DNS server. */
-const standardPlace = { address: '127.0.0.1', port: 53 }
+/** Programs look for a DNS server here. */
+const standardAddress = { address: '127.0.0.1', port: 53 }
 
 export async function resolver(options: ResolverOptions): Promise<void> {
   for (const flag of smallHeap) setFlagsFromString(flag)
@@ -81,7 +81,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   const running = stack.use(
     await startLocalResolver({
       listen: listen.map(text => parseListenAddress('--listen', text, 53)),
-      listenIfPossible: options.listen.length > 0 ? [] : [standardPlace],
+      listenIfPossible: options.listen.length > 0 ? [] : [standardAddress],
       dot: options.dot.map(text => parseListenAddress('--dot', text, 853)),
       doh: options.doh.map(text => parseListenAddress('--doh', text, 443)),
       certificate: tlsCert && tlsKey ? { chainFile: tlsCert, keyFile: tlsKey } : undefined,
@@ -167,7 +167,7 @@ function domainsOf(forwards: readonly ForwardRule[]): string[] {
   return forwards.filter(({ domain }) => domain !== rootName).map(({ domain }) => nameText(domain))
 }
 
-/** Undefined if the options name no network and there is no devnet here. */
+/** Returns undefined if the options name no network and no devnet runs here. */
 async function networkFor(
   options: ResolverOptions,
   log: Log,

@@ -36,7 +36,7 @@ export type Manager = 'systemd-resolved' | 'NetworkManager' | 'resolv.conf'
 export interface SystemChange {
   readonly manager: Manager
   readonly files: readonly string[]
-  /** Programs that make the system read its configuration again. */
+  /** These programs make the system read its configuration again. */
   readonly commands: readonly (readonly string[])[]
   /** Domains of the local network, as `lan=192.168.1.1`, that its own resolver must go on answering. */
   readonly localDomains?: readonly string[]

@@ -15,9 +15,9 @@ import { connectChannel } from '../../../services/io/secure-socket.ts'
 export interface CarriedOptions {
   readonly identity: Identity
   readonly edge: { readonly peer: string; readonly address: string; readonly httpPort: number }
-  /** Below the suffix: `demo.lab.mysite`. */
+  /** The host has no suffix, as in `demo.lab.mysite`. */
   readonly host: string
-  /** Where the service listens. */
+  /** The service listens here. */
   readonly target: { readonly host: string; readonly port: number }
 }
 

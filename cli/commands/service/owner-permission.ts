@@ -1,7 +1,7 @@
 // The owner's permissions for the keys that register services.
 //
 // The wallet signs once for each site, and the permission is kept beside the key. After that, leases can be renewed
-// without the pass phrase of the wallet.
+// without the passphrase of the wallet.
 
 import { join } from 'node:path'
 import { readJson, writeWhole } from '../../../base/io/file.ts'

@@ -72,7 +72,7 @@ export async function registerThroughEdge(name: string, options: RegisterOptions
 
 type Opened = Awaited<ReturnType<typeof openFor>>
 
-/** Until the edge is lost, or until `ended`. */
+/** Runs until the edge is lost or `ended` aborts. */
 async function serve(
   name: string,
   options: RegisterOptions,
@@ -82,7 +82,7 @@ async function serve(
 ): Promise<void> {
   const { edge, host } = carried
   const { lease: leaseMs = leaseMsDefault } = options
-  const place = { domain, type: webType }
+  const kind = { domain, type: webType }
   const offer: Offer = {
     name,
     hosts: [edge.address],
@@ -96,19 +96,19 @@ async function serve(
     edge: edge.peer,
     isTied: true,
   }
-  const record = await registrar.register(place, offer, leaseMs)
+  const record = await registrar.register(kind, offer, leaseMs)
   const lost = new AbortController()
   const keeping = keepRegistered(
     registrar,
-    place,
+    kind,
     offer,
     { leaseMs, record },
     AbortSignal.any([ended, lost.signal]),
   )
   const report = async (): Promise<void> => {
-    const [seen] = await awaitEdges(edges, place, name, true)
+    const [seen] = await awaitEdges(edges, kind, name, true)
     const url = seen && addressOf(seen.entry, network)
-    if (options.json) return printJson({ ...place, name, url, edge: edge.address })
+    if (options.json) return printJson({ ...kind, name, url, edge: edge.address })
     terminal.line(`\n  The edge ${edge.address} forwards the requests for ${name} until Ctrl-C`)
     terminal.line(`  ${terminal.paint('cyan', url ?? host)}\n`)
   }

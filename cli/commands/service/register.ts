@@ -19,8 +19,9 @@ import { probe } from '../../../services/discovery/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { counted, type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
+import type { NearestEdge } from './edge-requests.ts'
 import { nearestEdge, readServices } from './edge-requests.ts'
-import { type Offer, openRegistrar, type Place, type Registrar } from './registrar.ts'
+import { type Offer, openRegistrar, type Registrar, type ServiceKind } from './registrar.ts'
 
 export interface RegisterOptions extends PublishingOptions {
   type: string
@@ -39,7 +40,7 @@ export interface RegisterOptions extends PublishingOptions {
 }
 
 export const leaseMsDefault = 24 * 3_600_000
-/** Until every edge answers with a new service; it takes less than a second. */
+/** This limits the wait until every edge answers with a new service. It usually takes less than a second. */
 const spreadMs = 10_000
 const localCheckMs = 1000
 const scriptIntervalMs = 2000
@@ -48,9 +49,9 @@ const scriptPrefix = 'script:'
 export async function serviceRegister(name: string, options: RegisterOptions): Promise<void> {
   const { lease: leaseMs = leaseMsDefault } = options
   const { network, edges, terminal, registrar, domain, nearest } = await openFor(options.under, options)
-  const place = { domain, type: typeOf(options.type) }
+  const kind = { domain, type: typeOf(options.type) }
   const hosts = await hostsFor(options.host, nearest.edge, nearest.answer.client)
-  const { check, note } = await checkFor(options, hosts[0]!, place)
+  const { check, note } = await checkFor(options, hosts[0]!, kind)
   const script = check.startsWith(scriptPrefix) ? check.slice(scriptPrefix.length) : undefined
   const offer: Offer = {
     name,
@@ -66,11 +67,11 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
     isTied: false,
   }
   const startedAt = performance.now()
-  const record = await registrar.register(place, offer, leaseMs)
-  const seen = await awaitEdges(edges, place, name, !options.maintenance)
+  const record = await registrar.register(kind, offer, leaseMs)
+  const seen = await awaitEdges(edges, kind, name, !options.maintenance)
   const took = durationText(performance.now() - startedAt)
   const entry = seen[0]?.entry
-  if (options.json) printJson({ ...place, ...offer, host: entry?.host ?? null, edges: seen.length })
+  if (options.json) printJson({ ...kind, ...offer, host: entry?.host ?? null, edges: seen.length })
   else {
     terminal.line(`\n  ${name} is registered until ${timeText(Date.now() + leaseMs)}`)
     terminal.line(`  ${seen.length} of ${counted(edges.length, 'edge')} answered with it after ${took}`)
@@ -80,7 +81,7 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
     terminal.line()
   }
   if (options.keep || script !== undefined)
-    await keepRegistered(registrar, place, offer, { leaseMs, script, record }, untilShutdown())
+    await keepRegistered(registrar, kind, offer, { leaseMs, script, record }, untilShutdown())
 }
 
 /** Aborts at Ctrl-C. */
@@ -96,7 +97,7 @@ interface Opened {
   readonly terminal: Terminal
   readonly registrar: Registrar
   readonly domain: string
-  readonly nearest: Awaited<ReturnType<typeof nearestEdge>>
+  readonly nearest: NearestEdge
 }
 
 /** `lost` are addresses of edges to leave out, as long as there are others. */
@@ -162,7 +163,7 @@ function addressNotes(hosts: readonly string[], seen: string): (string | undefin
 async function checkFor(
   { check, port }: RegisterOptions,
   host: string,
-  { type }: Place,
+  { type }: ServiceKind,
 ): Promise<{ check: string; note?: string }> {
   if (check !== undefined) return { check: check === 'http' ? 'http:/' : check }
   if (!type.endsWith('._tcp')) return { check: 'none' }
@@ -179,7 +180,7 @@ interface Seen {
 /** The edges that know the service, after a wait for those that answer. */
 export async function awaitEdges(
   edges: readonly NetworkEdge[],
-  { domain, type }: Place,
+  { domain, type }: ServiceKind,
   name: string,
   isAnswered: boolean,
 ): Promise<readonly Seen[]> {
@@ -199,7 +200,7 @@ export async function awaitEdges(
   return (await Promise.all(edges.map(ask))).flat()
 }
 
-/** What a person opens, or enters in a program. */
+/** Returns the address that a person opens, or enters in a program. */
 export function addressOf(
   { type, host, port, name, domain }: ServiceEntry,
   { suffix }: Pick<Network, 'suffix'>,
@@ -213,7 +214,7 @@ export function addressOf(
 /** Renews the lease and runs the script until `ended`. Then it withdraws the service. */
 export async function keepRegistered(
   registrar: Registrar,
-  place: Place,
+  kind: ServiceKind,
   offer: Offer,
   options: { leaseMs: number; script?: string | undefined; record: SignedRecord },
   ended: AbortSignal,
@@ -228,7 +229,7 @@ export async function keepRegistered(
     const now = script === undefined || offer.state !== 'passing' ? offer.state : await runScript(script)
     // RFC 9664 renews at 80 % of a lease.
     if (now === state && performance.now() - renewedAt < 0.8 * leaseMs) continue
-    const renewed = await registrar.register(place, { ...offer, state: now }, leaseMs).catch(withoutFault)
+    const renewed = await registrar.register(kind, { ...offer, state: now }, leaseMs).catch(withoutFault)
     if (renewed === undefined) continue
     record = renewed
     state = now
@@ -329,8 +330,8 @@ function ownRecords(
 ): SignedRecord[] {
   const records = (nearest.answer.records ?? []).map(text => decodeRecord(Buffer.from(text, 'base64url')))
   const own = records.filter(({ key, value, publisher }) => {
-    const place = parseRegistrationKey(key)
-    const isWanted = place?.domain === domain && (type === undefined || place.type === typeOf(type))
+    const kind = parseRegistrationKey(key)
+    const isWanted = kind?.domain === domain && (type === undefined || kind.type === typeOf(type))
     return isWanted && publisher === registrar.publisher && decodeRegistration(value, key).name === name
   })
   if (own.length > 0) return own

@@ -14,24 +14,24 @@ import { openServiceKey, type ServiceKey } from './owner-permission.ts'
 
 export type Offer = Omit<Registration, 'admission'>
 
-export interface Place {
-  /** Below the suffix: `lab.mysite`. */
+export interface ServiceKind {
+  /** The domain has no suffix, as in `lab.mysite`. */
   readonly domain: string
-  /** Such as `_http._tcp`. */
+  /** An example is `_http._tcp`. */
   readonly type: string
 }
 
 export interface Registrar {
   readonly publisher: string
   /** Registers, renews or changes a service. Faults: service/refused, net/*, those of the wallet. */
-  register(place: Place, offer: Offer, leaseMs: number): Promise<SignedRecord>
+  register(kind: ServiceKind, offer: Offer, leaseMs: number): Promise<SignedRecord>
   /** Withdraws a registration of this machine. */
   withdraw(record: SignedRecord): Promise<void>
 }
 
 export interface RegistrarOptions {
   readonly network: Network
-  /** The nearest first. */
+  /** The nearest edge is first. */
   readonly edges: readonly NetworkEdge[]
   readonly session: SessionOptions
 }
@@ -41,7 +41,7 @@ export async function openRegistrar(options: RegistrarOptions): Promise<Registra
   const key = await openServiceKey(options.network.suffix)
   return {
     publisher: key.identity.id,
-    register: (place, offer, leaseMs) => register(options, key, place, offer, leaseMs),
+    register: (kind, offer, leaseMs) => register(options, key, kind, offer, leaseMs),
     async withdraw({ key: recordKey, sequence: before, expiresAt }) {
       const sequence = Math.max(Date.now(), before + 1)
       const fields = { key: recordKey, value: new Uint8Array(0), sequence, expiresAt }
@@ -56,7 +56,7 @@ export async function openRegistrar(options: RegistrarOptions): Promise<Registra
 async function register(
   { session, edges }: RegistrarOptions,
   key: ServiceKey,
-  { domain, type }: Place,
+  { domain, type }: ServiceKind,
   offer: Offer,
   leaseMs: number,
 ): Promise<SignedRecord> {

@@ -19,7 +19,7 @@ interface SendOptions extends AccountOptions {
   json: boolean
 }
 
-/** Of the contracts only the treasury can send INXT on, and only the sale takes ETH. */
+/** Refuses a contract that would keep the amount forever. Only the treasury takes INXT, and only the sale ETH. */
 export function requireReceiver({ contracts }: Addresses, to: string, currency: 'inxt' | 'eth'): void {
   const found = Object.entries(contracts).find(([, { address }]) => address === to)
   if (found === undefined || found[0] === (currency === 'inxt' ? 'Treasury' : 'TokenSale')) return

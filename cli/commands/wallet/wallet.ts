@@ -45,7 +45,7 @@ async function createWallet(options: NewOptions, privateKey: string | undefined)
   const terminal = createTerminal()
   terminal.line(`\n  address  ${terminal.paint('cyan', address)}`)
   terminal.line(`  file     ${file}\n`)
-  terminal.line('  Keep a copy of the file and of its pass phrase. Neither can be restored.\n')
+  terminal.line('  Keep a copy of the file and of its passphrase. Neither can be restored.\n')
 }
 
 interface ShowOptions extends AccountOptions {

@@ -66,7 +66,7 @@ export async function ringFor(session: ZoneKeys, options: KeysOptions): Promise<
 export interface RollOptions extends KeyOptions {
   readonly role?: string
   readonly method?: string
-  /** Algorithm of the new key, if it differs from that of the old one. */
+  /** By default, the new key has the algorithm of the old one. */
   readonly algorithm?: string
   readonly dsSeen: boolean
 }

@@ -38,7 +38,7 @@ export interface KeyOptions {
 export interface ZoneKeys extends AsyncDisposable {
   readonly apex: Name
   readonly keys: KeyFolder
-  /** Undefined if the zone has no keys yet. */
+  /** It is undefined if the zone has no keys yet. */
   readonly ring: Keyring | undefined
   readonly nowS: number
 }

@@ -42,12 +42,12 @@ export interface AddressOptions {
    * indices.
    */
   readonly edges?: string
-  /** Names below the zone; `@` for the zone itself. */
+  /** The names are relative to the zone, and `@` is the zone itself. */
   readonly site: readonly string[]
   readonly bundle?: string
   /** Whether the site gets an HTTPS record if all edges serve TLS at one port. */
   readonly https: boolean
-  /** CID of the site's content; without it the zone gets no DNSLink record. */
+  /** The zone gets a DNSLink record only with this CID. */
   readonly content?: string
 }
 
@@ -55,13 +55,13 @@ export interface AdmittedAddresses {
   readonly owners: readonly Name[]
   readonly edges: readonly AdmittedEdge[]
   readonly sets: readonly (readonly number[])[]
-  /** One or no record for each owner name without an HTTPS record in the file. */
+  /** Each owner name without an HTTPS record in the file gets these. There is one at most. */
   readonly https: readonly RecordData[]
-  /** One or no record below each owner name without a DNSLink record in the file. */
+  /** Each owner name without a DNSLink record in the file gets these. There is one at most. */
   readonly link: readonly RecordData[]
 }
 
-/** Undefined without --edges. Faults: input/invalid, config/unreadable, config/invalid. */
+/** Returns undefined without --edges. Faults: input/invalid, config/unreadable, config/invalid. */
 export async function readAdmittedEdges(
   options: AddressOptions,
   apex: Name,
@@ -154,9 +154,9 @@ function isPort(value: unknown): value is number {
 export function withAddresses(
   records: readonly ResourceRecord[],
   apex: Name,
-  places: AdmittedAddresses,
+  admitted: AdmittedAddresses,
 ): ResourceRecord[] {
-  const { owners, edges, https, link } = places
+  const { owners, edges, https, link } = admitted
   const has = (name: Name, type: number): boolean =>
     records.some(record => record.type === type && foldCase(record.name) === name)
   const own = records.filter(

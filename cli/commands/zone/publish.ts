@@ -80,7 +80,7 @@ export async function zonePublish(
 }
 
 export interface KeepOptions extends PublishOptions {
-  /** Interval in minutes; without it, one check. */
+  /** The interval is in minutes. Without it, the command checks once. */
   readonly every?: number
 }
 

@@ -71,8 +71,8 @@ export async function signFile(file: string, options: SignOptions): Promise<Repo
     throw new Fault('input/invalid', `--days ${options.days} is outside the range of 2 to 365`)
   }
   const { records: own, warnings } = await readZoneAt(file, apex)
-  const places = await readAdmittedEdges(options, apex)
-  const records = places === undefined ? own : withAddresses(own, apex, places)
+  const admitted = await readAdmittedEdges(options, apex)
+  const records = admitted === undefined ? own : withAddresses(own, apex, admitted)
   const out = options.out ?? `${file}.signed`
   await using session = await openZoneKeys(options)
   const { keys, nowS } = session
@@ -100,7 +100,7 @@ export async function signFile(file: string, options: SignOptions): Promise<Repo
   // The zone is written before the key ring: waiting periods begin when a version with the new key can be published.
   if (out === '-') process.stdout.write(masterText(signed), 'latin1')
   else await writeWhole(out, Buffer.from(masterText(signed), 'latin1'))
-  if (places !== undefined) await writeBundle(options.bundle ?? `${file}.places`, places, plan, nowS)
+  if (admitted !== undefined) await writeBundle(options.bundle ?? `${file}.places`, admitted, plan, nowS)
   await keys.writeRing(ring)
   const ds = await dsTexts(keys, ring)
   const signAgainAtS = nowS + Math.floor((plan.lifetimeS * 2) / 3)
@@ -132,7 +132,7 @@ export async function readZoneAt(file: string, apex: Name): Promise<ReturnType<t
 
 async function writeBundle(
   file: string,
-  places: AdmittedAddresses,
+  admitted: AdmittedAddresses,
   plan: SigningPlan,
   nowS: number,
 ): Promise<void> {
@@ -143,7 +143,7 @@ async function writeBundle(
   const validity = { inceptionAtS: nowS - plan.leadS, expirationAtS: nowS + plan.lifetimeS }
   const jitter = { withinS: Math.min(plan.jitterS, earlierMaxS), random: realRandom }
   const bundle = presignAddresses({
-    ...places,
+    ...admitted,
     serial: plan.serial,
     ttlS: addressTtlS,
     key,

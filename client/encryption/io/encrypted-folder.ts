@@ -12,7 +12,7 @@ import { type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
 import { keyFromPassphrase, type SiteKey } from '../site-key.ts'
 import { storedSiteKey } from './stored-site-key.ts'
 
-/** A pass phrase of a few words; the cost of PBKDF2 cannot replace them. */
+/** A passphrase of a few words; the cost of PBKDF2 cannot replace them. */
 const passphraseLengthMin = 12
 
 /**
@@ -119,12 +119,12 @@ async function readScript(name: string): Promise<string> {
   }
 }
 
-/** Fault input/invalid for a short pass phrase, config/unreadable. */
+/** Fault input/invalid for a short passphrase, config/unreadable. */
 export async function readSiteKey(host: string, passphraseFile: string | undefined): Promise<SiteKey> {
   if (passphraseFile === undefined) return { key: await storedSiteKey(host) }
   const text = (await readWholeFile(passphraseFile, fileLimits.secret)).toString('utf8')
   if (text.trim().length < passphraseLengthMin) {
-    throw new Fault('input/invalid', `the pass phrase for readers has ${text.trim().length} characters`, {
+    throw new Fault('input/invalid', `the passphrase for readers has ${text.trim().length} characters`, {
       hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
     })
   }

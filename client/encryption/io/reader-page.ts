@@ -1,8 +1,8 @@
-// The only readable page of an encrypted site: gets the key from the link or from a pass phrase, and starts the service
+// The only readable page of an encrypted site: gets the key from the link or from a passphrase, and starts the service
 // worker that decrypts the site.
 
 interface Settings {
-  /** In base64; missing if the site has no pass phrase. */
+  /** The salt is in base64. A site without a passphrase has none. */
   readonly salt?: string
   readonly iterations: number
 }
@@ -70,7 +70,7 @@ form.addEventListener('submit', event => {
   event.preventDefault()
   message.textContent = 'Opening …'
   keyFrom(field.value)
-    .then(key => open(key, 'This pass phrase does not fit.'))
+    .then(key => open(key, 'This passphrase does not fit.'))
     .catch(report)
 })
 addEventListener('hashchange', () => start().catch(report))

@@ -4,7 +4,7 @@
 // browsers stop workers at any time. Without a key, the network answers with the page that requests one.
 
 interface SiteIndex {
-  /** By path: key, size and media type. */
+  /** The keys of the object are paths. */
   readonly files: Readonly<Record<string, readonly [key: string, sizeBytes: number, mediaType: string]>>
 }
 
@@ -63,7 +63,7 @@ async function storedKey(): Promise<Uint8Array<ArrayBuffer> | undefined> {
   return stored && new Uint8Array(await stored.arrayBuffer())
 }
 
-/** Undefined if the key does not fit. Rejects if the index cannot be fetched. */
+/** Returns undefined if the key does not fit. Rejects if the index cannot be fetched. */
 async function loadIndex(secret: Uint8Array<ArrayBuffer>): Promise<SiteIndex | undefined> {
   const response = await fetch(indexUrl, { cache: 'no-cache' })
   if (!response.ok) throw new Error(`status ${response.status}`)
@@ -148,7 +148,7 @@ async function fileResponse(
   return new Response(body, { status: wanted ? 206 : 200, headers })
 }
 
-/** Undefined for the whole file. */
+/** Returns undefined if the whole file is requested. */
 function rangeOf(range: string | null, sizeBytes: number): { start: number; end: number } | undefined {
   const [, from = '', to = ''] = /^bytes=(\d*)-(\d*)$/.exec(range ?? '') ?? []
   if (from === '' && to === '') return undefined

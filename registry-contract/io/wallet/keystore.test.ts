@@ -47,7 +47,7 @@ describe('keystore', () => {
   })
   after(() => rm(folder, { recursive: true }))
 
-  test('a keystore opens only with its pass phrase and does not show the key', async () => {
+  test('a keystore opens only with its passphrase and does not show the key', async () => {
     const keystore = parseKeystore(text, 'w')!
     assert.equal(keystore.address, address)
     assert(!text.includes('1111'))
@@ -55,7 +55,7 @@ describe('keystore', () => {
     for (const wrong of ['', 'open sesam', 'Open sesame', 'open sesame ']) {
       await assert.rejects(
         openKeystore(keystore, wrong, 'w'),
-        (error: unknown) => isFault(error, 'wallet/locked') && /pass phrase/.test(error.message),
+        (error: unknown) => isFault(error, 'wallet/locked') && /passphrase/.test(error.message),
       )
     }
   })

@@ -4,7 +4,7 @@
 // ethers implements the format; the key derivation uses Node's scrypt, because the JavaScript one takes eight times
 // as long, which would tempt people to lower the cost. The cost in a file is limited: with n = 2^40 it would block
 // the process or exhaust the memory. Rejected: BIP-39 words in addition to the file, which would be a second secret
-// to lose; the file and its pass phrase are the backup.
+// to lose; the file and its passphrase are the backup.
 
 import { scrypt as nodeScrypt, randomBytes } from 'node:crypto'
 import { open } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import { fromHex } from '../../../base/bytes.ts'
 import { assert, Fault } from '../../../base/fault.ts'
 import { unwritten } from '../../../base/io/file.ts'
 
-/** The parts of a keystore that can be read without the pass phrase. */
+/** The parts of a keystore that can be read without the passphrase. */
 export interface Keystore {
   /** It is in lower case, with 0x. */
   readonly address: string
@@ -103,7 +103,7 @@ function complaintOf(kdf: string, params: Record<string, unknown>): string | und
   return count > pbkdf2CountMax ? 'has a key derivation with an excessive cost' : undefined
 }
 
-/** The key, 0x and 64 digits. Fault `wallet/locked` for a wrong pass phrase, `state/broken` for a damaged file. */
+/** The key, 0x and 64 digits. Fault `wallet/locked` for a wrong passphrase, `state/broken` for a damaged file. */
 export async function openKeystore(keystore: Keystore, passphrase: string, file: string): Promise<string> {
   const { decryptKeystoreJson } = await ethersWallet()
   try {
@@ -111,8 +111,8 @@ export async function openKeystore(keystore: Keystore, passphrase: string, file:
     if (account.address.toLowerCase() === keystore.address) return account.privateKey
   } catch (cause) {
     if (/incorrect password/.test((cause as Error).message)) {
-      throw new Fault('wallet/locked', `The pass phrase does not open ${file}.`, {
-        hint: 'Type it again. A lost pass phrase cannot be recovered.',
+      throw new Fault('wallet/locked', `The passphrase does not open ${file}.`, {
+        hint: 'Type it again. A lost passphrase cannot be recovered.',
       })
     }
     throw new Fault('state/broken', `${file} is a keystore that cannot be decrypted.`, { cause })

@@ -8,7 +8,7 @@ import { createKeystore } from './keystore.ts'
 import { devnetChainId, readWalletAddress, readWalletKey } from './wallet-file.ts'
 
 const privateKey = `0x${'11'.repeat(32)}`
-const noPrompt = (): Promise<string> => assert.fail('no pass phrase is needed')
+const noPrompt = (): Promise<string> => assert.fail('no passphrase is needed')
 
 describe('wallet file', () => {
   let folder: string
@@ -38,7 +38,7 @@ describe('wallet file', () => {
     }
   })
 
-  test('an encrypted key opens on any chain with the right pass phrase only', async () => {
+  test('an encrypted key opens on any chain with the right passphrase only', async () => {
     const use = { chainId: 1, passphrase: async () => 'open sesame' }
     assert.deepEqual(await readWalletKey(file('encrypted'), use), { privateKey })
     assert.equal(await readWalletAddress(file('encrypted')), '0x19e7e376e7c213b7e7e7e46cc70a5dd086daff2a')

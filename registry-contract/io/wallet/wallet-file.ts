@@ -36,7 +36,7 @@ export interface WalletUse {
 }
 
 /**
- * Faults: config/unreadable without the file, wallet/locked for a wrong pass phrase, config/invalid for an unencrypted
+ * Faults: config/unreadable without the file, wallet/locked for a wrong passphrase, config/invalid for an unencrypted
  * key on a chain that is not a devnet, state/broken if the file contains no key. No Fault quotes the file.
  */
 export async function readWalletKey(file: string, use: WalletUse): Promise<WalletKey> {
@@ -53,7 +53,7 @@ export async function readWalletKey(file: string, use: WalletUse): Promise<Walle
   })
 }
 
-/** The address in an encrypted wallet, without its pass phrase; undefined for an unencrypted key. Faults as above. */
+/** The address in an encrypted wallet, without its passphrase; undefined for an unencrypted key. Faults as above. */
 export async function readWalletAddress(file: string): Promise<string | undefined> {
   return parseKeystore(await readWallet(file), file)?.address
 }
