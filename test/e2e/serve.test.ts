@@ -25,8 +25,8 @@ const address = '127.0.91.1'
 
 interface Started {
   readonly child: ChildProcess
-  /** `address:port` of the first listener of each protocol, such as `HTTPS`. */
-  readonly places: Readonly<Record<string, string>>
+  /** Each protocol, such as `HTTPS`, has the `address:port` of its first listener. */
+  readonly listeners: Readonly<Record<string, string>>
   log(): string
 }
 
@@ -47,8 +47,8 @@ describe('inxt serve', () => {
     for await (const [line] of on(createInterface(child.stdout), 'line', { signal })) {
       if (!/^ready/.test(line as string)) continue
       const found = [...(line as string).matchAll(/(DNS|HTTPS?) (\S+:\d+)/g)]
-      const places = Object.fromEntries(found.reverse().map(([, protocol, place]) => [protocol!, place!]))
-      return { child, places, log: () => log }
+      const listeners = Object.fromEntries(found.reverse().map(([, protocol, at]) => [protocol!, at!]))
+      return { child, listeners, log: () => log }
     }
     throw new Error(`the server ended: ${log}`)
   }
@@ -79,7 +79,7 @@ describe('inxt serve', () => {
       file = join(folder, 'zone')
       await writeFile(file, zoneText(1))
       server = await start('serve', 'dns', `Example.com=${file}`, '--dns', `${address}:0`, ...unlimited)
-      port = Number(server.places['DNS']!.split(':')[1])
+      port = Number(server.listeners['DNS']!.split(':')[1])
     })
     const query = (name: string, type: number): Promise<Message> =>
       queryDns({ server: address, port, name, type, timeoutMs: queryMs })
@@ -153,14 +153,14 @@ describe('inxt serve', () => {
     assert.equal(made.code, 0, made.stderr)
     const before = await readdir(folder)
     const secure = ['--https', '127.0.0.1:0', '--tls-cert', cert, '--tls-key', key]
-    const { child, places } = await start('serve', 'files', site, '--http', '127.0.0.1:0', ...secure)
-    const bare = await fetch(`http://${places['HTTP']}/`)
-    const encrypted = await fetch(`https://${places['HTTPS']}/`, { dispatcher: trusting })
+    const { child, listeners } = await start('serve', 'files', site, '--http', '127.0.0.1:0', ...secure)
+    const bare = await fetch(`http://${listeners['HTTP']}/`)
+    const encrypted = await fetch(`https://${listeners['HTTPS']}/`, { dispatcher: trusting })
     assert.deepEqual([await bare.text(), await encrypted.text()], ['first', 'first'])
     await writeFile(join(site, 'index.html'), 'second')
     child.kill('SIGHUP')
     await until('the folder is loaded again', 60_000, async () => {
-      const text = await (await fetch(`http://${places['HTTP']}/`)).text()
+      const text = await (await fetch(`http://${listeners['HTTP']}/`)).text()
       return text === 'second' ? true : undefined
     })
     await trusting.close()
@@ -176,14 +176,14 @@ describe('inxt serve', () => {
     await once(origin, 'listening')
     const { port } = origin.address() as AddressInfo
     const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', `http://127.0.0.1:${port}`]
-    const { child, places } = await start(...words)
-    assert.equal(await (await fetch(`http://${places['HTTP']}/`)).text(), 'good')
+    const { child, listeners } = await start(...words)
+    assert.equal(await (await fetch(`http://${listeners['HTTP']}/`)).text(), 'good')
     origin.closeAllConnections()
     origin.close()
-    const kept = await fetch(`http://${places['HTTP']}/`)
+    const kept = await fetch(`http://${listeners['HTTP']}/`)
     assert.deepEqual([kept.status, await kept.text()], [200, 'good'])
     assert.match(kept.headers.get('cache-status')!, /^inxt; fwd=stale; fwd-status=502; stored/)
-    assert.equal((await fetch(`http://${places['HTTP']}/other`)).status, 502)
+    assert.equal((await fetch(`http://${listeners['HTTP']}/other`)).status, 502)
     assert.equal(await stop(child), 0)
   })
 

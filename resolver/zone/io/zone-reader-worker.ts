@@ -2,17 +2,14 @@
 //
 // It runs with a lower priority than the threads that answer queries, where the system supports that per thread.
 
-import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { isFault } from '../../../base/fault.ts'
+import { lowerThreadPriority } from '../../../base/io/thread-priority.ts'
 import { readVersion } from './load-zone-file.ts'
 import type { ReadRequest, ReadResponse } from './zone-reader.ts'
 
-/** A third of the CPU share of the serving thread when cores are scarce. */
-const niceness = 5
-
-// On Linux this affects the calling thread only; elsewhere it would affect the whole process.
-if (process.platform === 'linux') setPriority(niceness)
+// When cores are scarce, this thread gets a third of the CPU time of the serving thread.
+lowerThreadPriority(5)
 
 parentPort?.on('message', ({ id, zone, known }: ReadRequest) =>
   parentPort?.postMessage(responseFor(id, zone, known)),
