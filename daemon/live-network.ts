@@ -2,7 +2,6 @@
 // gossip, content providers from the records. Derived lists are cached until something changes. Names expire by
 // the system clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
 
-import { LRUCache } from 'lru-cache'
 import { fromHex } from '../base/bytes.ts'
 import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
@@ -156,19 +155,19 @@ function createExclusions() {
 export const providerKey = (cid: string): string => `holder/${cid}`
 
 /**
- * Roots by content hash, empty for a hash that is not a valid CID. Each DNS query and request for a site needs its
- * root, and decoding it takes as long as the rest of an answer.
+ * The root of an entry is empty if its hash is not a valid CID. Each DNS query and request for a site needs its root,
+ * and decoding it takes as long as the rest of an answer.
  */
-const roots = new LRUCache<string, string>({ max: 10_000 })
+const roots = new WeakMap<NameEntry, string>()
 
 /** Content hashes are untrusted input: a hash that is not a valid CID counts as no content. */
-function rootOf({ contenthash }: NameEntry): string | undefined {
-  if (contenthash === '0x') return undefined
-  const known = roots.get(contenthash)
-  if (known !== undefined) return known || undefined
-  const root = decodeRoot(contenthash)
-  roots.set(contenthash, root ?? '')
-  return root
+function rootOf(name: NameEntry): string | undefined {
+  let root = roots.get(name)
+  if (root === undefined) {
+    const { contenthash } = name
+    roots.set(name, (root = contenthash === '0x' ? '' : (decodeRoot(contenthash) ?? '')))
+  }
+  return root || undefined
 }
 
 function decodeRoot(contenthash: string): string | undefined {

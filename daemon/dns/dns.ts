@@ -1,4 +1,4 @@
-// The DNS side of an edge: the names of the registry and the places that serve them.
+// The DNS side of an edge: the names of the registry and the edges that serve them.
 
 import { memoize } from '../../base/memoize.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
@@ -35,8 +35,8 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   const { network, clients, names, zones, withRefusalHook, admittedTo } = sources
   const { settings, meter, log } = edgeContext
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
-  const addresses = memoize(network.liveEdges, edges => {
-    const httpsPort = tlsPortOf(edges)
+  const addresses = memoize(network.liveEdges, live => {
+    const httpsPort = tlsPortOf(live)
     const known = new Map<LiveEdge, EdgeAddress>()
     return (edge: LiveEdge): EdgeAddress => {
       let address = known.get(edge)
@@ -46,24 +46,26 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
     }
   })
   const suffix = settings['edge.suffix']
-  const places: EdgeSelection & Servers = {
-    near(site, ...client) {
+  const edges: EdgeSelection & Servers = {
+    near(site, client, countMax, hasIpv6) {
       const admitted = admittedTo(site)
-      const near = admitted ? clients.nearestOf(admitted, ...client) : clients.nearestEdges(...client)
+      const near = admitted
+        ? clients.nearestOf(admitted, client, countMax, hasIpv6)
+        : clients.nearestEdges(client, countMax, hasIpv6)
       return near.map(addresses())
     },
     scopeBits: clients.scopeBits,
-    servers: memoize(network.liveEdges, edges =>
-      edges.map(edge => ({ name: serverName(edge.peerKey), address: addresses()(edge) })),
+    servers: memoize(network.liveEdges, live =>
+      live.map(edge => ({ name: serverName(edge.peerKey), address: addresses()(edge) })),
     ),
   }
   const ttls = { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
   const online = await openOnlineSuffix(edgeContext)
-  const signed = online?.sign(createSuffixZone({ suffix, names, servers: places, ttls }), places, zones)
+  const signed = online?.sign(createSuffixZone({ suffix, names, servers: edges, ttls }), edges, zones)
   const common = {
     ...answeringFrom(settings, log),
     names,
-    edges: places,
+    edges,
     alpn: siteAlpn,
     meter,
     ttls,

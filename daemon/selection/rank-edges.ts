@@ -2,12 +2,13 @@
 // client's location, the distance from this edge.
 
 import { realRandom } from '../../base/io/secure-random.ts'
+import { memoize } from '../../base/memoize.ts'
 import { sample } from '../../base/random.ts'
 import { distanceMs, isPlaced } from '../../overlay/coordinates/coordinate.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { MappedEdge } from '../../resolver/selection/client-map.ts'
 import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
-import { type LoadPlan, twoInProportion } from '../../resolver/selection/load-plan.ts'
+import { type LoadPlan, type Share, twoInProportion } from '../../resolver/selection/load-plan.ts'
 import { SteadyDistances } from '../../resolver/selection/steady-distances.ts'
 import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -35,128 +36,144 @@ const nearMax = 16
 /** This many edges are compared to find one that is worth a trial. */
 const trialsAmongMax = 64
 
-export interface EdgeRanker {
-  choose(line: readonly MappedEdge[] | undefined, client: ClientKey, hasIpv6: boolean): EdgeRanking
-  /** Returns the bands as seen from this edge. */
-  here(): Bands<LiveEdge>
-  /** Whether a line of the map has a serving edge. */
-  isServed(line: readonly MappedEdge[] | undefined): boolean
+export class EdgeRanker {
+  readonly #sources: ClientSources
+  readonly #plan: LoadPlan<PeerId, ClientKey>
+  readonly #now: () => number
+  readonly #steady = new SteadyDistances<PeerId>()
+  readonly #rankings: () => Rankings
+
+  constructor(sources: ClientSources, plan: LoadPlan<PeerId, ClientKey>, now: () => number) {
+    this.#sources = sources
+    this.#plan = plan
+    this.#now = now
+    this.#rankings = memoize(sources.serving, serving => new Rankings(serving, sources))
+  }
+
+  choose(line: readonly MappedEdge[] | undefined, client: ClientKey, hasIpv6: boolean): EdgeRanking {
+    const rankings = this.#rankings()
+    const mapped = line && rankings.ofLine(line, hasIpv6)
+    if (mapped !== undefined) return mapped
+    const shares = this.#plan.sharesOf(client)
+    const planned = shares && rankings.ofShares(shares, hasIpv6)
+    if (planned !== undefined) return planned
+    const near = client === unplaced ? undefined : rankings.ofLocation(client, hasIpv6)
+    return near ?? rankings.ofHere(this.here(), hasIpv6)
+  }
+
+  /** Returns whether a line of the map has a serving edge. */
+  isServed(line: readonly MappedEdge[] | undefined): boolean {
+    return line !== undefined && this.#rankings().ofLine(line, false) !== undefined
+  }
+
+  /** Returns the bands as seen from this edge. Their distances are at most a second old. */
+  here(): Bands<LiveEdge> {
+    const rankings = this.#rankings()
+    const now = this.#now()
+    if (now >= rankings.here.untilAt) rankings.here = { bands: this.#measure(), untilAt: now + 1000 }
+    return rankings.here.bands
+  }
+
+  #measure(): Bands<LiveEdge> {
+    const { serving, rttMs } = this.#sources
+    const distances = this.#steady.update(serving().map(({ peer }) => [peer, rttMs(peer)]))
+    return bandsOf(serving(), ({ peer }) => distances.get(peer))
+  }
 }
 
-export function createEdgeRanker(
-  options: ClientSources,
-  plan: LoadPlan<PeerId, ClientKey>,
-  now: () => number,
-): EdgeRanker {
-  const here = createLocalBands(options, now)
-  const find = createEdgeIndex(options)
-  const near = new WeakMap<ClientLocation, { among: readonly LiveEdge[]; bands: Bands<LiveEdge> }>()
-  const nearTo = (location: ClientLocation): Bands<LiveEdge> => {
-    const among = options.serving()
-    const known = near.get(location)
-    if (known?.among === among) return known.bands
-    const bands = bandsFor(location, options)
-    near.set(location, { among, bands })
-    return bands
-  }
-  const mapped = (line: readonly MappedEdge[] | undefined, hasIpv6: boolean): Weighted[] =>
-    line === undefined
-      ? []
-      : find(
-          line.map(({ address, weight }) => [address, weight]),
-          hasIpv6,
-        )
-  /** A plan with an edge that no longer serves has no effect. */
-  const planned = (client: ClientKey, hasIpv6: boolean): Weighted[] => {
-    const shares = plan.sharesOf(client)
-    if (shares === undefined) return []
-    const found = find(
-      shares.map(({ edge, share }) => [edge, share]),
-      hasIpv6,
+/** The ranking for all clients is followed by the one for those that need IPv6. */
+type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
+
+/**
+ * The rankings among one list of serving edges. Each is made once for a line of the map, a plan or a location, and ends
+ * with it or with the list.
+ */
+class Rankings {
+  here: { readonly bands: Bands<LiveEdge>; readonly untilAt: number } = { bands: [], untilAt: -Infinity }
+  readonly #sources: ClientSources
+  /** An edge is found by each of its addresses and by its peer id. */
+  readonly #edges: ReadonlyMap<string, LiveEdge>
+  readonly #known = new WeakMap<object, ByFamily>()
+
+  constructor(serving: readonly LiveEdge[], sources: ClientSources) {
+    this.#sources = sources
+    this.#edges = new Map(
+      serving.flatMap(edge => [edge.ipv6, edge.address, edge.peer].map(key => [key, edge])),
     )
-    return found.length === shares.length ? found : []
   }
-  return {
-    here,
-    isServed: line => mapped(line, false).length > 0,
-    choose(line, client, hasIpv6) {
-      const assigned = mapped(line, hasIpv6)
-      if (assigned.length > 0)
-        return choiceOf('map', assigned, (turn, countMax) =>
-          inProportion([assigned], turn, countMax, ({ share }) => share).map(({ edge }) => edge),
-        )
-      const shares = planned(client, hasIpv6)
-      if (shares.length > 0)
-        return choiceOf('plan', shares, (turn, countMax) => twoInProportion(shares, turn).slice(0, countMax))
-      const among = (bands: Bands<LiveEdge>): Bands<LiveEdge> => (hasIpv6 ? withIpv6(bands) : bands)
-      const near = client === unplaced ? [] : among(nearTo(client))
-      const bands = near.length > 0 ? near : among(here())
-      const preferred = bands[0] ?? []
-      const most = near.length > 0 ? Math.max(fallbackCount, preferred.length) : Number.POSITIVE_INFINITY
-      return {
-        source: near.length > 0 ? 'location' : 'here',
-        preferred,
-        pick: (turn, countMax) => inProportion(bands, turn, Math.min(countMax, most)),
-      }
-    },
+
+  ofLine(line: readonly MappedEdge[], hasIpv6: boolean): EdgeRanking | undefined {
+    return (this.#known.get(line) ?? this.#rankLine(line))[hasIpv6 ? 1 : 0]
+  }
+
+  ofShares(shares: readonly Share<PeerId>[], hasIpv6: boolean): EdgeRanking | undefined {
+    return (this.#known.get(shares) ?? this.#rankShares(shares))[hasIpv6 ? 1 : 0]
+  }
+
+  ofLocation(location: ClientLocation, hasIpv6: boolean): EdgeRanking | undefined {
+    return (this.#known.get(location) ?? this.#rankLocation(location))[hasIpv6 ? 1 : 0]
+  }
+
+  ofHere(bands: Bands<LiveEdge>, hasIpv6: boolean): EdgeRanking {
+    return (this.#known.get(bands) ?? this.#rankHere(bands))[hasIpv6 ? 1 : 0]!
+  }
+
+  #rankLine(line: readonly MappedEdge[]): ByFamily {
+    const weights = line.map(({ address, weight }) => ({ edge: address, share: weight }))
+    return this.#keep(line, hasIpv6 => {
+      const found = this.#serving(weights, hasIpv6)
+      if (found.length === 0) return undefined
+      const pick: EdgeRanking['pick'] = (turn, countMax) =>
+        inProportion([found], turn, countMax, ({ share }) => share).map(({ edge }) => edge)
+      return { source: 'map', preferred: found.map(({ edge }) => edge), pick }
+    })
+  }
+
+  /** A plan with an edge that no longer serves has no effect. */
+  #rankShares(shares: readonly Share<PeerId>[]): ByFamily {
+    return this.#keep(shares, hasIpv6 => {
+      const found = this.#serving(shares, hasIpv6)
+      if (found.length === 0 || found.length < shares.length) return undefined
+      const pick: EdgeRanking['pick'] = (turn, countMax) => twoInProportion(found, turn).slice(0, countMax)
+      return { source: 'plan', preferred: found.map(({ edge }) => edge), pick }
+    })
+  }
+
+  #rankLocation(location: ClientLocation): ByFamily {
+    const all = bandsFor(location, this.#sources)
+    return this.#keep(location, hasIpv6 => {
+      const bands = hasIpv6 ? withIpv6(all) : all
+      return bands[0] && rankBands('location', bands, Math.max(fallbackCount, bands[0].length))
+    })
+  }
+
+  #rankHere(bands: Bands<LiveEdge>): ByFamily {
+    return this.#keep(bands, hasIpv6 =>
+      rankBands('here', hasIpv6 ? withIpv6(bands) : bands, this.#edges.size),
+    )
+  }
+
+  #keep(key: object, rank: (hasIpv6: boolean) => EdgeRanking | undefined): ByFamily {
+    const rankings = [rank(false), rank(true)] as const
+    this.#known.set(key, rankings)
+    return rankings
+  }
+
+  #serving(shares: readonly Share<string>[], hasIpv6: boolean): Share<LiveEdge>[] {
+    return shares.flatMap(({ edge: key, share }) => {
+      const edge = this.#edges.get(key)
+      return edge === undefined || (hasIpv6 && edge.ipv6 === '') ? [] : [{ edge, share }]
+    })
   }
 }
 
-function choiceOf(
-  source: EdgeRanking['source'],
-  among: readonly Weighted[],
-  pick: EdgeRanking['pick'],
-): EdgeRanking {
-  return { source, preferred: among.map(({ edge }) => edge), pick }
+function rankBands(source: EdgeRanking['source'], bands: Bands<LiveEdge>, most: number): EdgeRanking {
+  const pick: EdgeRanking['pick'] = (turn, countMax) => inProportion(bands, turn, Math.min(countMax, most))
+  return { source, preferred: bands[0] ?? [], pick }
 }
 
-/** Keeps the edges with an IPv6 address. The result is cached, because the same bands are requested repeatedly. */
 function withIpv6(bands: Bands<LiveEdge>): Bands<LiveEdge> {
-  const known = ipv6Bands.get(bands)
-  if (known !== undefined) return known
-  const left = bands.map(band => band.filter(({ ipv6 }) => ipv6 !== '')).filter(band => band.length > 0)
-  ipv6Bands.set(bands, left)
-  return left
-}
-const ipv6Bands = new WeakMap<Bands<LiveEdge>, Bands<LiveEdge>>()
-
-interface Weighted {
-  readonly edge: LiveEdge
-  readonly share: number
-}
-
-/** Finds serving edges by address and by peer. Others are left out. */
-function createEdgeIndex({ serving }: ClientSources) {
-  let among: readonly LiveEdge[] | undefined
-  let byKey: ReadonlyMap<string, LiveEdge> = new Map()
-  return (shares: Iterable<readonly [key: string, share: number]>, hasIpv6 = false): Weighted[] => {
-    if (among !== serving()) {
-      among = serving()
-      byKey = new Map(
-        among.flatMap(edge => [edge.ipv6, edge.address, edge.peer].map(key => [key, edge] as const)),
-      )
-    }
-    const found: Weighted[] = []
-    for (const [key, share] of shares) {
-      const edge = byKey.get(key)
-      if (edge !== undefined && !(hasIpv6 && edge.ipv6 === '')) found.push({ edge, share })
-    }
-    return found
-  }
-}
-
-/** The returned bands are at most a second old. */
-function createLocalBands({ serving, rttMs }: ClientSources, now: () => number): () => Bands<LiveEdge> {
-  const steady = new SteadyDistances<PeerId>()
-  let kept: { among: readonly LiveEdge[]; untilAt: number; bands: Bands<LiveEdge> } | undefined
-  return () => {
-    const among = serving()
-    if (kept?.among !== among || now() >= kept.untilAt) {
-      const distances = steady.update(among.map(({ peer }) => [peer, rttMs(peer)]))
-      kept = { among, untilAt: now() + 1000, bands: bandsOf(among, ({ peer }) => distances.get(peer)) }
-    }
-    return kept.bands
-  }
+  return bands.map(band => band.filter(({ ipv6 }) => ipv6 !== '')).filter(band => band.length > 0)
 }
 
 /** Returns as many of the nearest edges as are stored for a client. */

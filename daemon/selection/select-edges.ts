@@ -9,6 +9,7 @@
 // never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
 
 import { realClock } from '../../base/io/clock.ts'
+import type { Counter, Meter } from '../../base/meter.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Sign } from '../../overlay/signature.ts'
 import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
@@ -24,7 +25,7 @@ import { type LoadExchange, type RequestLoad, startLoadExchange } from './load-e
 import { openClientMap } from './open-client-map.ts'
 import { startPublishing } from './publish-client-locations.ts'
 import { createAdmittedBands } from './rank-admitted-edges.ts'
-import { type ClientKey, createEdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
+import { type ClientKey, EdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
 
 export interface EdgeSelectorOptions extends ClientSources {
   /** Requests the load of an edge. Faults of `callEdge`. */
@@ -80,10 +81,10 @@ export async function openEdgeSelector(
   startPublishing(context, options, samples)
 
   const plan = new LoadPlan<PeerId, ClientKey>(unplaced)
-  const chooser = createEdgeRanker(options, plan, clock.now)
+  const chooser = new EdgeRanker(options, plan, clock.now)
+  const looksUp = settings['clients.lookupsPerS'] > 0
   const keyOf = (client: ClientPrefix): ClientKey =>
-    (settings['clients.lookupsPerS'] > 0 ? locations.find(client, clock.now()).location : undefined) ??
-    unplaced
+    (looksUp ? locations.find(client, clock.now()).location : undefined) ?? unplaced
   const distanceMs = (client: ClientKey, peer: PeerId): number | undefined =>
     client === unplaced ? rttMs(peer) : expectedMs(client, peer, coordinateOf(peer))
   const admitted = createAdmittedBands(distanceMs, clock.now)
@@ -98,6 +99,7 @@ export async function openEdgeSelector(
     plan.count(key, peers)
     return edges
   }
+  const [ipv4Counters, ipv6Counters] = [sourceCounters(meter, 'ipv4'), sourceCounters(meter, 'ipv6')]
   let answerCount = 0
   return {
     loads,
@@ -108,7 +110,8 @@ export async function openEdgeSelector(
       const { source, pick } = chooser.choose(line, key, hasIpv6)
       const edges = pick(answerCount++, countMax)
       if (edges.length === 0) return edges
-      meter.count(counts[client.octets.length === 4 ? 'ipv4' : 'ipv6'][source])
+      const counters = client.octets.length === 4 ? ipv4Counters : ipv6Counters
+      counters[source].value++
       return counted(key, edges)
     },
     nearestOf(edges, client, countMax, hasIpv6) {
@@ -137,11 +140,12 @@ export async function openEdgeSelector(
   }
 }
 
-/** The counters name the source of an answer, and nothing of the client but its address family. */
-const countsFor = (family: string) => ({
-  map: `clients.${family}.mapped`,
-  plan: `clients.${family}.planned`,
-  location: `clients.${family}.placed`,
-  here: `clients.${family}.here`,
-})
-const counts = { ipv4: countsFor('ipv4'), ipv6: countsFor('ipv6') }
+/** Only the address family of the client is counted. */
+function sourceCounters({ counter }: Meter, family: string): Record<EdgeRanking['source'], Counter> {
+  return {
+    map: counter(`clients.${family}.mapped`),
+    plan: counter(`clients.${family}.planned`),
+    location: counter(`clients.${family}.placed`),
+    here: counter(`clients.${family}.here`),
+  }
+}

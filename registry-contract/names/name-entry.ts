@@ -55,7 +55,6 @@ export class NameEntry implements NameFacts {
   readonly label: string
   readonly #words: readonly number[]
   readonly #overflow: Overflow
-  #contenthash: string | undefined
 
   constructor(label: string, words: readonly number[], overflow: Overflow) {
     this.label = label
@@ -88,7 +87,7 @@ export class NameEntry implements NameFacts {
   }
 
   get contenthash(): string {
-    return (this.#contenthash ??= this.#hash(0, at.content))
+    return this.#hash(0, at.content)
   }
 
   get zonehash(): string {

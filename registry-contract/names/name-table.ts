@@ -76,6 +76,15 @@ export class Rows {
     for (let i = 0; i < 8; i++) if (words[from + at.node + i] !== this.#wanted[i]) return false
     return true
   }
+  #wantedLabel = ''
+  readonly #hasWantedLabel = (row: number): boolean => {
+    const label = this.#wantedLabel
+    const words = this.#block(row)
+    const from = this.#from(row)
+    if ((words[from + at.kinds]! & 0xff) !== label.length) return false
+    if (!this.#packed.standAt(words, from + at.label)) return false
+    return label.length <= inlineLength || label.slice(inlineLength) === this.#tail(row, label.length)
+  }
   /** Every query and request looks up a name, and decoding its hashes takes longer than the rest of a DNS answer. */
   readonly #recent = new Map<number, NameEntry>()
   #count = 0
@@ -107,13 +116,8 @@ export class Rows {
   /** Returns the row, or -1. */
   ofLabel(label: string): number {
     if (!this.#packed.pack(label)) return -1
-    return this.#byLabel.find(this.#packed.hash(this.#seed), row => {
-      const words = this.#block(row)
-      const from = this.#from(row)
-      if ((words[from + at.kinds]! & 0xff) !== label.length) return false
-      if (!this.#packed.standAt(words, from + at.label)) return false
-      return label.length <= inlineLength || label.slice(inlineLength) === this.#tail(row, label.length)
-    })
+    this.#wantedLabel = label
+    return this.#byLabel.find(this.#packed.hash(this.#seed), this.#hasWantedLabel)
   }
 
   /** Adds a row of zeros without a label. The node must be new. */

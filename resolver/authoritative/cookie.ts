@@ -47,25 +47,35 @@ export function isCookieLength(length: number): boolean {
 export function createServerCookies(options: CookieOptions): ServerCookies {
   assert(options.secret.length >= 16, 'the secret of cookies has 16 octets at least')
   const secretOf = rotating(options.secret)
+  const expected = new Uint8Array(cookieReplyBytes)
   return {
     verify(cookie, address) {
       const nowS = Math.floor(options.now() / 1000)
-      const reply = new Uint8Array(cookieReplyBytes)
-      for (let i = 0; i < clientCookieBytes; i++) reply[i] = cookie[i]!
       const ours = cookie.length === cookieReplyBytes && cookie[clientCookieBytes] === version
-      const ageS = ours ? ageOf(cookie, nowS) : Number.POSITIVE_INFINITY
+      const ageS = ours ? ageOf(cookie, nowS) : ageMaxS + 1
+      let known = false
       if (ageS <= ageMaxS && ageS >= -aheadMaxS) {
         const reserved = (cookie[9]! << 16) | (cookie[10]! << 8) | cookie[11]!
-        putServerCookie(reply, nowS - ageS, reserved, address, secretOf(nowS - ageS))
-        const known = sameOctets(reply, cookie)
-        if (known && ageS >= 0 && ageS < renewAfterS) return { known, reply }
-        putServerCookie(reply, nowS, 0, address, secretOf(nowS))
-        return { known, reply }
+        putServerCookie(
+          withClientCookie(expected, cookie),
+          nowS - ageS,
+          reserved,
+          address,
+          secretOf(nowS - ageS),
+        )
+        known = sameOctets(expected, cookie)
+        if (known && ageS >= 0 && ageS < renewAfterS) return { known, reply: cookie }
       }
+      const reply = withClientCookie(new Uint8Array(cookieReplyBytes), cookie)
       putServerCookie(reply, nowS, 0, address, secretOf(nowS))
-      return { known: false, reply }
+      return { known, reply }
     },
   }
+}
+
+function withClientCookie(into: Uint8Array, cookie: Uint8Array): Uint8Array {
+  for (let i = 0; i < clientCookieBytes; i++) into[i] = cookie[i]!
+  return into
 }
 
 /** Compares in constant time. */
@@ -80,8 +90,7 @@ function rotating(lasting: Uint8Array): (atS: number) => Uint8Array {
   const days: { day: number; secret: Uint8Array }[] = []
   return atS => {
     const day = Math.floor(atS / dayS)
-    const known = days.find(candidate => candidate.day === day)
-    if (known !== undefined) return known.secret
+    for (const known of days) if (known.day === day) return known.secret
     const secret = createHash('sha256').update(lasting).update(`dns cookie ${day}`).digest().subarray(0, 16)
     days.unshift({ day, secret })
     days.length = Math.min(days.length, 2)

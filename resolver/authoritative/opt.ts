@@ -6,7 +6,7 @@
 import { subnetOption } from '../selection/client-subnet.ts'
 import { type EdnsReply, optionCodes, writeOpt } from '../wire/edns.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
-import { messageBytesMax } from '../wire/writer.ts'
+import { messageBytesMax, octets16 } from '../wire/writer.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
 import { acceptsCompact, type Query } from './read-query.ts'
 
@@ -64,27 +64,30 @@ function optionsFor(
   values: OptValues,
   options: OptOptions,
 ): readonly EdnsOption[] {
-  const found: EdnsOption[] = []
+  let found = noOptions
   if (extensions !== 'malformed') {
-    if (values.cookie !== undefined) found.push({ code: optionCodes.cookie, bytes: values.cookie })
+    if (values.cookie !== undefined) found = plus(found, { code: optionCodes.cookie, bytes: values.cookie })
     if (extensions.subnet !== undefined && values.scopeBits !== undefined) {
-      found.push(subnetOption(extensions.subnet, values.scopeBits))
+      found = plus(found, subnetOption(extensions.subnet, values.scopeBits))
     }
     if (extensions.wantsNsid && options.nsid !== undefined) {
-      found.push({ code: optionCodes.nsid, bytes: options.nsid })
+      found = plus(found, { code: optionCodes.nsid, bytes: options.nsid })
     }
     // RFC 7828 §3.3.2: not over UDP. HTTP manages its connections itself.
     const onStream = transport === 'tcp' || transport === 'tls'
     if (extensions.wantsKeepalive && onStream && options.idleTimeoutMs !== undefined) {
       const tenths = Math.min(0xffff, Math.floor(options.idleTimeoutMs / 100))
-      found.push({ code: optionCodes.keepalive, bytes: Uint8Array.of(tenths >>> 8, tenths & 0xff) })
+      found = plus(found, { code: optionCodes.keepalive, bytes: octets16(tenths) })
     }
   }
-  // Without text (RFC 8914 §2), which would only enlarge the answer.
-  if (error !== undefined) {
-    found.push({ code: optionCodes.extendedError, bytes: Uint8Array.of(error >>> 8, error & 0xff) })
-  }
-  return found.length === 0 ? noOptions : found
+  // The error has no text (RFC 8914 §2), which would only enlarge the answer.
+  return error === undefined
+    ? found
+    : plus(found, { code: optionCodes.extendedError, bytes: octets16(error) })
+}
+
+function plus(options: readonly EdnsOption[], option: EdnsOption): readonly EdnsOption[] {
+  return options.length === 0 ? [option] : [...options, option]
 }
 
 /** Size of `opt` in octets, without padding. */

@@ -1,10 +1,13 @@
 // A parsed query with everything that its answer can depend on: client, transport and EDNS options.
 
+import { types } from '../wire/codes.ts'
 import { type Edns, ednsOf } from '../wire/edns.ts'
+import { headerBytes } from '../wire/header.ts'
 import { decodeMessage } from '../wire/message.ts'
 import { rootName } from '../wire/name.ts'
-import type { Question } from '../wire/question.ts'
-import { malformed } from '../wire/reader.ts'
+import { type Question, readQuestion } from '../wire/question.ts'
+import { type EdnsOption, readOptions } from '../wire/rdata.ts'
+import { malformed, Reader } from '../wire/reader.ts'
 import { type Extensions, noExtensions, readExtensions } from './edns-options.ts'
 
 /** `tls` is RFC 7858, `https` is RFC 8484. Only `udp` limits the size of answers. */
@@ -45,21 +48,57 @@ export const noQuestion: Question = { name: rootName, type: 0, class: 0 }
 
 /** Parses a packet whose header is valid. Throws Fault `bytes/malformed`. */
 export function readQuery(packet: Uint8Array, client: ClientAddress, transport: Transport): Query {
-  const message = decodeMessage(packet)
-  const question = message.questions[0]
-  const edns = ednsOf(message.additionals)
-  const extensions = extensionsOf(edns)
-  const wantsCookie = extensions !== 'malformed' && extensions.cookie !== undefined
+  const reader = new Reader(packet)
+  reader.at = headerBytes
+  const question = packet[5] === 1 ? readQuestion(reader) : undefined
+  let edns: Query['edns'] | null = soleEdns(reader)
+  if (edns === null) edns = ednsOf(decodeMessage(packet).additionals)
+  const query = queryOf(packet, question ?? noQuestion, edns, client, transport)
+  const wantsCookie = query.extensions !== 'malformed' && query.extensions.cookie !== undefined
   if (question === undefined && !wantsCookie) throw malformed('a query without a question')
+  return query
+}
+
+export function queryOf(
+  packet: Uint8Array,
+  question: Question,
+  edns: Query['edns'],
+  client: ClientAddress,
+  transport: Transport,
+): Query {
   return {
-    id: message.id,
-    flags: message.flags,
-    question: question ?? noQuestion,
-    hasQuestion: question !== undefined,
+    id: (packet[0]! << 8) | packet[1]!,
+    flags: (packet[2]! << 8) | packet[3]!,
+    question,
+    hasQuestion: packet[5] === 1,
     edns,
-    extensions,
+    extensions: extensionsOf(edns),
     client,
     transport,
+  }
+}
+
+const noOptions: readonly EdnsOption[] = []
+
+/**
+ * Reads what follows the question in nearly all queries: nothing, for which it returns undefined, or a single OPT of
+ * version 0. Returns null for anything else. Throws Fault `bytes/malformed`.
+ */
+export function soleEdns(reader: Reader): Edns | undefined | null {
+  const { bytes, at, left } = reader
+  const records = bytes[6]! | bytes[7]! | bytes[8]! | bytes[9]! | bytes[10]! ? -1 : bytes[11]!
+  if (records === 0 && left === 0) return undefined
+  const isOpt = left >= 11 && bytes[at] === 0 && bytes[at + 1] === 0 && bytes[at + 2] === types.OPT
+  if (records !== 1 || !isOpt || bytes[at + 6] !== 0) return null
+  if (left !== 11 + ((bytes[at + 9]! << 8) | bytes[at + 10]!)) return null
+  reader.at += 11
+  return {
+    udpBytesMax: (bytes[at + 3]! << 8) | bytes[at + 4]!,
+    version: 0,
+    dnssecOk: (bytes[at + 7]! & 0x80) !== 0,
+    compactOk: (bytes[at + 7]! & 0x40) !== 0,
+    rcodeHigh: bytes[at + 5]!,
+    options: left === 11 ? noOptions : readOptions(reader, bytes.length),
   }
 }
 

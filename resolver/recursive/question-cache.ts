@@ -7,10 +7,14 @@
 // survive if they are used again. Random names thus evict each other but not popular names, and no clock is needed.
 // An `lru-cache` would allocate a key string for each query.
 
-import { noExtensions, readExtensions } from '../authoritative/edns-options.ts'
-import { type ClientAddress, noQuestion, type Query, type Transport } from '../authoritative/read-query.ts'
-import { types } from '../wire/codes.ts'
-import type { Edns } from '../wire/edns.ts'
+import {
+  type ClientAddress,
+  noQuestion,
+  type Query,
+  queryOf,
+  soleEdns,
+  type Transport,
+} from '../authoritative/read-query.ts'
 import { headerBytes } from '../wire/header.ts'
 import { Reader } from '../wire/reader.ts'
 
@@ -53,7 +57,9 @@ export class QuestionCache<T extends CachedBody> {
   ): { answer: T; query: Query } | undefined {
     const end = questionEnd(packet)
     if (end === undefined || packet[5] !== 1) return undefined
-    const edns = plainEdns(packet, end)
+    const reader = new Reader(packet)
+    reader.at = end
+    const edns = soleEdns(reader)
     if (edns === null) return undefined
     const dnssecOk = edns?.dnssecOk ?? false
     const key = hashOf(packet, end, dnssecOk)
@@ -65,7 +71,7 @@ export class QuestionCache<T extends CachedBody> {
     if (answer === undefined || answer.dnssecOk !== dnssecOk || !sameQuestion(answer.body, packet, end)) {
       return undefined
     }
-    return { answer, query: queryOf(packet, edns, client, transport) }
+    return { answer, query: queryOf(packet, noQuestion, edns, client, transport) }
   }
 
   /**
@@ -103,55 +109,6 @@ export class QuestionCache<T extends CachedBody> {
     }
     this.#young.set(key, answer)
   }
-}
-
-function queryOf(
-  packet: Uint8Array,
-  edns: Edns | undefined,
-  client: ClientAddress,
-  transport: Transport,
-): Query {
-  return {
-    id: (packet[0]! << 8) | packet[1]!,
-    flags: (packet[2]! << 8) | packet[3]!,
-    question: noQuestion,
-    hasQuestion: true,
-    edns,
-    extensions: edns === undefined ? noExtensions : readExtensions(edns.options),
-    client,
-    transport,
-  }
-}
-
-const noOptions: Edns['options'] = []
-
-/**
- * Returns the OPT after the question; undefined if nothing follows, null for anything but a single OPT of version 0.
- */
-function plainEdns(packet: Uint8Array, at: number): Edns | undefined | null {
-  const additionals = (packet[10]! << 8) | packet[11]!
-  if (additionals === 0) return packet.length === at ? undefined : null
-  const isOpt = packet[at] === 0 && packet[at + 1] === 0 && packet[at + 2] === types.OPT
-  if (additionals > 1 || packet.length < at + 11 || !isOpt || packet[at + 6] !== 0) return null
-  const dataBytes = (packet[at + 9]! << 8) | packet[at + 10]!
-  if (packet.length !== at + 11 + dataBytes) return null
-  return {
-    udpBytesMax: (packet[at + 3]! << 8) | packet[at + 4]!,
-    version: 0,
-    dnssecOk: (packet[at + 7]! & 0x80) !== 0,
-    compactOk: (packet[at + 7]! & 0x40) !== 0,
-    rcodeHigh: 0,
-    options: dataBytes === 0 ? noOptions : optionsAt(packet, at + 11),
-  }
-}
-
-/** Throws Fault `bytes/malformed`, like `readQuery`. */
-function optionsAt(packet: Uint8Array, at: number): Edns['options'] {
-  const reader = new Reader(packet)
-  reader.at = at
-  const options: Edns['options'][number][] = []
-  while (reader.left > 0) options.push({ code: reader.u16(), bytes: reader.take(reader.u16()) })
-  return options
 }
 
 /** Converts A–Z to lower case. Length octets are below 'A'. */

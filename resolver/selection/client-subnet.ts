@@ -13,7 +13,7 @@ export interface Subnet {
   /** 1 for IPv4, 2 for IPv6; 0 only with 0 bits, from resolvers that send no network. */
   readonly family: number
   readonly sourceBits: number
-  /** As many octets as the prefix needs; the remaining bits are 0. */
+  /** The address has the full size of its family, and the bits after the prefix are 0. */
   readonly octets: Uint8Array
 }
 
@@ -35,22 +35,23 @@ export function readSubnet(bytes: Uint8Array): Subnet | undefined {
   const family = (bytes[0]! << 8) | bytes[1]!
   const sourceBits = bytes[2]!
   const addressBytes = familyBytes.get(family)
-  const octets = bytes.slice(4)
   if (addressBytes === undefined || sourceBits > 8 * addressBytes) return undefined
   // Queries must have a scope of 0.
-  if (bytes[3] !== 0 || octets.length !== (sourceBits + 7) >>> 3) return undefined
+  if (bytes[3] !== 0 || bytes.length - 4 !== (sourceBits + 7) >>> 3) return undefined
   const spareBits = -sourceBits & 7
-  if (spareBits > 0 && (octets.at(-1)! & ((1 << spareBits) - 1)) !== 0) return undefined
+  if (spareBits > 0 && (bytes[bytes.length - 1]! & ((1 << spareBits) - 1)) !== 0) return undefined
+  const octets = new Uint8Array(addressBytes)
+  for (let at = 4; at < bytes.length; at++) octets[at - 4] = bytes[at]!
   return { family, sourceBits, octets }
 }
 
 /** The option of an answer that depended on `scopeBits` of the subnet. */
 export function subnetOption({ family, sourceBits, octets }: Subnet, scopeBits: number): EdnsOption {
-  const bytes = new Uint8Array(4 + octets.length)
+  const bytes = new Uint8Array(4 + ((sourceBits + 7) >>> 3))
   bytes[1] = family
   bytes[2] = sourceBits
   bytes[3] = scopeBits
-  bytes.set(octets, 4)
+  for (let at = 4; at < bytes.length; at++) bytes[at] = octets[at - 4]!
   return { code: optionCodes.subnet, bytes }
 }
 
@@ -59,9 +60,7 @@ export function subnetOption({ family, sourceBits, octets }: Subnet, scopeBits: 
  */
 export function clientPrefix(subnet: Subnet | undefined, resolver: Uint8Array): ClientPrefix {
   if (subnet === undefined || subnet.sourceBits === 0) return { octets: resolver, bits: 8 * resolver.length }
-  const octets = new Uint8Array(subnet.family === 1 ? 4 : 16)
-  octets.set(subnet.octets)
-  return { octets, bits: subnet.sourceBits }
+  return { octets: subnet.octets, bits: subnet.sourceBits }
 }
 
 export function prefixText({ octets, bits }: ClientPrefix): string {

@@ -22,24 +22,34 @@ export function bandsOf<T>(items: readonly T[], rttMsOf: (item: T) => number | u
   return [...bands].sort(([a], [b]) => a - b).map(([, near]) => near)
 }
 
-/** Selects `countMax` items for the answer with the number `turn`; `weightOf` must be above 0. */
+/** Selects `countMax` items for the answer with the number `turn`. Weights must be above 0, and are equal if absent. */
 export function inProportion<T>(
   bands: Bands<T>,
   turn: number,
   countMax: number,
-  weightOf: (item: T) => number = () => 1,
+  weightOf?: (item: T) => number,
 ): T[] {
-  const picked: T[] = []
-  const share = (turn * goldenRatio) % 1
-  for (const band of bands) {
-    if (picked.length >= countMax) break
-    let left = share * band.reduce((sum, item) => sum + weightOf(item), 0)
-    let first = 0
-    while (first < band.length - 1 && (left -= weightOf(band[first]!)) >= 0) first++
-    for (let i = 0; i < band.length && picked.length < countMax; i++)
-      picked.push(band[(first + i) % band.length]!)
+  let available = 0
+  for (let i = 0; i < bands.length && available < countMax; i++) available += bands[i]!.length
+  const picked = new Array<T>(Math.min(available, countMax))
+  const product = turn * goldenRatio
+  const share = product - Math.floor(product)
+  for (let i = 0, count = 0; count < picked.length; i++) {
+    const band = bands[i]!
+    const first =
+      weightOf === undefined ? Math.floor(share * band.length) : weightedIndex(band, share, weightOf)
+    for (let at = 0; at < band.length && count < picked.length; at++)
+      picked[count++] = band[(first + at) % band.length]!
   }
   return picked
+}
+
+/** Returns the item at which the weights reach `share` of their sum. */
+function weightedIndex<T>(items: readonly T[], share: number, weightOf: (item: T) => number): number {
+  let left = share * items.reduce((sum, item) => sum + weightOf(item), 0)
+  let index = 0
+  while (index < items.length - 1 && (left -= weightOf(items[index]!)) >= 0) index++
+  return index
 }
 
 /** The upper limit of the band in ms, so that similar distances are equal. */

@@ -6,6 +6,7 @@
 // Answers have two addresses, so that a client has another one if the first does not respond, and resolvers shuffle
 // them. So no edge can get more than half of a client's requests.
 
+import type { Counter } from '../../base/meter.ts'
 import { SelectionNode } from './balance-load.ts'
 import { bandMsOf } from './distance-bands.ts'
 import type { EdgeLoad } from './edge-capacity.ts'
@@ -29,9 +30,9 @@ const goldenRatio = 0.6180339887498949
 
 export class LoadPlan<Edge, Client> {
   readonly #rest: Client
-  /** Answers in this round. */
-  #answers = new Map<Client, number>()
-  #named = new Map<Edge, number>()
+  /** Both maps count the answers of this round. */
+  #answers = new Map<Client, Counter>()
+  #named = new Map<Edge, Counter>()
   #traffic: ReadonlyMap<Edge, number> = new Map()
   #shares: ReadonlyMap<Client, readonly Share<Edge>[]> = new Map()
 
@@ -41,14 +42,15 @@ export class LoadPlan<Edge, Client> {
 
   /** Counts an answer. Each of its edges gets an equal part of the client's requests. */
   count(client: Client, edges: readonly Edge[]): void {
-    const key = this.#answers.has(client) || this.#answers.size < clientsMax ? client : this.#rest
-    this.#answers.set(key, (this.#answers.get(key) ?? 0) + 1)
-    for (const edge of edges) this.#named.set(edge, (this.#named.get(edge) ?? 0) + 1 / edges.length)
+    const answers = this.#answers
+    const counter = answers.get(client) ?? counterIn(answers, answers.size < clientsMax ? client : this.#rest)
+    counter.value++
+    for (let i = 0; i < edges.length; i++) counterIn(this.#named, edges[i]!).value += 1 / edges.length
   }
 
   /** The edges named in this round, most often first. */
   named(): Edge[] {
-    return [...this.#named].sort(([, a], [, b]) => b - a).map(([edge]) => edge)
+    return [...this.#named].sort(([, a], [, b]) => b.value - a.value).map(([edge]) => edge)
   }
 
   /** The traffic per second that this name server sends to an edge. */
@@ -74,12 +76,12 @@ export class LoadPlan<Edge, Client> {
     this.#answers = new Map()
     this.#named = new Map()
     this.#shares = new Map()
-    this.#traffic = new Map([...named].map(([edge, count]) => [edge, count / seconds]))
+    this.#traffic = new Map([...named].map(([edge, { value }]) => [edge, value / seconds]))
     const edges = [...loads.keys()]
     const states = [...loads.values()]
     if (answers.size === 0 || states.every(({ price }) => price === undefined)) return
-    const groups = [...answers].map(([client, count]) => ({
-      demand: count / seconds,
+    const groups = [...answers].map(([client, { value }]) => ({
+      demand: value / seconds,
       costs: edges.map(edge => bandMsOf(costMs(client, edge) ?? unknownMs)),
     }))
     const prices = edges.map((edge, i) => ownPart(states[i]!, before.get(edge) ?? 0))
@@ -97,6 +99,12 @@ export class LoadPlan<Edge, Client> {
       }),
     )
   }
+}
+
+function counterIn<Key>(counters: Map<Key, Counter>, key: Key): Counter {
+  let counter = counters.get(key)
+  if (counter === undefined) counters.set(key, (counter = { value: 0 }))
+  return counter
 }
 
 /**

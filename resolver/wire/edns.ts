@@ -99,7 +99,7 @@ export function writeOpt(bytes: Uint8Array, at: number, opt: EdnsReply, paddingB
 
 function writeOption(bytes: Uint8Array, at: number, code: number, data: Uint8Array): number {
   const dataAt = writeOptionHead(bytes, at, code, data.length)
-  bytes.set(data, dataAt)
+  for (let i = 0; i < data.length; i++) bytes[dataAt + i] = data[i]!
   return dataAt + data.length
 }
 

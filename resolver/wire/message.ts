@@ -57,11 +57,16 @@ export function writeMessage(writer: Writer, message: Message, bytesMax: number)
     authorityCount: message.authorities.length,
     additionalCount: message.additionals.length,
   })
-  for (const question of message.questions) writeQuestion(writer, question)
-  for (const record of message.answers) writeRecord(writer, record)
-  for (const record of message.authorities) writeRecord(writer, record)
-  for (const record of message.additionals) writeRecord(writer, record)
+  for (let i = 0; i < message.questions.length; i++) writeQuestion(writer, message.questions[i]!)
+  writeRecords(writer, message.answers)
+  writeRecords(writer, message.authorities)
+  writeRecords(writer, message.additionals)
   return !writer.overflowed
+}
+
+/** The arrays are of several kinds for V8, so `for … of` would create an iterator for each. */
+function writeRecords(writer: Writer, records: readonly ResourceRecord[]): void {
+  for (let i = 0; i < records.length; i++) writeRecord(writer, records[i]!)
 }
 
 /** One buffer for all messages, because encoding is synchronous. */

@@ -93,10 +93,17 @@ function readStrings(reader: Reader, end: number): Uint8Array[] {
   return strings
 }
 
-function readOptions(reader: Reader, end: number): EdnsOption[] {
-  const options: EdnsOption[] = []
-  while (reader.at < end) options.push({ code: reader.u16(), bytes: reader.take(reader.u16()) })
+/** Reads the options of an OPT record up to `end`. Throws a Fault. */
+export function readOptions(reader: Reader, end: number): EdnsOption[] {
+  if (reader.at >= end) return []
+  // Most queries have one option, and an array that begins empty grows to room for 17.
+  const options = [readOption(reader)]
+  while (reader.at < end) options.push(readOption(reader))
   return options
+}
+
+function readOption(reader: Reader): EdnsOption {
+  return { code: reader.u16(), bytes: reader.take(reader.u16()) }
 }
 
 /** The uncompressed wire form, with the case of names kept. */

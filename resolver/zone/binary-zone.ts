@@ -152,10 +152,15 @@ class Store {
   readonly octets: Buffer
   private readonly packed: PackedZone
   private readonly mask: number
+  /** Reading these two from `octets` takes longer than making a view. */
+  private readonly buffer: ArrayBufferLike
+  private readonly byteOffset: number
 
   constructor(packed: PackedZone) {
     const { buffer, byteOffset, byteLength } = packed.octets
     this.octets = Buffer.from(buffer, byteOffset, byteLength)
+    this.buffer = buffer
+    this.byteOffset = byteOffset
     this.packed = packed
     this.mask = packed.slots.length / 2 - 1
   }
@@ -189,6 +194,10 @@ class Store {
 
   u32(at: number): number {
     return this.u16(at) * 0x1_0000 + this.u16(at + 2)
+  }
+
+  view(at: number, endAt: number): Uint8Array {
+    return new Uint8Array(this.buffer, this.byteOffset + at, endAt - at)
   }
 
   name(at: number, endAt: number): Name {
@@ -289,7 +298,7 @@ class Node implements Cut {
     for (at += 4; at < endAt; ) {
       const octetsAt = at + 2
       at = octetsAt + store.u16(at)
-      const octets = new Uint8Array(store.octets.buffer, store.octets.byteOffset + octetsAt, at - octetsAt)
+      const octets = store.view(octetsAt, at)
       if (data.length < count) data.push(dataFrom(octets, type))
       else signatures.push({ kind: 'raw', bytes: octets })
     }

@@ -6,9 +6,9 @@
 
 import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
-import { dataOctets } from '../wire/rdata.ts'
+import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { Rrset } from './rrset.ts'
-import type { Zone, ZoneNode } from './zone.ts'
+import type { NodeSet, Zone, ZoneNode } from './zone.ts'
 
 /** Created by resolver/dnssec/presigned-addresses.ts. */
 export interface SignedSets {
@@ -20,36 +20,49 @@ export interface SignedSets {
   ): Rrset | undefined
 }
 
+/** A name remembers the signed RRset for this many combinations of edges. */
+const choicesMax = 16
+
 /** Adds the edges of `site` to `zone` at `owners` (lower case). Wildcards stay unchanged. */
 export function withPresignedAddresses(
   zone: Zone,
   { site, owners, sets }: { site: string; owners: readonly Name[]; sets: SignedSets },
 ): Zone {
-  const placed = new Set(owners.filter(owner => !owner.startsWith('\x01*')))
+  // The zone is immutable, so a node of the site is made once, when it is first asked for.
+  const nodes = new Map<Name, ZoneNode | undefined>()
+  for (const owner of owners) if (!owner.startsWith('\x01*')) nodes.set(owner, undefined)
   return {
     ...zone,
     node(name, apex) {
-      const node = zone.node(name, apex)
-      if (node === undefined || !placed.has(name)) return node
-      return siteNode(node, site, (type, ranked) => sets.choose(name, type, ranked))
+      let node = nodes.get(name)
+      if (node !== undefined) return node
+      node = zone.node(name, apex)
+      if (node !== undefined && nodes.has(name)) nodes.set(name, (node = siteNode(node, site, name, sets)))
+      return node
     },
   }
 }
 
-function siteNode(
-  node: ZoneNode,
-  site: string,
-  choose: (type: typeof types.A | typeof types.AAAA, ranked: readonly Uint8Array[]) => Rrset | undefined,
-): ZoneNode {
+function siteNode(node: ZoneNode, site: string, owner: Name, sets: SignedSets): ZoneNode {
+  const addresses = (type: typeof types.A | typeof types.AAAA): NodeSet | undefined => {
+    const set = node.rrset(type)
+    if (set === undefined || !('data' in set)) return set
+    const chosen = new Map<readonly RecordData[], Rrset>()
+    const signed = (wanted: readonly RecordData[]): Rrset => {
+      let found = chosen.get(wanted)
+      if (found !== undefined) return found
+      if (chosen.size >= choicesMax) chosen.clear()
+      // The addresses in the zone file are the fallback for a type without signed RRsets.
+      chosen.set(wanted, (found = sets.choose(owner, type, wanted.map(dataOctets)) ?? set))
+      return found
+    }
+    return { kind: 'site', site, signed }
+  }
+  const [ipv4, ipv6] = [addresses(types.A), addresses(types.AAAA)]
   return {
     empty: node.empty,
     cut: node.cut,
     ...(node.sets && { sets: node.sets }),
-    rrset(type) {
-      const set = node.rrset(type)
-      if (set === undefined || !('data' in set) || (type !== types.A && type !== types.AAAA)) return set
-      // The addresses in the zone file are the fallback for a type without signed RRsets.
-      return { kind: 'site', site, signed: wanted => choose(type, wanted.map(dataOctets)) ?? set }
-    },
+    rrset: type => (type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node.rrset(type)),
   }
 }
