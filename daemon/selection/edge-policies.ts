@@ -53,7 +53,8 @@ export function createSitePolicies(
     }
   }
   return (label, root) => {
-    const known = sites.get(label)
+    // Noting the use takes longer than the look-up, and matters only when sites are evicted.
+    const known = sites.size < sitesMax ? sites.peek(label) : sites.get(label)
     if (known?.root !== root) void load(label, root)
     return known?.policy
   }

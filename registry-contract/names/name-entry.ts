@@ -1,7 +1,7 @@
 // A name as readers see it: a copy of its row, made when it was looked up, that never changes.
 //
 // The copy consists of the row's words as small integers, which costs a tenth of converting all of them to text; a
-// field becomes text when it is read. Fields are getters of the prototype, so `{...entry}` is empty: use `plain()`.
+// field becomes text when it is read. Fields are getters of the prototype, so `{...entry}` lacks them: use `plain()`.
 // Rejected: text at once, which takes longer than finding the row; a view of the row itself, which changes later.
 
 import type { NameRecord } from '../proofs/storage-layout.ts'
@@ -53,11 +53,15 @@ function hexOf(words: readonly number[], from: number, bytes: number): string {
 
 export class NameEntry implements NameFacts {
   readonly label: string
+  readonly expiresAt: number
+  readonly sequence: number
   readonly #words: readonly number[]
   readonly #overflow: Overflow
 
   constructor(label: string, words: readonly number[], overflow: Overflow) {
     this.label = label
+    this.expiresAt = joinNumber(words[at.expiresAt]!, words[at.expiresAt + 1]!) * 1000
+    this.sequence = joinNumber(words[at.sequence]!, words[at.sequence + 1]!)
     this.#words = words
     this.#overflow = overflow
   }
@@ -76,14 +80,6 @@ export class NameEntry implements NameFacts {
 
   get zoneDelegate(): string {
     return this.#overflow[2] ?? zeroAddress
-  }
-
-  get expiresAt(): number {
-    return joinNumber(this.#words[at.expiresAt]!, this.#words[at.expiresAt + 1]!) * 1000
-  }
-
-  get sequence(): number {
-    return joinNumber(this.#words[at.sequence]!, this.#words[at.sequence + 1]!)
   }
 
   get contenthash(): string {

@@ -86,7 +86,7 @@ export class Rows {
     return label.length <= inlineLength || label.slice(inlineLength) === this.#tail(row, label.length)
   }
   /** Every query and request looks up a name, and decoding its hashes takes longer than the rest of a DNS answer. */
-  readonly #recent = new Map<number, NameEntry>()
+  readonly #recent = new Map<string, NameEntry>()
   #count = 0
   #lastNode = ''
   #lastRow = -1
@@ -147,7 +147,7 @@ export class Rows {
   }
 
   write(row: number, change: RowChange): void {
-    this.#recent.delete(row)
+    this.#forget(row)
     const words = this.#block(row)
     const from = this.#from(row)
     if (change.owner !== undefined) writeHex(words, from + at.owner, 5, change.owner, 2)
@@ -190,13 +190,21 @@ export class Rows {
     return new NameEntry(label, picture, this.#overflowOf(row))
   }
 
-  /** As `entry`, but it returns the same object until the row changes, for names that are looked up often. */
-  recentEntry(row: number, label: string): NameEntry {
-    let entry = this.#recent.get(row)
+  /** Returns the same object until the name changes, if it is looked up often. The name may have expired. */
+  lookUp(label: string): NameEntry | undefined {
+    let entry = this.#recent.get(label)
     if (entry !== undefined) return entry
+    const row = this.ofLabel(label)
+    if (row < 0) return undefined
     if (this.#recent.size >= recentMax) this.#recent.clear()
-    this.#recent.set(row, (entry = this.entry(row, label)))
+    // The caller's label may be a slice of a longer text, which the table must not retain.
+    entry = this.entry(row)
+    this.#recent.set(entry.label, entry)
     return entry
+  }
+
+  #forget(row: number): void {
+    if (this.#recent.size > 0) this.#recent.delete(this.label(row))
   }
 
   /** Returns whether a row of another table has the same name with the same facts. */
@@ -232,7 +240,7 @@ export class Rows {
 
   /** Undoes all changes of a row since its image was made. */
   putBack(row: number, image: RowImage): void {
-    this.#recent.delete(row)
+    this.#forget(row)
     this.#unlabel(row)
     this.#block(row).set(image.words, this.#from(row))
     this.#restoreOverflow(row, image.overflow)
@@ -245,7 +253,7 @@ export class Rows {
     this.#lastNode = ''
     while (this.#count > count) {
       const row = --this.#count
-      this.#recent.delete(row)
+      this.#forget(row)
       this.#unlabel(row)
       this.#byNode.remove(hashNode(this.#block(row), this.#from(row) + at.node, this.#seed), row)
       this.#restoreOverflow(row, none)

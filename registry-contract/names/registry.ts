@@ -257,9 +257,8 @@ function createReaders(state: State) {
   let active: readonly EdgeEntry[] = []
   return {
     lookup(label: string, now: number): NameEntry | undefined {
-      const { rows } = state.table
-      const row = rows.ofLabel(label)
-      return row >= 0 && now < rows.expiresAt(row) * 1000 ? rows.recentEntry(row, label) : undefined
+      const entry = state.table.rows.lookUp(label)
+      return entry !== undefined && now < entry.expiresAt ? entry : undefined
     },
     labelOf(node: string): string | undefined {
       const { rows } = state.table

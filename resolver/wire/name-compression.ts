@@ -22,6 +22,9 @@ export class NameCompression {
   readonly #labelsAt = new Int32Array(128)
   /** Slots of earlier messages count as empty. */
   #messageNumber = 1
+  #count = 0
+  #firstStart = 0
+  #firstEnd = 0
   /** The offset of the longest suffix that `add` found. */
   suffixAt = root
 
@@ -30,6 +33,7 @@ export class NameCompression {
   }
 
   reset(): void {
+    this.#count = 0
     if (++this.#messageNumber < messagesMax) return
     this.#slots.fill(0)
     this.#messageNumber = 1
@@ -40,6 +44,17 @@ export class NameCompression {
    * or `end` if there is none. The caller must write the pointer or the closing zero there.
    */
   add(start: number, end: number): number {
+    // Most messages have one name, which nothing is compared with.
+    if (this.#count++ === 0) {
+      this.#firstStart = start
+      this.#firstEnd = end
+      return end
+    }
+    if (this.#count === 2) this.#match(this.#firstStart, this.#firstEnd)
+    return this.#match(start, end)
+  }
+
+  #match(start: number, end: number): number {
     const labelsAt = this.#labelsAt
     let left = 0
     for (let at = start; at < end; at += 1 + this.#message[at]!) labelsAt[left++] = at

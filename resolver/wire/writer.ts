@@ -17,6 +17,7 @@ export class Writer {
   overflowed = false
   private limit = messageBytesMax
   private readonly buffer = Buffer.alloc(messageBytesMax + spareBytes)
+  private readonly view = new DataView(this.buffer.buffer, this.buffer.byteOffset)
   private readonly names = new NameCompression(this.buffer)
   /** Most records have the same owner as the one before. */
   private lastName = ''
@@ -38,13 +39,14 @@ export class Writer {
 
   u16(value: number): void {
     if (!this.room(2)) return
-    this.buffer[this.at++] = value >>> 8
-    this.buffer[this.at++] = value
+    this.view.setUint16(this.at, value)
+    this.at += 2
   }
 
   u32(value: number): void {
-    this.u16(value >>> 16)
-    this.u16(value & 0xffff)
+    if (!this.room(4)) return
+    this.view.setUint32(this.at, value)
+    this.at += 4
   }
 
   put(bytes: Uint8Array): void {
