@@ -19,7 +19,7 @@ import {
   type PublishedFiles,
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
-import { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import { OwnerZones, packedPerByte } from '../../resolver/owner-zones/owner-zones.ts'
 import type { SavedZone, ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
@@ -40,8 +40,6 @@ export interface ZoneDomains {
 /** Signatures age in hours, clocks may jump at any time, and missing content may become available. */
 const reconcileIntervalMs = 10_000
 const readTimeoutMs = 60_000
-/** A validated zone takes about four times its published size. */
-const keptPerByte = 4
 
 /** Zones that an earlier run validated are served as soon as they are read. */
 export async function openZones(
@@ -62,7 +60,7 @@ export async function openZones(
       read: root => readPublished(content, root, settings['zones.bytesMax'], stopped.signal),
       validate: keepValidated(
         join(folder, 'zones'),
-        keptPerByte * settings['zones.totalBytesMax'],
+        packedPerByte * settings['zones.totalBytesMax'],
         createZoneValidator(stopped.signal),
       ),
       serves: (apex, label) => isServed(apex, label, settings['edge.suffix'], domains),

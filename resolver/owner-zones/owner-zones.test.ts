@@ -72,6 +72,11 @@ describe('zones of owners on an edge', () => {
       assert.deepEqual([world.serials(), world.refusals()], [[3], [undefined]])
     })
   }
+  test('generated records count for the size of a zone', async () => {
+    const zone = Buffer.concat([unsigned(1).zone, Buffer.from('$GENERATE 1-20000 h$ 300 A 192.0.2.1\n')])
+    await world.name('one', { zone, addresses: undefined })
+    assert.deepEqual([world.serials(), world.refusals()], [[], ['too large']])
+  })
   test('a missing version is retried at growing intervals, a broken one is not', async () => {
     await world.name('one')
     for (let i = 0; i < 100; i++) await world.pass(10)

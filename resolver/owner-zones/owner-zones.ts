@@ -64,6 +64,9 @@ const loadsPerOwnerMax = 2
 /** Smaller changes of the clock between two checks are ignored. */
 const jumpS = 60
 
+/** A validated zone takes up to this many octets for each published one. */
+export const packedPerByte = 4
+
 export class OwnerZones {
   readonly #options: OwnerZonesOptions
   readonly #entries = new Map<string, ZoneEntry>()
@@ -275,13 +278,16 @@ export class OwnerZones {
     const files = await read(claim.root)
     const apex = publishedApex(files.zone)
     if (!serves(apex, label)) return refuse('foreign', `${nameText(apex)} does not belong to ${label}`, apex)
-    const bytes = files.zone.length + (files.addresses?.length ?? 0)
-    const noRoom = `${bytes} octets, and no other owner uses more of the ${bytesMax} of zones.totalBytesMax`
-    if (this.#evictions(entry, claim.owner, bytes) === undefined) return refuse('too large', noRoom)
+    let bytes = files.zone.length + (files.addresses?.length ?? 0)
+    const noRoom = (): string =>
+      `${bytes} octets, and no other owner uses more of the ${bytesMax} of zones.totalBytesMax`
+    if (this.#evictions(entry, claim.owner, bytes) === undefined) return refuse('too large', noRoom())
     const { isSlow } = entry
     const result = await validate(files, this.#nowS(), { isSlow, onSlow: () => this.#useSlowQueue(entry) })
     if ('refusal' in result) return refuse(result.refusal, result.why)
     const { zone: validated } = result
+    // With `$GENERATE`, a few octets become many records.
+    bytes = Math.max(bytes, Math.ceil(validated.packed.octets.length / packedPerByte))
     const why = isBehind(validated, claim, entry.served, this.#nowS())
     if (why !== undefined) return refuse('older', why)
     const bare = openValidated(validated, files, label)
@@ -289,7 +295,7 @@ export class OwnerZones {
     // The name may have lost its zone in the meantime, and other zones may have taken the room.
     if (this.#entries.get(label) !== entry) return
     const evicted = this.#evictions(entry, claim.owner, bytes)
-    if (evicted === undefined) return refuse('too large', noRoom)
+    if (evicted === undefined) return refuse('too large', noRoom())
     for (const other of evicted) this.#evict(other)
     this.#install(entry, { ...claim, validated, bytes, zone })
   }

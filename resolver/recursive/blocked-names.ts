@@ -39,6 +39,11 @@ export function createBlockedNames(): BlockedNames {
   }
 }
 
+export function nameCountOf(rules: BlockedNames): number {
+  const { blocked, blockedBelow, blockedAlways, allowed, allowedBelow, hosts } = rules
+  return blocked.size + blockedBelow.size + blockedAlways.size + allowed.size + allowedBelow.size + hosts.size
+}
+
 /** Why `name` (lower case) is blocked: the list and its rule. */
 export function blockOf(rules: BlockedNames, name: Name): string | undefined {
   const { blockedBelow, blockedAlways, allowedBelow, patterns } = rules

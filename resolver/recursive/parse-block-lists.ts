@@ -14,10 +14,22 @@ import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { foldCase, type Name, parseName } from '../wire/name.ts'
-import type { BlockedNames } from './blocked-names.ts'
+import { type BlockedNames, nameCountOf } from './blocked-names.ts'
 
-/** Some microseconds each. */
+/** A line takes some microseconds. */
 const linesPerStep = 100
+
+/** A line beyond a limit is ignored and reported, because the rest of somebody else's list should still apply. */
+export const listLimits = {
+  fileBytesMax: 256 * 1024 * 1024,
+  /** Some lists put a hundred names on a line. */
+  lineCharactersMax: 8192,
+  /** All lists count together. The largest lists that are published have about two million names. */
+  namesMax: 5_000_000,
+  /** Each query is compared with each rule that has an asterisk. Lists have up to a few hundred. */
+  patternsMax: 10_000,
+  addressesPerNameMax: 1000,
+} as const
 
 /** What was read of a file. */
 export interface ListCounts {
@@ -26,7 +38,12 @@ export interface ListCounts {
   readonly ignored: number
   /** The first of them. */
   readonly firstIgnored: { readonly line: number; readonly text: string } | undefined
+  /** The first ignored line that exceeds one of `listLimits`. */
+  readonly firstOverLimit?: { readonly line: number; readonly what: string }
 }
+
+/** A line results in its number of names, in undefined if it is not understood, or in the limit that it exceeds. */
+type LineResult = number | undefined | { readonly overLimit: string }
 
 /** One line: the names that it blocks or allows. */
 interface Rule {
@@ -39,7 +56,7 @@ interface Rule {
 
 /** Reads a hosts file: its addresses are answered, and 0.0.0.0 blocks a name. */
 export function readHosts(text: string, list: string, rules: BlockedNames): Work<ListCounts> {
-  return readLines(text, line => {
+  return readLines(text, rules, line => {
     const [address = '', ...names] = line.split(/\s+/)
     if (unspecified.test(address)) return applyRule({ names: names.filter(isNoHostName) }, list, rules)
     return addHost(address, names, rules)
@@ -56,7 +73,7 @@ export function readBlockList(
   rules: BlockedNames,
   { isAllowList = false, hasAddresses = true }: { isAllowList?: boolean; hasAddresses?: boolean } = {},
 ): Work<ListCounts> {
-  return readLines(text, line => {
+  return readLines(text, rules, line => {
     const rule = ruleIn(line)
     if (rule !== undefined) return applyRule(isAllowList ? { ...rule, isAllowed: true } : rule, list, rules)
     const [address = '', ...names] = line.split(/\s+/)
@@ -64,37 +81,49 @@ export function readBlockList(
   })
 }
 
-/** `read` returns the number of names in a line, or undefined for a line that it does not understand. */
-function* readLines(text: string, read: (line: string) => number | undefined): Work<ListCounts> {
+function* readLines(text: string, rules: BlockedNames, read: (line: string) => LineResult): Work<ListCounts> {
   let [names, ignored, number] = [0, 0, 0]
   let firstIgnored: ListCounts['firstIgnored']
+  let firstOverLimit: ListCounts['firstOverLimit']
   for (const whole of linesOf(text)) {
     if (++number % linesPerStep === 0) yield
-    const line = whole.replace(/(^|\s)[#;].*$/, '').trim()
-    if (line === '' || isNoRule.test(line)) continue
-    const count = read(line)
-    if (count === undefined) {
-      ignored++
-      firstIgnored ??= { line: number, text: line.slice(0, 100) }
-    } else names += count
+    const commentAt = whole.search(/(?:^|\s)[#;]/)
+    const line = (commentAt < 0 ? whole : whole.slice(0, commentAt)).trim()
+    if (line === '' || line.startsWith('!')) continue
+    const result = limitOf(line, rules) ?? (isNoRule.test(line) ? 0 : read(line))
+    if (typeof result === 'number') {
+      names += result
+      continue
+    }
+    ignored++
+    firstIgnored ??= { line: number, text: line.slice(0, 100) }
+    if (result !== undefined) firstOverLimit ??= { line: number, what: result.overLimit }
   }
-  return { names, ignored, firstIgnored }
+  return { names, ignored, firstIgnored, ...(firstOverLimit && { firstOverLimit }) }
 }
 
-/** Lists have up to a million lines. Lines end with LF, CRLF, or CR. */
+function limitOf(line: string, rules: BlockedNames): LineResult {
+  const { lineCharactersMax, namesMax } = listLimits
+  if (line.length > lineCharactersMax)
+    return { overLimit: `the line has more than ${lineCharactersMax} characters` }
+  return nameCountOf(rules) < namesMax
+    ? undefined
+    : { overLimit: `the lists have more than ${namesMax} names` }
+}
+
+/** Lines end with LF, CRLF, or CR. */
 function* linesOf(text: string): Iterable<string> {
-  for (let at = 0; at <= text.length; ) {
-    const found = text.indexOf('\n', at)
-    const end = found < 0 ? text.length : found
-    const line = text.slice(at, text[end - 1] === '\r' && end > at ? end - 1 : end)
-    if (line.includes('\r')) yield* line.split('\r')
-    else yield line
-    at = end + 1
+  const lineEnd = /\r\n?|\n/g
+  let at = 0
+  for (let end = lineEnd.exec(text); end !== null; end = lineEnd.exec(text)) {
+    yield text.slice(at, end.index)
+    at = lineEnd.lastIndex
   }
+  yield text.slice(at)
 }
 
-/** Comments and titles of ad blockers, and what else a policy zone or a configuration of unbound contains. */
-const isNoRule = /^(!|\[.*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
+/** Titles of ad blockers, and what else a policy zone or a configuration of unbound contains. */
+const isNoRule = /^(\[.*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
 /** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
 const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
@@ -112,7 +141,9 @@ function nameIn(text: string): Name | undefined {
 }
 
 /** The valid names of a line count, whatever else it contains. */
-function applyRule({ names, ...rule }: Rule, list: string, rules: BlockedNames): number | undefined {
+function applyRule({ names, ...rule }: Rule, list: string, rules: BlockedNames): LineResult {
+  if (rules.patterns.length >= listLimits.patternsMax && names.some(name => name.lastIndexOf('*') > 0))
+    return { overLimit: `the lists have more than ${listLimits.patternsMax} rules with an asterisk` }
   let count = 0
   for (const text of names) if (applyTo(text, rule, list, rules)) count++
   return count === 0 && names.length > 0 ? undefined : count
@@ -140,7 +171,7 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, list: string, rules: B
 /** Letters of all scripts, as in `asciiName`. */
 const namePattern = /^[\w*.\-\u0080-\uffff]+$/
 
-function addHost(address: string, names: readonly string[], rules: BlockedNames): number | undefined {
+function addHost(address: string, names: readonly string[], rules: BlockedNames): LineResult {
   // An address of one interface, such as fe80::1%lo0 on macOS, cannot be answered.
   if (/^[\da-f:]+%\w+$/i.test(address)) return 0
   const octets = parseIpv4(address) ?? parseIpv6(address)
@@ -151,7 +182,8 @@ function addHost(address: string, names: readonly string[], rules: BlockedNames)
     if (name === undefined || name === '') continue
     const known = rules.hosts.get(name)
     if (known === undefined) rules.hosts.set(name, [octets])
-    else known.push(octets)
+    else if (known.length < listLimits.addressesPerNameMax) known.push(octets)
+    else return { overLimit: `a name has more than ${listLimits.addressesPerNameMax} addresses` }
     count++
   }
   return count
@@ -181,7 +213,8 @@ function adblockRule(line: string): Rule | undefined {
 
 /** A server of its own is no block, and `server=/name/#` queries the usual servers. */
 function dnsmasqRule(line: string): Rule | undefined {
-  const [, option, names = '', target = ''] = /^(address|local|server)=\/([^\s/].*)\/(\S*)$/.exec(line) ?? []
+  const [, option, names = '', target = ''] =
+    /^(address|local|server)=\/([^\s/].*)\/([^\s/]*)$/.exec(line) ?? []
   if (option === undefined) return undefined
   const rule = { names: names.split('/'), isBelow: true }
   if (option !== 'address')

@@ -15,12 +15,16 @@ const secretBytesMin = 16
 /** Returns all keys of a file in its order. Throws Fault `config/invalid`, whose message never contains a secret. */
 export function parseTsigKeys(text: string, file: string): TsigKey[] {
   // Base64 can contain `//`, so a comment must begin a line or follow a space.
-  const bare = text.replace(/\/\*[\s\S]*?\*\/|(?<=^|\s)(?:#|\/\/).*$/gm, '')
+  const comments = /\/\*[\s\S]*?(?:\*\/|((?![\s\S])))|(?<=^|\s)(?:#|\/\/).*$/gm
+  const bare = text.replace(comments, (comment, unclosed) => (unclosed === undefined ? '' : comment))
   const keys: TsigKey[] = []
-  const rest = bare.replace(/\bkey\s+"?([^\s"{;]+)"?\s*\{([^}]*)\}\s*;/g, (_, name: string, body: string) => {
-    keys.push(keyOf(name, body, file))
-    return ''
-  })
+  const rest = bare.replace(
+    /\bkey\s+"?([^\s"{;]+)"?\s*\{([^{}]*)\}\s*;/g,
+    (_, name: string, body: string) => {
+      keys.push(keyOf(name, body, file))
+      return ''
+    },
+  )
   if (rest.trim() !== '' || keys.length === 0) {
     throw new Fault('config/invalid', `${file}: must contain only key "name" { algorithm …; secret "…"; };`, {
       hint: 'tsig-keygen NAME makes such a file.',

@@ -50,9 +50,11 @@ const signatureFixedBytes = 18
 /** The root as owner, then type, class, TTL and length. */
 const recordHeadBytes = 11
 const clockToleranceS = 300
+/** A device has a few services, and each takes a signed registration. */
+const servicesMax = 100
 const typePattern = /^_[a-z0-9-]{1,30}\._(tcp|udp)$/
 
-/** Returns the response code if the update is refused: FORMERR for its form, REFUSED for its signature. */
+/** Returns the response code if the update is refused: FORMERR for its form, otherwise REFUSED. */
 export function readSrpUpdate(packet: Uint8Array, nowS: number): SrpUpdate | number {
   try {
     const message = decodeMessage(packet)
@@ -73,23 +75,28 @@ function contentOf({ questions, answers, authorities, additionals }: Message): S
   const keys = added(types.KEY)
   const key = keys.map(({ data }) => toHex(dataOctets(data)))
   const hosts = new Set([...added(types.A), ...added(types.AAAA)].map(({ name }) => name))
-  const cleared = updates
-    .filter(one => one.type === anyType && one.class === anyClass)
-    .map(({ name }) => name)
+  const cleared = new Set(
+    updates.filter(one => one.type === anyType && one.class === anyClass).map(({ name }) => name),
+  )
   const servers = added(types.SRV)
+  if (servers.length > servicesMax) return rcodes.REFUSED
   const host = [...hosts][0] ?? keys.map(({ name }) => name).find(name => !isInstance(name, zone))
   // RFC 9665 §3.2.5.2: prerequisites are empty, there is one host with one key, and it is cleared first.
   const isOneHost = hosts.size <= 1 && host !== undefined && new Set(key).size === 1
   const isWithinZone = updates.every(({ name }) => isWithin(name, zone))
-  if (answers.length > 0 || !isOneHost || !cleared.includes(host) || !isWithinZone) return rcodes.REFUSED
-  if (servers.some(({ name, data }) => serverOf(data).host !== host || !cleared.includes(name)))
+  if (answers.length > 0 || !isOneHost || !cleared.has(host) || !isWithinZone) return rcodes.REFUSED
+  if (servers.some(({ name, data }) => serverOf(data).host !== host || !cleared.has(name)))
     return rcodes.REFUSED
   const described = new Set(servers.map(({ name }) => name))
-  const removed = cleared.filter(name => isInstance(name, zone) && !described.has(name))
+  const removed = [...cleared].filter(name => isInstance(name, zone) && !described.has(name))
   const edns = ednsOf(additionals)
   const options = edns === undefined || edns === 'faulty' ? [] : edns.options
   const lease = Buffer.from(options.find(({ code }) => code === updateLeaseOption)?.bytes ?? [])
   if (lease.length !== 4 && lease.length !== 8) return rcodes.FORMERR
+  const texts = Map.groupBy(added(types.TXT), ({ name }) => name)
+  const pointers = Map.groupBy(added(types.PTR), ({ data }) =>
+    data.kind === 'host' ? foldCase(data.host) : undefined,
+  )
   const leaseS = lease.readUInt32BE(0)
   return {
     zone,
@@ -98,7 +105,9 @@ function contentOf({ questions, answers, authorities, additionals }: Message): S
     leaseS,
     keyLeaseS: lease.length === 8 ? lease.readUInt32BE(4) : leaseS,
     addresses: [...added(types.A), ...added(types.AAAA)].map(({ data }) => addressText(dataOctets(data))),
-    services: servers.map(server => serviceOf(server, added(types.TXT), added(types.PTR))),
+    services: servers.map(server =>
+      serviceOf(server, texts.get(server.name)?.[0], pointers.get(server.name) ?? []),
+    ),
     removed: removed.map(instanceOf),
   }
 }
@@ -122,14 +131,13 @@ function serverOf(data: ResourceRecord['data']): { readonly port: number; readon
 
 function serviceOf(
   server: ResourceRecord & { readonly shown: Name },
-  texts: readonly ResourceRecord[],
+  textRecord: ResourceRecord | undefined,
   pointers: readonly ResourceRecord[],
 ): SrpService {
-  const text = texts.find(({ name }) => name === server.name)?.data
-  const subtypes = pointers.flatMap(({ name, data }) => {
+  const text = textRecord?.data
+  const subtypes = pointers.flatMap(({ name }) => {
     const [subtype, marker] = labelsOf(name)
-    const isOurs = marker === '_sub' && data.kind === 'host' && foldCase(data.host) === server.name
-    return isOurs ? [subtype!] : []
+    return marker === '_sub' ? [subtype!] : []
   })
   return {
     name: instanceOf(server.shown).name,

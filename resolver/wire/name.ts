@@ -21,6 +21,8 @@ export const rootName = '' as Name
 const labelBytesMax = 63
 /** 255 octets on the wire (RFC 1035 §2.3.4), without the closing zero. */
 export const nameBytesMax = 255 - 1
+/** An escape takes four characters for one octet. */
+const nameTextMax = 4 * 256
 /** A name has up to 127 labels, and each could be a pointer. Real encoders use two or three. */
 const hopsMax = 32
 /** No name can start within the header. */
@@ -155,6 +157,8 @@ export function isWithin(name: Name, ancestor: Name): boolean {
  * `xn--bcher-kva`. Throws Fault `name/invalid`.
  */
 export function asciiName(text: string): string {
+  if (text.length > nameTextMax)
+    throw new Fault('name/invalid', `a name of ${text.length} characters: "${text.slice(0, 60)}…"`)
   if (/^[\0-\x7f]*$/.test(text)) return text
   return text
     .split('.')

@@ -30,8 +30,9 @@ export function bitmapTypes(octets: Uint8Array): number[] {
 /** Encodes types in any order. */
 export function typesBitmap(found: readonly number[]): Uint8Array {
   const octets: number[] = []
-  for (const window of [...new Set(found.map(type => type >>> 8))].sort((a, b) => a - b)) {
-    const lows = found.filter(type => type >>> 8 === window).map(type => type & 0xff)
+  const ascending = [...new Set(found)].sort((a, b) => a - b)
+  for (const [window, types] of Map.groupBy(ascending, type => type >>> 8)) {
+    const lows = types.map(type => type & 0xff)
     const bits = new Array<number>((Math.max(...lows) >>> 3) + 1).fill(0)
     for (const low of lows) bits[low >>> 3]! |= 0x80 >>> (low & 7)
     octets.push(window, bits.length, ...bits)

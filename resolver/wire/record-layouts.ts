@@ -198,6 +198,8 @@ export function parseOctets(words: Words, type: number): Uint8Array {
   if (words.peek() !== '\\#' && layout !== undefined) {
     const octets = concatBytes(layout.map(field => field.parse(words)))
     words.end()
+    if (octets.length > 0xffff)
+      throw syntaxError(`the data has ${octets.length} octets; a record may have 65535`)
     return octets
   }
   const mark = words.next('data')

@@ -16,18 +16,14 @@ import { type Rrset, setsByOwner } from './rrset.ts'
 import type { Zone } from './zone.ts'
 import { ZoneBuffer } from './zone-buffer.ts'
 
-/**
- * Builds the zone `apex` (in any case) from `records`, which should have passed `checkZone`. Records outside the zone
- * are ignored. Throws Fault `config/invalid` if the SOA is missing, NSEC3 has too many iterations, or the names were
- * made to collide.
- */
+/** Each iteration of NSEC3 costs a hash for every missing name. */
 const iterationsMax = 150
 
 const noSets: readonly Rrset[] = []
 
 /**
- * The zone `apex` (in any case) of `records`, which should have passed `checkZone`: what is outside is left
- * out. Throws Fault `config/invalid` without an SOA at the apex, with a chain of NSEC3 that is too dear, or with names
+ * Builds the zone `apex` (in any case) from `records`, which should have passed `checkZone`. Records outside the zone
+ * are ignored. Throws Fault `config/invalid` if the SOA is missing, NSEC3 has too many iterations, or the names were
  * made to collide.
  */
 export function createZone(records: Iterable<ResourceRecord>, apex: Name): Zone {

@@ -38,11 +38,19 @@ export function* checkHosts(
   apex: Name,
   cuts: ReadonlySet<Name>,
 ): Generator<Diagnostic, void> {
+  // Many records may name one host, which may have many records itself.
+  const known = new Map<readonly Placed[], ReadonlySet<number>>()
+  const typesAt = (host: Name): ReadonlySet<number> | undefined => {
+    const node = owners.get(host) ?? wildcardFor(host, owners, apex)
+    if (node !== undefined && !known.has(node))
+      known.set(node, new Set(node.map(({ record }) => record.type)))
+    return node && known.get(node)
+  }
   for (const [owner, placed] of owners) {
     for (const { record, position } of placed) {
       const target = targetOf(record)
       const problem =
-        target === undefined ? undefined : targetProblem(target, record.type, owners, apex, cuts)
+        target === undefined ? undefined : targetProblem(target, record.type, typesAt, apex, cuts)
       if (problem !== undefined) yield diagnostic(position, problem)
       const ownerProblem = record.type === types.SOA ? mailboxProblem(record) : undefined
       if (ownerProblem !== undefined) yield diagnostic(position, ownerProblem)
@@ -60,7 +68,7 @@ export function* checkHosts(
 function targetProblem(
   host: Name,
   type: number,
-  owners: Owners,
+  typesAt: (host: Name) => ReadonlySet<number> | undefined,
   apex: Name,
   cuts: ReadonlySet<Name>,
 ): string | undefined {
@@ -70,10 +78,9 @@ function targetProblem(
   const relative = nameText(host.slice(0, host.length - apex.length) as Name)
   if (parseIpv4(relative.slice(0, -1)) !== undefined)
     return `${what} is an address: ${typeText(type)} needs a name`
-  const node = owners.get(host) ?? wildcardFor(host, owners, apex)
-  const has = (wanted: number): boolean => node?.some(({ record }) => record.type === wanted) === true
-  if (has(types.CNAME)) return `${what} is a CNAME, which RFC 2181 §10.3 forbids`
-  if (has(types.A) || has(types.AAAA)) return undefined
+  const found = typesAt(host)
+  if (found?.has(types.CNAME)) return `${what} is a CNAME, which RFC 2181 §10.3 forbids`
+  if (found?.has(types.A) || found?.has(types.AAAA)) return undefined
   if (type !== types.NS && isBelowCut(host, apex, cuts)) return undefined
   return `${what} has no address in this zone${isDoubled(host, apex) ? dotHint : ''}`
 }

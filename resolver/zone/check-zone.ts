@@ -2,7 +2,8 @@
 // likely mistake, as other checkers report it.
 //
 //   errors     SOA missing, repeated or not at the apex, no NS there, CNAME beside other data (RFC 1034 §3.6.2, RFC
-//              2181 §10.1), DNAME repeated, beside CNAME or NS, or with names below it (RFC 6672 §2.3, §2.4)
+//              2181 §10.1), DNAME repeated, beside CNAME or NS, or with names below it (RFC 6672 §2.3, §2.4), RRsets
+//              and names beyond zone-limits.ts
 //   warnings   owners outside the zone, different TTLs in an RRset (RFC 2181 §5.2), repeated records, data below a
 //              delegation that is not glue, and the mistakes about hosts in check-hosts.ts
 
@@ -13,6 +14,7 @@ import { canonicalData, dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { checkHosts, type Owners, type Placed } from './check-hosts.ts'
 import { type Diagnostic, diagnostic, type Position } from './zone-file-entries.ts'
+import { zoneLimits } from './zone-limits.ts'
 
 interface Input {
   readonly records: readonly ResourceRecord[]
@@ -25,7 +27,7 @@ interface Input {
 export interface ZoneProblems {
   readonly errors: Diagnostic[]
   readonly warnings: Diagnostic[]
-  /** Records that do not belong to the zone: those outside, and the final SOA of a transfer. */
+  /** Records that do not belong to the zone: those outside, a repeated alias, and the final SOA of a transfer. */
   readonly ignored: Set<ResourceRecord>
 }
 
@@ -61,7 +63,7 @@ export function checkZone({ records, positions, isWhole }: Input, apex: Name): Z
     if (placed.length > 1) checkOwner(owner === root, placed, problems)
   }
   if (cuts.size > 0 || dnames.size > 0) checkBelow(owners, root, cuts, dnames, problems)
-  problems.warnings.push(...checkHosts(owners, root, cuts))
+  for (const warning of checkHosts(owners, root, cuts)) problems.warnings.push(warning)
   return problems
 }
 
@@ -95,8 +97,18 @@ function checkApex(
 }
 
 /** Checks the records of one owner. */
-function checkOwner(isApex: boolean, placed: readonly Placed[], { errors, warnings }: ZoneProblems): void {
-  const ofType = (type: number): Placed[] => placed.filter(({ record }) => record.type === type)
+function checkOwner(isApex: boolean, placed: readonly Placed[], problems: ZoneProblems): void {
+  const { errors } = problems
+  const sets = Map.groupBy(placed, ({ record }) => record.type)
+  const ofType = (type: number): Placed[] => sets.get(type) ?? []
+  /** A record that is written twice is one record (RFC 2181 §5). */
+  const checkSingle = (type: number): void => {
+    const [first, ...others] = ofType(type)
+    for (const { record, position } of others) {
+      if (keyOf(record) === keyOf(first!.record)) problems.ignored.add(record)
+      else errors.push(diagnostic(position, `${name} has a second ${typeText(type)}`))
+    }
+  }
   const alias = ofType(types.CNAME)[0]
   const name = nameText(placed[0]!.record.name)
   if (alias !== undefined) {
@@ -108,44 +120,48 @@ function checkOwner(isApex: boolean, placed: readonly Placed[], { errors, warnin
       const message = `${name} has a CNAME and ${other}: a CNAME must be the only record${instead}`
       errors.push(diagnostic(alias.position, message))
     }
-    for (const { position } of ofType(types.CNAME).slice(1)) {
-      errors.push(diagnostic(position, `${name} has a second CNAME`))
-    }
+    checkSingle(types.CNAME)
   }
   const dname = ofType(types.DNAME)[0]
   if (dname !== undefined) {
-    for (const { position } of ofType(types.DNAME).slice(1)) {
-      errors.push(diagnostic(position, `${name} has a second DNAME`))
-    }
+    checkSingle(types.DNAME)
     if (!isApex && ofType(types.NS).length > 0) {
       errors.push(diagnostic(dname.position, `${name} has a DNAME and NS, but is not the apex`))
     }
   }
-  checkSets(placed, name, warnings)
+  if (sets.size > zoneLimits.typesPerNameMax) {
+    const message = `${name} has ${sets.size} types; the limit is ${zoneLimits.typesPerNameMax}`
+    errors.push(diagnostic(placed[0]!.position, message))
+  }
+  // The final SOA of a transfer repeats the first.
+  for (const [type, set] of sets) if (set.length > 1 && type !== types.SOA) checkSet(set, name, problems)
 }
 
-function checkSets(placed: readonly Placed[], name: string, warnings: Diagnostic[]): void {
-  const sets = new Map<number, Placed[]>()
-  for (const one of placed) {
-    const { type, ttlS, data } = one.record
-    // An RRSIG has the TTL of the RRset that it covers; the final SOA of a transfer repeats the first.
-    if (type === types.RRSIG || type === types.SOA) continue
-    const others = sets.get(type)
-    if (others === undefined) {
-      sets.set(type, [one])
-      continue
-    }
-    if (others[0]!.record.ttlS !== ttlS) {
-      const message = `the TTLs of ${name} ${typeText(type)} differ; the lowest is used`
-      warnings.push(diagnostic(one.position, message))
-    }
-    const octets = canonicalData(data, type)
-    // Compares with the first members only, so that an RRset of thousands does not take quadratic time.
-    if (others.slice(0, 64).some(({ record }) => equalBytes(canonicalData(record.data, type), octets))) {
-      warnings.push(diagnostic(one.position, `a repeated record: ${name} ${typeText(type)}`))
-    }
-    others.push(one)
+/** In a message, a record has a pointer to its owner, type, class, TTL and length before its data. */
+const recordHeadBytes = 12
+
+function checkSet(set: readonly Placed[], name: string, { errors, warnings }: ZoneProblems): void {
+  const { type, ttlS } = set[0]!.record
+  const what = `${name} ${typeText(type)}`
+  const seen = new Set<string>()
+  let bytes = 0
+  for (const { record, position } of set) {
+    // An RRSIG has the TTL of the RRset that it covers.
+    if (type !== types.RRSIG && record.ttlS !== ttlS)
+      warnings.push(diagnostic(position, `the TTLs of ${what} differ; the lowest is used`))
+    const key = keyOf(record)
+    if (!seen.has(key)) bytes += recordHeadBytes + key.length
+    else if (type !== types.RRSIG) warnings.push(diagnostic(position, `a repeated record: ${what}`))
+    seen.add(key)
+    if (bytes <= zoneLimits.setBytesMax) continue
+    const message = `the records of ${what} have more than ${zoneLimits.setBytesMax} octets, which no answer can hold`
+    errors.push(diagnostic(position, message))
+    return
   }
+}
+
+function keyOf({ type, data }: ResourceRecord): string {
+  return Buffer.from(canonicalData(data, type)).toString('latin1')
 }
 
 const glueTypes = new Set<number>([types.A, types.AAAA, types.NS])
@@ -160,17 +176,19 @@ function checkBelow(
 ): void {
   for (const [owner, placed] of owners) {
     const { position, record } = placed[0]!
-    const below = nameText(record.name)
+    // Owners of NSEC3 are hashes, so RFC 5155 §7.1 allows them in a zone with a DNAME at its apex.
+    const isHashed = placed.every(({ record: { type } }) => type === types.NSEC3 || type === types.RRSIG)
+    const isGlue = placed.every(({ record: { type } }) => glueTypes.has(type))
     for (let above = owner; above !== apex && above !== rootName; ) {
       above = parentOf(above)
-      // Owners of NSEC3 are hashes, so RFC 5155 §7.1 allows them in a zone with a DNAME at its apex.
-      const isHashed = placed.every(({ record: { type } }) => type === types.NSEC3 || type === types.RRSIG)
       if (dnames.has(above) && !isHashed) {
-        errors.push(diagnostic(position, `${below} is below the DNAME of ${nameText(above)}`))
+        errors.push(diagnostic(position, `${nameText(record.name)} is below the DNAME of ${nameText(above)}`))
         break
       }
-      if (cuts.has(above) && placed.some(({ record: { type } }) => !glueTypes.has(type))) {
-        warnings.push(diagnostic(position, `${below} is below the delegation of ${nameText(above)}`))
+      if (cuts.has(above) && !isGlue) {
+        warnings.push(
+          diagnostic(position, `${nameText(record.name)} is below the delegation of ${nameText(above)}`),
+        )
         break
       }
     }

@@ -287,6 +287,25 @@ describe('$INCLUDE', () => {
   })
 })
 
+test('without $TTL and a TTL of the SOA, its last field is the default, as Windows DNS expects', () => {
+  const ttls = (soaTtl: string): number[] => {
+    const text = `@ ${soaTtl} SOA ns. hm. 1 900 600 86400 3600\n@ NS ns.\nfast 60 A 192.0.2.2\nslow A 192.0.2.3\n`
+    return readZone(text, apex).records.map(({ ttlS }) => ttlS)
+  }
+  assert.deepEqual(ttls(''), [3600, 3600, 60, 3600])
+  assert.deepEqual(ttls('900'), [900, 900, 60, 60], 'RFC 1035 §5.1 applies otherwise')
+})
+
+test('an alias that is written twice is one record', () => {
+  for (const type of ['CNAME', 'DNAME']) {
+    const text = (target: string): string => `${soa}\n@ NS ns.\nwww ${type} a.net.\nwww ${type} ${target}\n`
+    const { records, warnings } = read(text('A.net.'))
+    assert.deepEqual(records.slice(2), [`www.example.com. 3600 IN ${type} a.net.`])
+    assert.deepEqual(warnings, [`4:1: a repeated record: www.example.com. ${type}`])
+    assert.throws(() => read(text('b.net.')), new RegExp(`has a second ${type}`))
+  }
+})
+
 test('$GENERATE creates a record for each number of a range', () => {
   const lines = [
     '$GENERATE 1-3/2 host-$ 60 A 192.0.2.$',
@@ -302,7 +321,7 @@ test('$GENERATE creates a record for each number of a range', () => {
   ])
   const bounded = { recordsMax: 1000 }
   assert.throws(
-    () => readZone(`${zone}$GENERATE 0-4000000000 h$ A 192.0.2.1\n`, apex, bounded),
+    () => readZone(`${zone}$GENERATE 0-4000 h$ A 192.0.2.1\n`, apex, bounded),
     /more than 1000 records/,
   )
 })

@@ -4,20 +4,35 @@
 
 import { shown, syntaxError, type Word } from '../wire/zone-file-words.ts'
 
-/** Returns the words of each record. `words` follow the directive. Throws Fault `config/invalid`. */
-export function* generated(words: readonly Word[]): Generator<Word[], void> {
-  const [range, ...record] = words
-  const [, from, to, step] = /^([0-9]{1,10})-([0-9]{1,10})(?:\/([0-9]{1,10}))?$/.exec(range?.raw ?? '') ?? []
-  if (from === undefined || Number(from) > Number(to) || step === '0') {
+export interface Generated {
+  readonly count: number
+  /** The last record has the widest numbers, so the text of all records has at most this size. */
+  readonly bytesMax: number
+  /** Returns the words of each record. */
+  records(): Generator<Word[], void>
+}
+
+/** `words` follow the directive. It generates nothing yet. Throws Fault `config/invalid`. */
+export function readGenerate([range, ...record]: readonly Word[]): Generated {
+  const [, ...numbers] = /^([0-9]{1,10})-([0-9]{1,10})(?:\/([0-9]{1,10}))?$/.exec(range?.raw ?? '') ?? []
+  const [from, to, step] = [Number(numbers[0]), Number(numbers[1]), Number(numbers[2] ?? 1)]
+  if (!(from <= to && step > 0)) {
     throw syntaxError(`$GENERATE needs a range such as 1-254 or 0-100/2, not ${shown(range?.raw ?? '')}`)
   }
-  for (let i = Number(from); i <= Number(to); i += Number(step ?? 1)) {
-    yield record.map(word => ({ ...word, raw: substitute(word.raw, i) }))
+  const count = Math.floor((to - from) / step) + 1
+  const recordOf = (i: number): Word[] =>
+    record.map(word => ({ ...word, raw: substitute(word.raw, from + i * step) }))
+  return {
+    count,
+    bytesMax: count * recordOf(count - 1).reduce((sum, { raw }) => sum + raw.length + 1, 0),
+    *records() {
+      for (let i = 0; i < count; i++) yield recordOf(i)
+    },
   }
 }
 
 /** `\$` and `$$` are a dollar sign, `${OFFSET,WIDTH,BASE}` formats the number. */
-const placeholder = /\\\$|\$\$|\$(?:\{([^}]*)\})?/g
+const placeholder = /\\\$|\$\$|\$(?:\{([^}]{0,32})\})?/g
 
 function substitute(raw: string, value: number): string {
   return raw.replace(placeholder, (found, format: string | undefined) => {

@@ -21,11 +21,12 @@ import {
   Words,
 } from '../wire/zone-file-words.ts'
 import { checkZone } from './check-zone.ts'
-import { generated } from './generate-directive.ts'
+import { readGenerate } from './generate-directive.ts'
 import { textStrings } from './long-txt-strings.ts'
 import { coveredBy } from './rrset.ts'
 import { decodeZoneText, isLegacyText } from './zone-file-encoding.ts'
 import { type Diagnostic, entriesOf, type Position } from './zone-file-entries.ts'
+import { zoneLimits } from './zone-limits.ts'
 
 export interface MasterFile {
   readonly records: readonly ResourceRecord[]
@@ -60,7 +61,6 @@ export interface MasterOptions {
 }
 
 const defaultErrorsMax = 100
-const includeDepthMax = 10
 
 /** RFC 2181 §8: a TTL has 31 bits. */
 const ttlMaxS = 2 ** 31 - 1
@@ -105,12 +105,14 @@ class MasterReader implements MasterFile {
   private omitsDots = false
   /** In lower case, without the closing dot. */
   private readonly apexText: string
+  /** This much of `zoneLimits` is used. */
+  private readonly used = { textBytes: 0, includes: 0, generated: 0, generatedBytes: 0 }
 
   constructor(options: MasterOptions) {
     this.options = options
     this.origin = options.origin
     this.apexText = nameText(options.origin).slice(0, -1).toLowerCase()
-    this.recordsMax = options.recordsMax ?? 2_000_000
+    this.recordsMax = options.recordsMax ?? zoneLimits.recordsMax
     this.errorsMax = options.errorsMax ?? defaultErrorsMax
     this.defaultTtlS = options.defaultTtlS
   }
@@ -120,6 +122,7 @@ class MasterReader implements MasterFile {
     this.file = file
     const report = (diagnostic: Diagnostic): void => void this.errors.push({ ...diagnostic, file })
     try {
+      this.used.textBytes += text.length
       const decoded = decodeZoneText(text)
       if (isLegacyText(decoded)) {
         this.note(
@@ -129,6 +132,7 @@ class MasterReader implements MasterFile {
       }
       for (const entry of entriesOf(decoded, report)) {
         if (this.errors.length >= this.errorsMax || this.records.length > this.recordsMax) break
+        if (entry.words.length === 0) continue
         const words = new Words(entry.words, raw => this.nameOf(raw, entry.words[0]!))
         try {
           if (entry.words[0]!.raw.startsWith('$')) this.control(words, entry.words, depth)
@@ -165,14 +169,26 @@ class MasterReader implements MasterFile {
         this.include(words, depth)
         return
       case '$GENERATE':
-        for (const record of generated(all.slice(1))) {
-          this.addRecord(new Words(record, raw => this.nameOf(raw, all[0]!)), all[0]!, false)
-        }
+        this.generate(all[0]!, all.slice(1))
         return
       default:
         throw syntaxError(`not a directive: ${shown(directive)}`)
     }
     words.end()
+  }
+
+  private generate(directive: Word, words: readonly Word[]): void {
+    const { generatedMax, generatedBytesMax } = zoneLimits
+    const { count, bytesMax, records } = readGenerate(words)
+    const total = this.used.generated + count
+    if (total > generatedMax)
+      throw syntaxError(`$GENERATE would make ${total} records in this zone; the limit is ${generatedMax}`)
+    if (this.used.generatedBytes + bytesMax > generatedBytesMax)
+      throw syntaxError(`$GENERATE would make more than ${generatedBytesMax} characters in this zone`)
+    this.used.generated = total
+    this.used.generatedBytes += bytesMax
+    for (const record of records())
+      this.addRecord(new Words(record, raw => this.nameOf(raw, directive)), directive, false)
   }
 
   private originOf(words: Words): Name {
@@ -186,12 +202,21 @@ class MasterReader implements MasterFile {
     const { include } = this.options
     if (include === undefined)
       throw syntaxError('$INCLUDE needs a file on this machine: insert its text instead')
+    const { includeDepthMax, includesMax, textBytesMax } = zoneLimits
     if (depth >= includeDepthMax) throw syntaxError(`more than ${includeDepthMax} files include each other`)
+    if (++this.used.includes > includesMax)
+      throw syntaxError(`the zone has more than ${includesMax} $INCLUDE`)
+    const tooLarge = `the zone and its included files have more than ${textBytesMax} octets`
+    if (this.used.textBytes > textBytesMax) throw syntaxError(tooLarge)
     const path = Buffer.from(stringOctets(words.next('a file name'))).toString()
     const { origin, owner } = this
     const inner = words.left > 0 ? words.name('an origin') : origin
     words.end()
     const { text, file } = include(path, this.file)
+    if (this.used.textBytes + text.length > textBytesMax) {
+      this.used.textBytes += text.length
+      throw syntaxError(tooLarge)
+    }
     this.origin = inner
     this.read(text, file, depth + 1)
     // RFC 1035 §5.1: an included file changes neither the origin nor the owner of this one.
@@ -216,8 +241,8 @@ class MasterReader implements MasterFile {
     this.owner = name
     if (ownTtlS !== undefined) this.lastTtlS = ownTtlS
     const data = parseData(type === types.TXT ? this.textOf(words) : words, type)
-    // Before RFC 2308 there was no `$TTL`, and the minimum of the SOA was the default.
-    if (data.kind === 'authority') this.lastTtlS ??= data.negativeS
+    // Before RFC 2308 there was no `$TTL`, and the minimum of the SOA was the default. Windows DNS still relies on it.
+    if (data.kind === 'authority' && this.lastTtlS === undefined) this.defaultTtlS ??= data.negativeS
     const ttlS = ownTtlS ?? this.defaultTtlS ?? this.lastTtlS
     if (ttlS === undefined) throw syntaxError('no TTL: add one to the record, or $TTL to the file')
     if (this.records.length >= this.recordsMax) throw syntaxError(`more than ${this.recordsMax} records`)
@@ -312,8 +337,8 @@ export function readZone(text: string, apex: Name, options: ZoneOptions = {}): Z
 }
 
 function inFileOrder(diagnostics: readonly Diagnostic[]): Diagnostic[] {
-  const files = [...new Set(diagnostics.map(({ file }) => file))]
-  const rank = ({ file }: Diagnostic): number => files.indexOf(file)
+  const ranks = new Map([...new Set(diagnostics.map(({ file }) => file))].map((file, i) => [file, i]))
+  const rank = ({ file }: Diagnostic): number => ranks.get(file)!
   return diagnostics.toSorted((a, b) => rank(a) - rank(b) || a.line - b.line || a.column - b.column)
 }
 

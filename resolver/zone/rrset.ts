@@ -4,7 +4,6 @@
 // one look-up finds both. Records keep the order of the file, because some owners rely on it; duplicates are removed
 // (RFC 2181 §5).
 
-import { equalBytes } from '../../base/bytes.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
@@ -44,22 +43,26 @@ export function coveredBy(signature: RecordData): number {
 export function setsByOwner(records: Iterable<ResourceRecord>): Map<Name, Rrset[]> {
   const owners = new Map<Name, Growing[]>()
   const signatures: ResourceRecord[] = []
+  const repeated: Growing[] = []
   for (const record of records) {
     if (record.type === types.RRSIG) {
       signatures.push(record)
       continue
     }
-    const owner = foldCase(record.name)
+    const { name, type, ttlS, data } = record
+    const owner = foldCase(name)
     const sets = owners.get(owner)
-    const set = sets?.find(({ type }) => type === record.type)
-    if (set !== undefined) add(set, record)
-    else {
-      const { name, type, ttlS, data } = record
+    const set = sets?.find(other => other.type === type)
+    if (set !== undefined) {
+      set.ttlS = Math.min(set.ttlS, ttlS)
+      if (set.data.push(data) === 2) repeated.push(set)
+    } else {
       const fresh = { name, type, ttlS, data: [data], signatures: none }
       if (sets === undefined) owners.set(owner, [fresh])
       else sets.push(fresh)
     }
   }
+  for (const set of repeated) set.data = withoutDuplicates(set.data)
   for (const { name, data } of signatures) {
     const set = owners.get(foldCase(name))?.find(({ type }) => type === coveredBy(data))
     if (set === undefined) continue
@@ -69,10 +72,9 @@ export function setsByOwner(records: Iterable<ResourceRecord>): Map<Name, Rrset[
   return owners
 }
 
-function add(set: Growing, { ttlS, data }: ResourceRecord): void {
-  set.ttlS = Math.min(set.ttlS, ttlS)
-  const octets = dataOctets(data)
-  if (!set.data.some(other => equalBytes(dataOctets(other), octets))) set.data.push(data)
+function withoutDuplicates(all: readonly RecordData[]): RecordData[] {
+  const seen = new Set<string>()
+  return all.filter(data => seen.size < seen.add(Buffer.from(dataOctets(data)).toString('latin1')).size)
 }
 
 /** All RRsets, by owner, in the order of the first records. */

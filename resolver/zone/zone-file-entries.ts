@@ -4,6 +4,7 @@
 // and quotes. An entry that cannot be split is reported and skipped, so that one run reports all errors.
 
 import type { Word } from '../wire/zone-file-words.ts'
+import { zoneLimits } from './zone-limits.ts'
 
 /** Where a record or a problem is. */
 export interface Position {
@@ -23,7 +24,7 @@ export function diagnostic(position: Position | undefined, message: string): Dia
 }
 
 export interface Entry {
-  /** At least one. */
+  /** An empty or invalid line has no words. */
   readonly words: readonly Word[]
   /** The line began with a space, so the owner is that of the previous entry. */
   readonly indented: boolean
@@ -33,11 +34,7 @@ export interface Entry {
 /** Splits `text`, which has one character per octet of the file. */
 export function* entriesOf(text: string, report: (diagnostic: Diagnostic) => void): Generator<Entry> {
   const tokenizer = new Tokenizer(text, report)
-  for (;;) {
-    const entry = tokenizer.next()
-    if (entry === undefined) return
-    if (entry.words.length > 0) yield entry
-  }
+  for (let entry = tokenizer.next(); entry !== undefined; entry = tokenizer.next()) yield entry
 }
 
 const tab = 9
@@ -70,24 +67,38 @@ class Tokenizer {
     const entry = { words: [] as Word[], indented: first === space || first === tab, line: this.line }
     const opened: Word[] = []
     let good = true
-    while (this.at < text.length) {
-      const code = text.charCodeAt(this.at)
+    /** Spaces and comments take no memory, and do not count. */
+    let bytes = 0
+    while (this.at < text.length && bytes <= zoneLimits.entryBytesMax) {
+      const start = this.at
+      const code = text.charCodeAt(start)
       if (code === newline) {
         this.endLine()
         if (opened.length === 0) break
       } else if (code === space || code === tab || code === carriageReturn) this.at++
       else if (isNoBreakSpace(text, this.at)) this.at += 2
       else if (code === semicolon) this.skipComment()
-      else if (code === open) opened.push(this.word(this.at, ++this.at))
-      else if (code === close) {
-        if (opened.pop() === undefined) good = this.fail('a parenthesis closes that was not opened', this.at)
-        this.at++
-      } else if (!this.readWord(entry.words)) good = false
+      else {
+        if (code === open) opened.push(this.word(start, ++this.at))
+        else if (code === close) {
+          if (opened.pop() === undefined) good = this.fail('a parenthesis closes that was not opened', start)
+          this.at++
+        } else if (!this.readWord(entry.words)) good = false
+        bytes += this.at - start
+      }
     }
+    const isTooLong = bytes > zoneLimits.entryBytesMax
     if (opened[0] !== undefined) {
-      this.report({ ...opened[0], message: 'a parenthesis is not closed' })
-      good = false
+      const { line, column } = opened[0]
+      const within = isTooLong ? ` within ${zoneLimits.entryBytesMax} characters` : ''
+      this.report({ line, column, message: `a parenthesis is not closed${within}` })
+    } else if (isTooLong) {
+      const message = `the record has more than ${zoneLimits.entryBytesMax} characters`
+      this.report({ line: entry.line, column: 1, message })
     }
+    // The end of such an entry is unknown, so the rest of the file cannot be read.
+    if (isTooLong) this.at = text.length
+    if (isTooLong || opened.length > 0) good = false
     return good ? entry : { ...entry, words: [] }
   }
 

@@ -3,9 +3,8 @@
 // The signed zone is validated before it replaces the previous file. Keys are made on first use and stay on this
 // machine; only the signed file and the DS records for the registrar are published.
 
-import { stat } from 'node:fs/promises'
 import { assert, Fault } from '../../../base/fault.ts'
-import { readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { readKeys } from '../../../resolver/dnssec/io/key-folder.ts'
 import type { Keyring } from '../../../resolver/dnssec/keyring.ts'
@@ -23,7 +22,10 @@ import { validateZone, type ZoneReport } from '../../../resolver/dnssec/validate
 import { classes, types } from '../../../resolver/wire/codes.ts'
 import { type Name, nameText } from '../../../resolver/wire/name.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
-import { readZoneFile as readZoneFileSync } from '../../../resolver/zone/io/zone-file-with-includes.ts'
+import {
+  readZoneFile as readZoneFileSync,
+  zoneFileContent,
+} from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { diagnosticText, masterText, type readZone } from '../../../resolver/zone/parse-zone-file.ts'
 import { isLaterSerial } from '../../../resolver/zone/serial.ts'
 import { createTerminal } from '../../terminal.ts'
@@ -47,8 +49,6 @@ import {
   readAdmittedEdges,
   withAddresses,
 } from './presign-addresses.ts'
-
-const fileBytesMax = 256 * 1024 * 1024
 
 export interface SignOptions extends KeyOptions, AddressOptions {
   readonly nsec3: boolean
@@ -114,15 +114,7 @@ export async function signFile(file: string, options: SignOptions): Promise<Repo
 
 /** Returns one character for each octet. */
 export async function readZoneFile(file: string): Promise<string> {
-  try {
-    const { size } = await stat(file)
-    if (size > fileBytesMax)
-      throw new Fault('bytes/too-large', `${file} has ${size} octets; the limit is ${fileBytesMax}`)
-    return (await readWholeFile(file, fileBytesMax)).toString('latin1')
-  } catch (cause) {
-    if (cause instanceof Fault) throw cause
-    throw unreadable(file, cause)
-  }
+  return zoneFileContent(file).toString('latin1')
 }
 
 /** Reads a zone file with its includes. Each error begins with the name of the file. */

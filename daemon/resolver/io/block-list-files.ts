@@ -1,18 +1,22 @@
 // The user's lists: hosts files, block and allow lists, and records of their own. A changed file is read again; one
 // that cannot be read keeps its last content.
 
-import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { isUrl, openListDownloads } from '../../../base/io/download-lists.ts'
-import { unreadable } from '../../../base/io/file.ts'
+import { readTextFile } from '../../../base/io/file.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { type BlockedNames, createBlockedNames } from '../../../resolver/recursive/blocked-names.ts'
-import { type ListCounts, readBlockList, readHosts } from '../../../resolver/recursive/parse-block-lists.ts'
+import {
+  type ListCounts,
+  listLimits,
+  readBlockList,
+  readHosts,
+} from '../../../resolver/recursive/parse-block-lists.ts'
 import { foldCase, type Name, rootName } from '../../../resolver/wire/name.ts'
+import { zoneFileContent } from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { readMaster } from '../../../resolver/zone/parse-zone-file.ts'
 import { type Rrset, setsByOwner } from '../../../resolver/zone/rrset.ts'
 
@@ -46,7 +50,7 @@ interface Read {
   readonly records: ReadonlyMap<Name, readonly Rrset[]>
 }
 
-/** Faults: config/unreadable, config/invalid. `onChange` is called after files were read again. */
+/** Faults: config/unreadable, config/invalid, bytes/too-large. `onChange` is called after files were read again. */
 export async function openBlockLists(
   files: BlockListFiles,
   /** For lists from the web. */
@@ -56,14 +60,14 @@ export async function openBlockLists(
 ): Promise<BlockLists> {
   const downloads = await openListDownloads([...files.block, ...files.allow], downloadsFolder, log)
   const { fileOf } = downloads
-  let current = await readAll(files, fileOf).catch(error => {
+  let current = await readAll(files, fileOf, log).catch(error => {
     downloads[Symbol.dispose]()
     throw error
   })
   const all = [...files.hosts, ...files.block, ...files.allow, ...files.records].map(fileOf)
   const update = async (file: string): Promise<void> => {
     try {
-      current = await readAll(files, fileOf)
+      current = await readAll(files, fileOf, log)
       onChange()
     } catch (error) {
       if (!isFault(error)) throw error
@@ -85,6 +89,7 @@ export async function openBlockLists(
 async function readAll(
   { hosts, block, allow, records }: BlockListFiles,
   fileOf: (place: string) => string,
+  log: Log,
 ): Promise<Read> {
   const rules = createBlockedNames()
   const read: ListFile[] = []
@@ -102,25 +107,22 @@ async function readAll(
   }
   for (const file of block) read.push({ file, kind: 'block', ...(await readList(file, false)) })
   for (const file of allow) read.push({ file, kind: 'unblock', ...(await readList(file, true)) })
+  for (const { file, firstOverLimit } of read)
+    if (firstOverLimit !== undefined)
+      log.warn({ file, ...firstOverLimit }, 'lines of a list exceed a limit and are ignored')
   const own = []
   for (const file of records) {
-    const text = Buffer.from(await bytesOf(file)).toString('latin1')
+    const text = zoneFileContent(file).toString('latin1')
     const { records: found, errors } = readMaster(text, { origin: rootName, file, defaultTtlS: ownTtlS })
     const [error] = errors
     if (error !== undefined) throw new Fault('config/invalid', `${file}:${error.line}: ${error.message}`)
-    own.push(...found)
+    own.push(found)
     read.push({ file, kind: 'records', names: found.length, ignored: 0, firstIgnored: undefined })
   }
-  const sets = [...setsByOwner(own)].map(([name, sets]) => [foldCase(name), sets] as const)
+  const sets = [...setsByOwner(own.flat())].map(([name, sets]) => [foldCase(name), sets] as const)
   return { files: read, rules, records: new Map(sets) }
 }
 
-async function textOf(file: string): Promise<string> {
-  return fileText(await bytesOf(file))
-}
-
-function bytesOf(file: string): Promise<Uint8Array> {
-  return readFile(file).catch(cause => {
-    throw unreadable(file, cause)
-  })
+function textOf(file: string): Promise<string> {
+  return readTextFile(file, listLimits.fileBytesMax)
 }

@@ -1,23 +1,21 @@
 // Reads root hints and trust anchors: files of DNS records, as IANA publishes them and as unbound and BIND use them.
 
 import { readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { Fault } from '../../../base/fault.ts'
-import { unreadable, writeWhole } from '../../../base/io/file.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 import { addressText } from '../../../base/ip-address.ts'
 import { digestTypes, dsBytes, readDnskey } from '../../dnssec/dnskey.ts'
 import { types } from '../../wire/codes.ts'
 import { foldCase, rootName } from '../../wire/name.ts'
 import { dataOctets } from '../../wire/rdata.ts'
 import type { ResourceRecord } from '../../wire/record.ts'
+import { zoneFileContent } from '../../zone/io/zone-file-with-includes.ts'
 import { readMaster } from '../../zone/parse-zone-file.ts'
 import type { AnchorState } from '../anchor-updates.ts'
 import type { TrustAnchor } from '../trust-chain.ts'
 
 async function readRecords(file: string): Promise<readonly ResourceRecord[]> {
-  const text = await readFile(file, 'latin1').catch(cause => {
-    throw unreadable(file, cause)
-  })
+  const text = zoneFileContent(file).toString('latin1')
   // Key files of BIND's tools have no TTL.
   const options = { origin: rootName, file, recordsMax: 10_000, defaultTtlS: 3600 }
   const { records, errors } = readMaster(text, options)

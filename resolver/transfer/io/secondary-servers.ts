@@ -3,11 +3,10 @@
 //
 // A transfer requires a known address and a key. Any key in the file is accepted; the first one signs notifications.
 
-import { open } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { isIPv6 } from 'node:net'
-import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { unreadable } from '../../../base/io/file.ts'
+import { readTextFile, unreadable } from '../../../base/io/file.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -152,17 +151,19 @@ function peersOf(word: string): [apex: Name, addresses: ListenAddress[]] {
   ]
 }
 
+/** A key takes about 100 octets. */
+const keyFileBytesMax = 1024 * 1024
+
 /** Rejects a file that other users may read, as for private keys. */
 async function secretText(file: string): Promise<string> {
   try {
-    await using handle = await open(file)
-    const { mode } = await handle.stat()
+    const { mode } = await stat(file)
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       throw new Fault('config/unreadable', `other users can read ${file}, which contains secrets`, {
         hint: `chmod 600 ${file}`,
       })
     }
-    return fileText(await handle.readFile())
+    return await readTextFile(file, keyFileBytesMax)
   } catch (error) {
     if (isFault(error)) throw error
     throw unreadable(file, error)

@@ -3,15 +3,13 @@
 // Synchronous, because servers read zones on a worker thread and commands have nothing else to do.
 
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import type { Name } from '../../wire/name.ts'
 import { readZone, type ZoneRecords } from '../parse-zone-file.ts'
-
-/** A zone file of a million records has about 60 MB. */
-const fileBytesMax = 256 * 1024 * 1024
+import { zoneLimits } from '../zone-limits.ts'
 
 export interface ZoneFileRecords extends ZoneRecords {
   /** Digest of the file and of all included files. */
@@ -27,7 +25,7 @@ export interface ZoneFileRecords extends ZoneRecords {
 export function readZoneFile(file: string, apex: Name, known?: string): ZoneFileRecords | undefined {
   const contents = new Map<string, Buffer>()
   const read = (path: string): string => {
-    const content = contents.get(path) ?? contentOf(path)
+    const content = contents.get(path) ?? zoneFileContent(path)
     contents.set(path, content)
     return content.toString('latin1')
   }
@@ -56,14 +54,17 @@ function digestOf(contents: ReadonlyMap<string, Buffer>): string {
   ).toString('base64')
 }
 
-function contentOf(file: string): Buffer {
+/** Faults: config/unreadable, bytes/too-large. */
+export function zoneFileContent(file: string): Buffer {
   try {
     const before = statSync(file)
-    const { size } = before
-    if (size > fileBytesMax) {
-      throw new Fault('bytes/too-large', `${file} has ${size} octets; a zone file may have ${fileBytesMax}`)
-    }
-    const content = readFileSync(file)
+    const { textBytesMax } = zoneLimits
+    const content = before.size > textBytesMax ? undefined : readUpTo(file, textBytesMax)
+    if (content === undefined)
+      throw new Fault(
+        'bytes/too-large',
+        `${file} has more than the ${textBytesMax} octets that a zone file may have`,
+      )
     const after = statSync(file)
     // A pipe has no size.
     if (before.isFile() && (after.size !== content.length || after.mtimeMs !== before.mtimeMs)) {
@@ -73,5 +74,22 @@ function contentOf(file: string): Buffer {
   } catch (error) {
     if (isFault(error)) throw error
     throw unreadable(file, error)
+  }
+}
+
+/** Returns undefined for a longer file. A pipe or a device has no size, so the reading itself is limited. */
+function readUpTo(file: string, bytesMax: number): Buffer | undefined {
+  const descriptor = openSync(file, 'r')
+  try {
+    const piece = Buffer.allocUnsafe(64 * 1024)
+    const pieces: Buffer[] = []
+    for (let total = 0; total <= bytesMax; total += pieces.at(-1)!.length) {
+      const bytes = readSync(descriptor, piece)
+      if (bytes === 0) return Buffer.concat(pieces)
+      pieces.push(Buffer.from(piece.subarray(0, bytes)))
+    }
+    return undefined
+  } finally {
+    closeSync(descriptor)
   }
 }
