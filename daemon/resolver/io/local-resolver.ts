@@ -17,6 +17,11 @@ import { type ServeTlsOptions, serveTls, type TlsListener } from '../../../resol
 import { type CaptivePortal, createCaptivePortal } from '../../../resolver/recursive/captive-portal.ts'
 import { createFailureTexts, type FailureTexts } from '../../../resolver/recursive/explain-failures.ts'
 import { clientFilter } from '../../../resolver/recursive/io/allowed-clients.ts'
+import {
+  type BlockListFiles,
+  type ListFile,
+  openBlockLists,
+} from '../../../resolver/recursive/io/block-list-files.ts'
 import { fingerprintOf, loadCache, saveCache } from '../../../resolver/recursive/io/cache-file.ts'
 import {
   type OpenRecursor,
@@ -38,7 +43,6 @@ import { serveDoh } from '../../dns/doh-server.ts'
 import { serveUdpAndTcp } from '../../standalone/name-server.ts'
 import type { ResolverStatus } from '../page-api.ts'
 import { createPageHandler } from '../status-page-handler.ts'
-import { type BlockListFiles, type ListFile, openBlockLists } from './block-list-files.ts'
 import { type GatewayPlace, openNetworkNames, type ResolverNetwork } from './network-names.ts'
 import { networkServers } from './offered-dns-servers.ts'
 import type { SiteGateway } from './site-gateway.ts'

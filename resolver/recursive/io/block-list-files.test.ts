@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
-import { blockOf } from '../../../resolver/recursive/blocked-names.ts'
-import { parseName } from '../../../resolver/wire/name.ts'
-import { dataText } from '../../../resolver/wire/presentation.ts'
+import { parseName } from '../../wire/name.ts'
+import { dataText } from '../../wire/presentation.ts'
+import { blockOf } from '../blocked-names.ts'
 import { openBlockLists } from './block-list-files.ts'
 
 /** As editors, PowerShell and old Macintosh programs save a text. */

@@ -8,17 +8,12 @@ import { readTextFile } from '../../../base/io/file.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
-import { type BlockedNames, createBlockedNames } from '../../../resolver/recursive/blocked-names.ts'
-import {
-  type ListCounts,
-  listLimits,
-  readBlockList,
-  readHosts,
-} from '../../../resolver/recursive/parse-block-lists.ts'
-import { foldCase, type Name, rootName } from '../../../resolver/wire/name.ts'
-import { zoneFileContent } from '../../../resolver/zone/io/zone-file-with-includes.ts'
-import { readMaster } from '../../../resolver/zone/parse-zone-file.ts'
-import { type Rrset, setsByOwner } from '../../../resolver/zone/rrset.ts'
+import { foldCase, type Name, rootName } from '../../wire/name.ts'
+import { zoneFileContent } from '../../zone/io/zone-file-with-includes.ts'
+import { readMaster } from '../../zone/parse-zone-file.ts'
+import { type Rrset, setsByOwner } from '../../zone/rrset.ts'
+import { type BlockedNames, createBlockedNames } from '../blocked-names.ts'
+import { type ListCounts, listLimits, readBlockList, readHosts } from '../parse-block-lists.ts'
 
 /** TTL of the user's own records that state none. */
 const ownTtlS = 60
