@@ -44,7 +44,9 @@ export async function keepEncrypted(
 ): Promise<void> {
   const { owner, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   if (makePublic && (publisher ?? owner).toLowerCase() === owner) return
-  if ((await chain.reader.now()) * 1000 >= expiresAt) return
+  // An expired name is new to everybody but its last owner.
+  const isExpired = (await chain.reader.now()) * 1000 >= expiresAt
+  if (isExpired && publisher?.toLowerCase() !== owner) return
   using stored = readBlocksFrom(edges)
   const folder = 'blocks' in version ? version : undefined
   const root = 'blocks' in version ? version.root : version
