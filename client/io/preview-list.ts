@@ -2,20 +2,25 @@
 // another machine, the CID must be given.
 
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { isFault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
-
-export interface KnownPreview {
-  /** The suffix identifies the network. */
-  readonly suffix: string
-  readonly name: string
-  readonly cid: string
-  /** The time is in ms since the epoch. */
-  readonly publishedAt: number
-}
+import type { Infer } from '../../base/schema.ts'
 
 const formatVersion = 1
+
+/** The suffix identifies the network. `publishedAt` is in ms since the epoch. */
+const knownPreview = v.object({
+  suffix: v.string(),
+  name: v.string(),
+  cid: v.string(),
+  publishedAt: v.number(),
+})
+const previewList = v.object({ version: v.literal(formatVersion), previews: v.array(knownPreview) })
+
+export type KnownPreview = Infer<typeof knownPreview>
+
 const previewsMax = 200
 
 const previewsFile = (): string => join(settingsFolder(), 'previews.json')
@@ -23,8 +28,8 @@ const previewsFile = (): string => join(settingsFolder(), 'previews.json')
 /** Returns the newest preview first. A damaged file counts as empty. */
 export async function listPreviews(): Promise<readonly KnownPreview[]> {
   try {
-    const { version, previews } = ((await readJson(previewsFile())) ?? {}) as Record<string, unknown>
-    return version === formatVersion && Array.isArray(previews) ? previews : []
+    const json = await readJson(previewsFile())
+    return v.is(previewList, json) ? json.previews : []
   } catch (error) {
     if (!isFault(error)) throw error
     return []

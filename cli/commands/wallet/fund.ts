@@ -1,5 +1,6 @@
 // `inxt wallet fund`: asks the faucet of a test network for INXT and ETH.
 
+import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
@@ -36,6 +37,12 @@ async function addressOf(file: string, options: AccountOptions): Promise<string>
   return (await chain.openWallet()).address
 }
 
+const faucetAnswer = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ transactions: v.optional(v.array(v.string())), what: v.optional(v.string()) }),
+)
+
 async function request(url: string, address: string): Promise<string[]> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
@@ -45,12 +52,12 @@ async function request(url: string, address: string): Promise<string[]> {
     const response = await client.request(url, question).catch(cause => {
       throw new Fault('net/unreachable', `the faucet ${url}: ${(cause as Error).message}`, { cause })
     })
-    const answer = JSON.parse(response.body?.toString() || '{}') as { transactions?: string[]; what?: string }
-    if (response.status === 200 && Array.isArray(answer.transactions)) return answer.transactions.map(String)
-    throw new Fault(
-      'net/limited',
-      `the faucet answers: ${printableText(String(answer.what ?? response.status))}`,
-    )
+    const answer = v.safeParse(faucetAnswer, `${response.body}`)
+    if (!answer.success)
+      throw new Fault('net/unreachable', `${url} did not answer as a faucet (status ${response.status})`)
+    const { transactions, what = `status ${response.status}` } = answer.output
+    if (response.status === 200 && transactions !== undefined) return transactions
+    throw new Fault('net/limited', `the faucet answers: ${printableText(what)}`)
   } finally {
     client.close()
   }
