@@ -50,7 +50,10 @@ export interface UsageMeter {
 }
 
 export interface UsageReader {
-  /** Returns the sums of a day in UTC, such as '2026-12-23', ordered by site. */
+  /**
+   * Returns the sums of a day (UTC), such as '2026-12-23', ordered by site. With `site`, it returns only what that site
+   * used under its present owner.
+   */
   read(day: string, site?: string): readonly Usage[]
   /** Returns the days with usage, oldest first. */
   days(): readonly string[]

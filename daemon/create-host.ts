@@ -9,9 +9,11 @@ import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import { distanceMs } from '../overlay/coordinates/coordinate.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
 import { createVerify } from '../overlay/signature.ts'
+import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { Host, HostedSites, Peers } from '../services/host.ts'
 import { SiteLogs } from '../services/site-logs.ts'
+import type { ChainPart } from './chain/chain.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
 import {
@@ -32,6 +34,7 @@ import type { AdmittedTo } from './selection/admitted-edges.ts'
 import type { EdgeSelector } from './selection/select-edges.ts'
 
 export interface HostParts {
+  readonly chain: ChainPart
   readonly events: EdgeEvents
   readonly network: Network
   readonly content: ContentPart
@@ -41,6 +44,7 @@ export interface HostParts {
   readonly payments: PaymentPart
   readonly certificates: Host['certificates']
   readonly origins: OriginRules
+  readonly tenures: Host['tenures']
   /** Returns the site that a domain is bound to. */
   readonly labelOf: (host: string) => string | undefined
   /** Returns the zones that DNS answers from. */
@@ -57,6 +61,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
   return {
     ...context,
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
+    networkId: networkIdOf(parts.chain.addresses),
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),
@@ -65,6 +70,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     },
     openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
     sites,
+    tenures: parts.tenures,
     peers: createPeers(parts),
     publishers: createGrantCheck({ publishersOf: sites.publishersOf, now: Date.now }, limits),
     origins: parts.origins,

@@ -5,8 +5,8 @@ import { Fault } from '../base/fault.ts'
 import type { Log } from '../base/io/log.ts'
 import { isIpAddress } from '../base/ip-address.ts'
 import type { Meter } from '../base/meter.ts'
-import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
+import type { UsageStore } from './usage/io/usage-store.ts'
 
 export interface EdgeContext {
   /** SIGHUP changes those of `config/reloadable-settings.ts`: read them where they are used, or see `onReload`. */
@@ -24,7 +24,7 @@ export interface EdgeContext {
 /** For the parts that work for the visitors or the owners of sites. */
 export interface ServiceContext extends EdgeContext {
   /** What each site used (base/usage.ts). */
-  readonly usage: UsageLog
+  readonly usage: UsageStore
 }
 
 /** The addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */

@@ -19,6 +19,7 @@ import type { Handler } from '../edge/semantics/message.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Service } from '../services/host.ts'
+import { openTenures } from '../services/io/tenure-file.ts'
 import { openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { openCertificates } from './certificates/certificates.ts'
@@ -230,10 +231,24 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
     isSite: host => naming.labelOf(host) !== undefined,
   })
-  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins })
+  const tenures = await followOwners(context, core)
+  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins, tenures })
   const services = await openServices(host)
+  await tenures.endMigration()
   naming.addRecordsOf(services)
-  return { ...admission, payments, origins, services, logs: host.sites.logs }
+  return { ...admission, payments, origins, services, tenures, logs: host.sites.logs }
+}
+
+async function followOwners(context: ServiceContext, { events, chain }: Core) {
+  // No term has ended at time 0.
+  const tenures = await openTenures(context, label => chain.follower.registry.lookup(label, 0)?.owner)
+  tenures.namesChanged()
+  context.usage.separateBy(tenures)
+  events.on('chain', ({ labels }) => {
+    tenures.namesChanged(labels)
+    context.usage.namesChanged(labels)
+  })
+  return tenures
 }
 
 async function openListeners(context: ServiceContext, parts: Parts): Promise<void> {

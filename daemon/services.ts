@@ -4,6 +4,7 @@ import { openCache } from '../services/cache/cache.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
+import { openHandover } from '../services/handover/handover.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
 
@@ -15,6 +16,7 @@ export async function openServices(host: Host): Promise<Service> {
     openFunctions(host, cache),
     await openDiscovery(host),
     await openHosting(host),
+    openHandover(host),
   ]
   const routes = Object.assign({}, ...services.map(service => service.routes))
   return Object.assign({}, ...services, { routes })

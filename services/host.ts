@@ -26,12 +26,15 @@ import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { SiteLogs } from './site-logs.ts'
+import type { Tenures } from './tenures.ts'
 
 /** What an edge offers to its services. */
 export interface Host {
   /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
   onReload(apply: () => void): void
+  /** Signed texts name the network by this. */
+  readonly networkId: string
   /** The data folder of the edge. */
   readonly folder: string
   /** The IP addresses that the edge announces, and those at which it listens. */
@@ -52,6 +55,8 @@ export interface Host {
   /** Opens the file `name` in the data folder. */
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
   readonly sites: HostedSites
+  /** A service stores the data of a site under `tenures.keyOf(label)`, never under the label. */
+  readonly tenures: Tenures
   readonly peers: Peers
   /** Checks the caller of a route for publishers: pass it to `serve`. */
   readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
@@ -98,7 +103,7 @@ export interface HostedSites {
   trustedEdgesOf(label: string): readonly Peer[]
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
-  /** The output of functions and applications, which `inxt logs` reads. */
+  /** The output of functions and applications, by tenure, which `inxt logs` reads. */
   readonly logs: SiteLogs
   /** Calls `action` with the names whose entry on chain has changed. */
   onChange(action: (labels: Iterable<string>) => void): void

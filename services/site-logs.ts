@@ -1,4 +1,4 @@
-// The last lines that the functions of each site printed at this edge, for their owner.
+// The last lines that the functions or the application of each site printed at this edge, by tenure.
 
 import { LRUCache } from 'lru-cache'
 
@@ -21,16 +21,16 @@ export class SiteLogs {
   readonly #linesOf = new LRUCache<string, readonly SiteLogLine[]>({ max: sitesMax })
   #id = 0
 
-  add(site: string, line: Omit<SiteLogLine, 'id'>): void {
-    const lines = [...(this.#linesOf.get(site) ?? []), { id: ++this.#id, ...line }].slice(-linesMax)
+  add(tenure: string, line: Omit<SiteLogLine, 'id'>): void {
+    const lines = [...(this.#linesOf.get(tenure) ?? []), { id: ++this.#id, ...line }].slice(-linesMax)
     let characters = lines.reduce((sum, { text }) => sum + text.length, 0)
     while (characters > charactersMax && lines.length > 1) characters -= lines.shift()!.text.length
-    this.#linesOf.set(site, lines)
+    this.#linesOf.set(tenure, lines)
   }
 
   /** The lines after the line `after`. After a restart of the edge, ids begin again: then all lines are new. */
-  read(site: string, after: number): readonly SiteLogLine[] {
-    const lines = this.#linesOf.get(site) ?? []
+  read(tenure: string, after: number): readonly SiteLogLine[] {
+    const lines = this.#linesOf.get(tenure) ?? []
     return after > this.#id ? lines : lines.filter(({ id }) => id > after)
   }
 }

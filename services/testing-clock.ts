@@ -1,6 +1,9 @@
 // A clock that tests move.
 
 import type { Clock } from '../base/io/clock.ts'
+import { createYield } from '../base/io/yield.ts'
+
+const nextTurn = createYield(-1, 1)
 
 export class TestClock implements Clock {
   #now = 1_000_000
@@ -23,7 +26,7 @@ export class TestClock implements Clock {
         this.#timers.delete(timer)
         timer.action()
       }
-      for (let i = 0; i < 10; i++) await Promise.resolve()
+      await nextTurn()
     }
   }
 }

@@ -42,6 +42,7 @@ const volumeSnapshot = v.object({
     v.record(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
     'The SHA-256 of the encrypted copy of each volume.',
   ),
+  owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
 
 const states = ['starting', 'running', 'failing', 'refused', 'none'] as const

@@ -1,7 +1,7 @@
 // `inxt name` and `inxt domain`: names in the registry, and DNS domains that show a site.
 
 import type { Command } from 'commander'
-import { example, makePublicOption, onChain, spending, wholeNumber } from './options.ts'
+import { example, makePublicOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
 
 const nameWords = ['<name>', 'the name, without suffix'] as const
 const domainWords = ['<domain>', 'the domain, such as example.com'] as const
@@ -32,11 +32,22 @@ export function addNames(program: Command): void {
     spending(name.command('transfer')),
     'inxt name transfer mysite 0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed',
   )
-    .description('transfer a name to another account, with its content and zone')
+    .description('transfer a name to another account, with its content and zone but without its data')
     .argument(...nameWords)
     .argument('<address>', 'Ethereum address of the new owner')
     .action(async (name, to, options) =>
       (await import('../commands/name/name.ts')).nameTransfer(name, to, options),
+    )
+
+  example(
+    withWallet(onChain(name.command('hand-over'))),
+    'inxt name hand-over mysite 0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed',
+  )
+    .description('before a transfer: let the next owner have the values, logs, statistics and volumes')
+    .argument(...nameWords)
+    .argument('<address>', 'Ethereum address of the next owner; `none` withdraws the offer')
+    .action(async (name, to, options) =>
+      (await import('../commands/name/hand-over.ts')).nameHandOver(name, to, options),
     )
 
   example(spending(name.command('set')), 'inxt name set mysite --content none')

@@ -22,6 +22,7 @@ import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Service } from '../../services/host.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
+import type { Tenures } from '../../services/tenures.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
@@ -64,6 +65,7 @@ export interface HttpSources {
   readonly sign: GatewayOptions['sign'] & {}
   readonly services: Service
   readonly logs: SiteLogs
+  readonly tenures: Tenures
   readonly origins: OriginRules
   /** Further routes of the edge's own interface. */
   readonly routes: Routes
@@ -80,7 +82,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const routes = createRoutes({
     status: sources.status,
     usage: context.usage,
-    functionLog: (site, after) => sources.logs.read(site, after),
+    functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
     publishersOf(label) {
@@ -114,7 +116,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     // Load balancers and health checks may use the address where the edge listens.
     ownHosts: [...addressesOf(settings), ...expandWildcards(listenAddresses(settings))],
     sites,
-    pull: openOrigins(context, sources.origins, services.application),
+    pull: openOrigins(context, sources.origins, services.application, label => sources.tenures.keyOf(label)),
     functions: services.functions,
     findTunnelled(host, client) {
       const answer = services.tunnels?.find(host, client)

@@ -54,6 +54,7 @@ export function openOrigins(
   context: Part,
   { guard, refuses }: OriginRules,
   openApplication?: OpenApplication,
+  tenureOf?: (label: string) => string,
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
@@ -73,6 +74,7 @@ export function openOrigins(
   })
   return createOriginPull({
     ...common,
+    tenureOf,
     storeOf: createSiteStores(storedBytesMax),
     requestsPerSiteMax: settings['origin.requestsPerSiteMax'],
     onFull(site) {

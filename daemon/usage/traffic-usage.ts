@@ -59,6 +59,9 @@ export function countTraffic(
       if (counts.size >= hostsMax) report()
       count = { site: siteOf(host), requests: 0, bytes: 0, hits: 0, functions: 0, errors: 0, serverErrors: 0 }
       counts.set(detachedString(host), count)
+      // This fixes the owner for whom the requests count, in case the name is sold before the next report.
+      if (count.site !== undefined)
+        usage.add({ service: 'traffic', site: count.site, unit: 'requests', amount: 0 })
     }
     if (count.site === undefined) return
     countries.add(count.site, client)

@@ -22,6 +22,8 @@ import { siteSlots, withSlots } from './request-slots.ts'
 export interface OriginPullOptions
   extends Omit<CacheOptions & ForwardOptions, 'origin' | 'store' | 'arriving'> {
   readonly storeOf: (site: string) => Store
+  /** Returns a key that changes with the owner of a name, so that the next owner gets no cached response. */
+  readonly tenureOf?: ((label: string) => string) | undefined
   /** Memory for arriving bodies of all sites together. */
   readonly arrivingBytesMax: number
   /** Concurrent requests of one site; long responses are counted apart. */
@@ -69,18 +71,20 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const { label } = required(context, 'site')
     const why = options.refuses(origin)
     if (why !== undefined) return notForwarded(why)
-    let site = sites.get(label)
-    if (site === undefined) sites.set(label, (site = originsOf(label, options, arriving)))
+    const tenure = options.tenureOf?.(label) ?? label
+    let site = sites.get(tenure)
+    if (site === undefined)
+      sites.set(tenure, (site = originsOf(label, options.storeOf(tenure), options, arriving)))
     return andThen(forwardPublicly(context, target, site(origin)), withoutEdgeFields)
   }
 }
 
 function originsOf(
   label: string,
+  store: Store,
   options: OriginPullOptions,
   share: FairShare,
 ): (origin: string) => OriginChain {
-  const store = options.storeOf(label)
   const { requestsPerSiteMax: requestsMax, after, onFull } = options
   const limits = { requestsMax, streamsMax: streamsPerRequest * requestsMax }
   const acquire = siteSlots(limits, () => onFull(label))

@@ -93,3 +93,8 @@ export function parseAddresses(value: unknown, file: string): Addresses {
     hint: 'Get the file from the operator of the network again, or restore it from a backup.',
   })
 }
+
+/** Names a network in signed texts, because a wallet may own the same name in several networks. */
+export function networkIdOf({ chainId, contracts }: Pick<Addresses, 'chainId' | 'contracts'>): string {
+  return `${chainId}:${contracts.NameRegistry.address.toLowerCase()}`
+}

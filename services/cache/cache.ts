@@ -1,14 +1,16 @@
 // The key-value store of sites: where an edge stores values, which edges may read them, and the Redis port.
 
+import { Fault } from '../../base/fault.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
+import { removeFormerValues } from './former-values.ts'
 import { openRedis } from './io/open-redis-server.ts'
 import { openValueStore } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
 import { ReplicatedValues } from './replicated-values.ts'
-import { isSpaceOf, labelOfSpace, spaceOf } from './value-spaces.ts'
+import { inTenure, isSpaceOf, labelOfSpace, sharedNameOf, spaceOf, tenureOfSpace } from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
 
 export interface Cache extends Service {
@@ -20,38 +22,68 @@ export interface Cache extends Service {
 
 /** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
 export async function openCache(host: Host, protect: (store: ValueStore) => ValueStore): Promise<Cache> {
-  const { sites, peers, stack, log } = host
-  const store = protect(await openValueStore(host))
+  const stored = await openValueStore(host)
+  await removeFormerValues(host, stored)
+  const cache = await replicateValues(host, protect(stored), createValueExchange)
+  await openRedis(host, cache.values)
+  return cache
+}
+
+/** Joins the store of this edge with those of the others. */
+export async function replicateValues(
+  host: Host,
+  store: ValueStore,
+  createExchange: typeof createValueExchange,
+): Promise<Cache> {
+  const { sites, tenures, peers, stack, log } = host
+  const isFormer = (space: string): boolean => !tenures.isCurrent(tenureOfSpace(space))
   const edgesOf = (space: string): string[] =>
     idsOf((isSpaceOf('secrets', space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
-  const exchange = createValueExchange(
+  const exchange = createExchange(
     host,
     (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
-    question => values.answer(question),
+    question => values.answer(toLocal(host, question)),
   )
   const formerHomes = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),
   })
+  tenures.adopt(() => [...store.sites(), ...formerHomes.restored.map(({ site }) => site)].map(tenureOfSpace))
   const values: ReplicatedValues = new ReplicatedValues({
     formerHomes: { restored: formerHomes.restored, onChange: formerHomes.write },
     store,
     self: peers.self,
     now: host.date,
-    edgesOf,
     stores: (edge, space) => peers.storesValuesOf(edge, labelOfSpace(space)),
     isClockRight: host.isClockRight,
+    edgesOf: space => (isFormer(space) ? [] : edgesOf(space)),
+    isFormer,
     rttMs: peers.rttMs,
     onReplaced: () => copies.changed(),
-    ask: exchange.ask,
+    ask: async (peer, question) => exchange.ask(peer, toShared(host, question)),
   })
   stack.defer(() => formerHomes.close())
   const onBug = (err: unknown): void => log.error({ err }, 'copying the values of sites failed')
   const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewHomes(), onBug))
   followHomes(host, values, copies)
-  await openRedis(host, values)
   return { store, values, routes: exchange.routes }
 }
+
+function toShared({ tenures }: Host, question: Question): Question {
+  const label = labelOfSpace(question.site)
+  if (!tenures.isCurrent(tenureOfSpace(question.site))) throw otherOwner(label)
+  return { ...question, site: sharedNameOf(question.site), owner: tenures.ownerOf(label) }
+}
+
+/** Edges learn of a sale at different times. Meanwhile they exchange no values of that site. */
+function toLocal({ tenures }: Host, question: Question): Question {
+  const label = labelOfSpace(question.site)
+  if (question.owner !== undefined && question.owner !== tenures.ownerOf(label)) throw otherOwner(label)
+  return { ...question, site: inTenure(tenures.keyOf(label), question.site) }
+}
+
+const otherOwner = (label: string): Fault =>
+  new Fault('net/unreachable', `the owner of ${label} has just changed`)
 
 const idsOf = (edges: readonly Peer[]): string[] => edges.map(({ peer }) => peer)
 
@@ -65,10 +97,11 @@ export function mayHandOver(space: string, kind: Question['kind']): boolean {
 
 /** The homes of a site change when edges come and go, and when its owner admits other edges. */
 function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
-  const { sites, peers } = host
+  const { sites, tenures, peers } = host
   peers.onChange(() => copies.changed())
   sites.onZoneReplaced((label, formerEdges) => {
-    for (const space of [spaceOf(label), spaceOf(label, 'schedules')])
+    const tenure = tenures.keyOf(label)
+    for (const space of [spaceOf(tenure), spaceOf(tenure, 'schedules')])
       values.admissionChanged(space, idsOf(formerEdges))
     copies.changed()
   })

@@ -3,12 +3,16 @@
 import { Fault } from '../../base/fault.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
-export type Question =
+export type Question = {
+  /** The owner of the name, as the asking edge sees it. Edges of earlier versions send none. */
+  readonly owner?: string | undefined
+} & (
   | { readonly kind: 'get'; readonly site: string; readonly key: string }
   | { readonly kind: 'put'; readonly site: string; readonly values: readonly KeyedValue[] }
   /** Replaces a value if it still has the version `expected`; 0 for a key without a value. */
   | { readonly kind: 'swap'; readonly site: string; readonly expected: number; readonly value: KeyedValue }
   | { readonly kind: 'list'; readonly site: string; readonly range: KeyRange }
+)
 
 export type KeyedValue = readonly [key: string, value: StoredValue]
 
@@ -50,16 +54,17 @@ function withBase64(this: Record<string, unknown>, key: string, value: unknown):
 
 /** Fault bytes/malformed. */
 export function decodeQuestion(bytes: Uint8Array): Question {
-  const { kind, site, key, values, range, expected, value } = decode(bytes)
+  const { kind, site, key, values, range, expected, value, owner } = decode(bytes)
   const isText = (value: unknown): value is string => typeof value === 'string' && value.length <= 4096
   if (isText(site)) {
-    if (kind === 'get' && isText(key)) return { kind, site, key }
-    if (kind === 'list' && isRange(range)) return { kind, site, range }
+    const about = { site, ...(isText(owner) && { owner }) }
+    if (kind === 'get' && isText(key)) return { kind, ...about, key }
+    if (kind === 'list' && isRange(range)) return { kind, ...about, range }
     const isKeyed = (one: unknown): one is KeyedValue =>
       Array.isArray(one) && isText(one[0]) && isValue(one[1])
-    if (kind === 'put' && Array.isArray(values) && values.every(isKeyed)) return { kind, site, values }
+    if (kind === 'put' && Array.isArray(values) && values.every(isKeyed)) return { kind, ...about, values }
     if (kind === 'swap' && Number.isSafeInteger(expected) && isKeyed(value))
-      return { kind, site, expected: expected as number, value }
+      return { kind, ...about, expected: expected as number, value }
   }
   throw malformed()
 }

@@ -13,6 +13,8 @@ import { type Command, type CommandContext, typeOf, valueBytesMax } from './redi
 export interface SessionOptions extends Omit<CommandContext, 'site'> {
   /** Returns whether the password is still valid, whenever it is called; undefined for a wrong one. */
   readonly authenticate: (user: string, password: string) => (() => boolean) | undefined
+  /** Returns where the values of a site are stored now. The default is its name. */
+  readonly spaceOf?: (site: string) => string
   readonly onCommand: (site: string) => void
 }
 
@@ -62,7 +64,7 @@ class CommandOrder {
 
 export class RedisSession {
   readonly #options: SessionOptions
-  #site: { readonly name: string; readonly isValid: () => boolean } | undefined
+  #site: { readonly name: string; readonly space: string; readonly isValid: () => boolean } | undefined
   readonly #order = new CommandOrder()
   #clientName = ''
   /** Version of the protocol. */
@@ -86,7 +88,7 @@ export class RedisSession {
     const { site } = this
     const key = fromUtf8(word)
     if (site === undefined || key === undefined) return undefined
-    const found = this.#options.values.peek(site, key)
+    const found = this.#options.values.peek(this.#site!.space, key)
     if (found?.value === undefined || typeOf(found) !== 'string') return undefined
     this.#options.onCommand(site)
     return found.value
@@ -109,7 +111,7 @@ export class RedisSession {
       return { error: `ERR wrong number of arguments for '${name}' command` }
     const site = this.#site!.name
     this.#options.onCommand(site)
-    return command.run({ ...this.#options, site }, rest)
+    return command.run({ ...this.#options, site: this.#site!.space }, rest)
   }
 
   /** Commands that need no keys. */
@@ -136,7 +138,9 @@ export class RedisSession {
     const isValid = this.#options.authenticate(user!, password!)
     if (isValid === undefined)
       throw new RedisError('WRONGPASS invalid username-password pair or user is disabled.')
-    this.#site = { name: user!, isValid }
+    const spaceNow = (): string => this.#options.spaceOf?.(user!) ?? user!
+    const space = spaceNow()
+    this.#site = { name: user!, space, isValid: () => isValid() && spaceNow() === space }
     return { status: 'OK' }
   }
 

@@ -12,6 +12,7 @@ import { type Answer, answerFrom, type KeyedValue, type Question } from './edge-
 import { FormerHomes, type FormerHomesOptions, type IncompleteSite } from './former-edges.ts'
 import { HotCopies } from './hot-copies.ts'
 import { MemoryStore, valueId } from './memory-cache.ts'
+import { sharedNameOf } from './value-spaces.ts'
 import type { ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export interface ReplicatedValuesOptions {
@@ -23,6 +24,8 @@ export interface ReplicatedValuesOptions {
   readonly stores?: (edge: string, site: string) => boolean
   /** With a wrong clock, this edge would write versions that are out of order, so it refuses every request. */
   readonly isClockRight?: () => boolean
+  /** Whether values belong to a former owner. They are not copied. */
+  readonly isFormer?: (site: string) => boolean
   /** Round trip to an edge in ms; undefined if unknown. */
   readonly rttMs?: (edge: string) => number | undefined
   /** Called when a home has missed a value of this edge: `copyToNewHomes` gives it to that home. */
@@ -213,7 +216,7 @@ export class ReplicatedValues {
    */
   admissionChanged(site: string, edges: readonly string[]): void {
     this.#homes.delete(site)
-    const former = rendezvous(site, edges, homesMax)
+    const former = rendezvous(sharedNameOf(site), edges, homesMax)
     const admitted = this.#options.edgesOf(site)
     if (this.placeOf(site) >= 0 && !former.some(home => admitted.includes(home)))
       this.#former.add(site, former)
@@ -229,6 +232,7 @@ export class ReplicatedValues {
     const { self } = this.#options
     let isComplete = await this.#former.copy()
     for (const site of this.#store.sites()) {
+      if (this.#options.isFormer?.(site)) continue
       const homes = this.#homesOf(site)
       // Its edges are not known yet.
       if (homes.length === 0) isComplete = false
@@ -386,7 +390,7 @@ export class ReplicatedValues {
     if (known !== undefined && this.#isAhead(known.untilAt, homesMs)) return known.homes
     const edges = edgesOf(site)
     const storing = edges.filter(edge => stores?.(edge, site) ?? true)
-    const homes = rendezvous(site, storing.length > 0 ? storing : edges, homesMax)
+    const homes = rendezvous(sharedNameOf(site), storing.length > 0 ? storing : edges, homesMax)
     // An edge that is no home misses the writes from now on.
     const copied = this.#copiedTo.get(site)
     for (const edge of copied ?? []) if (!homes.includes(edge)) copied!.delete(edge)

@@ -1,10 +1,21 @@
-// The names under which the values of a site are stored. A site has one space for its own keys, and further spaces for
-// what the edge stores on its behalf. A label cannot contain a blank, so the names never collide.
+// The names under which the values of a site are stored: the key of its tenure (services/tenures.ts) for its own keys,
+// and that key with a word for what the edge stores on its behalf.
+
+import { labelOfTenure } from '../tenures.ts'
 
 export type SpaceKind = 'responses' | 'schedules' | 'secrets'
 
-export const spaceOf = (label: string, kind?: SpaceKind): string => (kind ? `${label} ${kind}` : label)
+export const spaceOf = (tenure: string, kind?: SpaceKind): string => (kind ? `${tenure} ${kind}` : tenure)
 
-export const labelOfSpace = (space: string): string => space.split(' ', 1)[0]!
+export const tenureOfSpace = (space: string): string => space.split(' ', 1)[0]!
+
+export const labelOfSpace = (space: string): string => labelOfTenure(tenureOfSpace(space))
 
 export const isSpaceOf = (kind: SpaceKind, space: string): boolean => space.endsWith(` ${kind}`)
+
+/** Returns the space of the same kind in another tenure. */
+export const inTenure = (tenure: string, space: string): string =>
+  tenure + space.slice(tenureOfSpace(space).length)
+
+/** Returns the name that is the same at all edges and for all owners. Edges send it, and choose homes by it. */
+export const sharedNameOf = (space: string): string => inTenure(labelOfSpace(space), space)

@@ -37,8 +37,9 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
   })
   stack.defer(others.close)
   const files = siteFiles(sites.getBlock)
-  const secrets = createSiteSecrets(values, createSecretCheck(sites.ownerOf), date)
-  const schedules = scheduleStore(values, store, date)
+  const secrets = createSiteSecrets(values, createSecretCheck(sites.ownerOf), date, host.tenures)
+  const tenureOf = (label: string): string => host.tenures.keyOf(label)
+  const schedules = scheduleStore(values, store, tenureOf, date)
   const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
   sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
   const sent = new LRUCache<string, number>({ max: sitesMax })
@@ -48,13 +49,14 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
     rootOf: sites.rootOf,
     schedules,
     ownerOf: label => sites.ownerOf(label) ?? label,
+    tenureOf,
     secretsOf: secrets.of,
     keysOf: space => keysOf(values, space),
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
     rules: host.origins,
     use: usage => host.usage.add({ service: 'functions', ...usage }),
-    onLog: (label, line) => sites.logs.add(label, { at: date(), ...line }),
+    onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),
   })
   let ingress: Handler | undefined
   const pipeline = () => ingress

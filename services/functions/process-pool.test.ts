@@ -49,6 +49,7 @@ const site = (label: string, owner = label, root = '1'): FunctionSite => ({
   label,
   owner,
   root,
+  tenure: label,
   secrets: noSecrets,
 })
 

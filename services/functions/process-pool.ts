@@ -24,6 +24,8 @@ export interface FunctionSite {
   readonly label: string
   readonly root: string
   readonly owner: string
+  /** The key of the owner's data. It changes only with `owner`. */
+  readonly tenure: string
   readonly secrets: SecretValues
 }
 

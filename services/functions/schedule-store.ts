@@ -17,15 +17,21 @@ export interface ScheduleStore {
 /** Sites without visitors and runs for this time are forgotten. */
 const keptMs = 400 * 86_400_000
 
-export function scheduleStore(values: ReplicatedValues, store: ValueStore, now: () => number): ScheduleStore {
+export function scheduleStore(
+  values: ReplicatedValues,
+  store: ValueStore,
+  tenureOf: (label: string) => string,
+  now: () => number,
+): ScheduleStore {
+  const spaceFor = (label: string): string => spaceOf(tenureOf(label), 'schedules')
   const expiring = { metadata: undefined }
   return {
     register: label =>
-      values.put(spaceOf(label, 'schedules'), 'registered', utf8(''), {
+      values.put(spaceFor(label), 'registered', utf8(''), {
         ...expiring,
         expiresAt: now() + keptMs,
       }),
-    keeps: label => values.placeOf(spaceOf(label, 'schedules')) >= 0,
+    keeps: label => values.placeOf(spaceFor(label)) >= 0,
     sites: () =>
       store.sites().flatMap(site => {
         const place = isSpaceOf('schedules', site) ? values.placeOf(site) : -1
@@ -33,7 +39,7 @@ export function scheduleStore(values: ReplicatedValues, store: ValueStore, now: 
       }),
     async claim(label, cron, at) {
       let isFirst = false
-      await values.change(spaceOf(label, 'schedules'), cron, last => {
+      await values.change(spaceFor(label), cron, last => {
         isFirst = last === undefined || Number(Buffer.from(last.value!).toString()) < at
         return isFirst ? { ...expiring, value: utf8(`${at}`), expiresAt: at + keptMs } : undefined
       })

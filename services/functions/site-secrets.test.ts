@@ -48,7 +48,14 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
         return answerFrom(stores.get(peer)!.store, question)
       },
     })
-    return { values, secrets: createSiteSecrets(values, isSigned, now), ...stores.get(self)! }
+    return {
+      values,
+      secrets: createSiteSecrets(values, isSigned, now, {
+        keyOf: label => label,
+        ownerOf: () => state.owner,
+      }),
+      ...stores.get(self)!,
+    }
   })
   return { state, edges }
 }

@@ -12,6 +12,7 @@ import type { ReplicatedValues } from '../cache/replicated-values.ts'
 import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
 import type { StoredValue, ValueStore } from '../cache/value-store.ts'
 import type { Host } from '../host.ts'
+import { labelOfTenure, type Tenures } from '../tenures.ts'
 import { noSecrets, type SecretValues } from './options-file.ts'
 import { parseSecret, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 
@@ -156,7 +157,9 @@ export function cacheSecrets(
       if (!isFault(cause)) throw cause
       const last = known.get(label)
       if (last !== undefined) return last.secrets
-      throw new Fault('function/unavailable', `this edge cannot read the secrets of ${label}`, { cause })
+      throw new Fault('function/unavailable', `this edge cannot read the secrets of ${labelOfSpace(label)}`, {
+        cause,
+      })
     }
   }
   return {
@@ -173,27 +176,32 @@ export function createSiteSecrets(
   values: Pick<ReplicatedValues, 'get' | 'change'>,
   isSigned: Check,
   now: () => number,
+  tenures: Pick<Tenures, 'keyOf' | 'ownerOf'>,
 ): SiteSecrets {
-  const read = async (label: string): Promise<SiteSecret[] | undefined> => {
-    const found = await values.get(spaceOf(label, 'secrets'), storeKey)
-    return found && decode(found.value).filter(one => isSigned(label, one))
+  // The owner is part of it, because a hand-over keeps the tenure and must not keep the secrets.
+  const idOf = (label: string): string => `${label} ${tenures.ownerOf(label)}`
+  const read = async (tenure: string): Promise<SiteSecret[] | undefined> => {
+    const found = await values.get(spaceOf(tenure, 'secrets'), storeKey)
+    return found && decode(found.value).filter(one => isSigned(labelOfTenure(tenure), one))
   }
-  const readValues = async (label: string): Promise<SecretValues | undefined> => {
-    const all = await read(label)
+  const readValues = async (id: string): Promise<SecretValues | undefined> => {
+    const all = await read(tenures.keyOf(labelOfSpace(id)))
     return all && valuesOf(all)
   }
   const { of, forget } = cacheSecrets(readValues, now, freshMs)
   return {
-    of,
+    of: label => of(idOf(label)),
     list: async label =>
-      ((await read(label)) ?? []).filter(({ value }) => value !== null).map(({ key, at }) => ({ key, at })),
+      ((await read(tenures.keyOf(label))) ?? [])
+        .filter(({ value }) => value !== null)
+        .map(({ key, at }) => ({ key, at })),
     async set(label, json) {
       const secret = parseSecret(json)
       if (secret === undefined) throw refused('it is malformed')
       if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
       if (secret.at > now() + aheadMsMax)
         throw refused('its date is in the future: is one of the clocks wrong?')
-      await values.change(spaceOf(label, 'secrets'), storeKey, current => {
+      await values.change(spaceOf(tenures.keyOf(label), 'secrets'), storeKey, current => {
         const before = decode(current?.value)
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
@@ -204,7 +212,7 @@ export function createSiteSecrets(
         if (!all.includes(secret)) throw refused(`${label} has ${secretsMax} secrets already`)
         return { value: encode(all), metadata: undefined, expiresAt: undefined }
       })
-      forget(label)
+      forget(idOf(label))
     },
   }
 }

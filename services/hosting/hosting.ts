@@ -5,7 +5,6 @@
 
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
-import { parseCid } from '../../content/dag/cid.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { createGuard, lookupBy } from '../../edge/io/origin/public-address.ts'
 import type { Host, Service } from '../host.ts'
@@ -16,14 +15,11 @@ import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
-import { exportFolder } from './io/export-folder.ts'
 import type { Internet } from './io/internet-proxy.ts'
 import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
-
-const imageFilesMax = 2000
 
 export async function openHosting(host: Host): Promise<Service> {
   const { settings, log, usage, sites, peers, date } = host
@@ -31,8 +27,7 @@ export async function openHosting(host: Host): Promise<Service> {
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
   const states = createInstanceStates(host, name => runner?.answer(name) ?? notHere)
-  if (settings['hosting.run'] === 'on')
-    runner = await offerMachine(host, { find, folder, states: () => states })
+  if (settings['hosting.run'] === 'on') runner = await offerMachine(host, { find, folder, states })
   else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the images of applications could not be deleted'),
@@ -79,31 +74,16 @@ async function offerMachine(
   host: Host,
   own: Pick<RunnerOptions, 'find' | 'folder' | 'states'>,
 ): Promise<Runner | undefined> {
-  const { settings, log, stack, usage, sites, peers } = host
+  const { settings, log, peers } = host
   // Most edges never need this code.
-  const { openRunner } = await import('./io/run-applications.ts')
+  const { Runner } = await import('./io/run-applications.ts')
   const offer = createOfferPublication(peers, own.folder, err =>
     log.warn({ err }, 'the offer of this machine could not be published'),
   )
-  const runner = await openRunner({
+  const runner = await Runner.open(host, {
     ...own,
-    settings,
-    log,
-    stack,
-    self: peers.self,
-    openSealed: peers.open,
-    isUnpaid: sites.isUnpaid,
-    onLine: (name, stream, text) => sites.logs.add(name, { at: host.date(), level: stream, text }),
     internet: internetOf(host),
     onFree: free => offer.publish({ ...termsOf(settings), ...free }),
-    exportImages: (root, to, bytesMax) =>
-      exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', to, {
-        bytesMax,
-        filesMax: imageFilesMax,
-      }),
-    edgeOf: peer => peers.members().find(edge => edge.peer === peer),
-    onUsage: (site, unit, amount) => usage.add({ service: 'hosting', site, unit, amount }),
-    distanceMs: peers.rttBetweenMs,
   }).catch(error => {
     if (!isFault(error)) throw error
     log.warn({ what: error.message, hint: error.hint }, 'this machine runs no applications')

@@ -34,12 +34,14 @@ interface Known {
 export function createInstanceStates(
   { peers, clock }: Pick<Host, 'peers' | 'clock'>,
   own: (name: string) => AppResponse,
+  request = (edge: Peer, name: string) =>
+    callEdge(edge, hostingApi.instance, { params: { name }, timeoutMs }),
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
   const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
   const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
     try {
-      const answer = await callEdge(edge, hostingApi.instance, { params: { name }, timeoutMs })
+      const answer = await request(edge, name)
       answers.set(edge.peer, { answer, at: clock.now() })
     } catch (error) {
       if (!isFault(error)) throw error

@@ -24,7 +24,9 @@ export async function sealVolumeKeys(
   const kept = (await readJson(file)) as { key?: string } | undefined
   if (kept === undefined && !isNew)
     throw new Fault('config/unreadable', `the key for the volumes of ${name} is not on this machine`, {
-      hint: `Copy ${file} from the machine that deployed it first.`,
+      hint:
+        `Copy ${file} from the machine that deployed it first.` +
+        ` If you bought the name without its data, run "inxt app remove ${name}" first.`,
     })
   const key = kept === undefined ? randomBytes(32) : Buffer.from(`${kept.key}`, 'base64url')
   if (key.length !== 32) throw new Fault('state/broken', `${file} contains no key`)

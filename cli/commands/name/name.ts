@@ -170,8 +170,14 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
     await requireOwner(session)
     if (to === session.wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
     const call = await session.registrar.calls.transfer(label, to)
-    const handover = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }
-    return carryOut(session, [handover]).catch(error => {
+    // Standard error, so that the notice also appears with --json.
+    createTerminal(process.stderr).line(
+      `\n  The new owner gets the content and the zone of ${label}, and none of its secrets.` +
+        '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
+        `\n  deleted later, unless you have run: inxt name hand-over ${label} ${to}`,
+    )
+    const transfer = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }
+    return carryOut(session, [transfer]).catch(error => {
       throw receiverOr(error, to)
     })
   })
@@ -251,7 +257,11 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
 }
 
 /** The contracts would reject the call, too, but with a less helpful error. */
-async function requireOwner({ chain, wallet, name }: NameSession): Promise<void> {
+export async function requireOwner({
+  chain,
+  wallet,
+  name,
+}: Pick<NameSession, 'chain' | 'wallet' | 'name'>): Promise<void> {
   const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name.label)
   const now = (await chain.reader.now()) * 1000
   if (owner === wallet.address && now < expiresAt) return

@@ -8,6 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import type { Usage } from '../../../base/usage.ts'
+import { ann, bob, TestNetwork } from '../../../services/testing-host.ts'
 import { openUsageStore, type UsageStoreOptions } from './usage-store.ts'
 
 const dayMs = 86_400_000
@@ -102,4 +103,23 @@ test('what was written survives a SIGKILL', async t => {
   const store = await openUsageStore(optionsIn(folder))
   t.after(() => store.close())
   assert.deepEqual(store.read(store.days()[0]!), [requests('mysite', 7)])
+})
+
+test('an owner reads only the usage of the own tenure, and payments read all of it', async t => {
+  const network = new TestNetwork()
+  network.owners.set('shop', ann)
+  const store = await openUsageStore({ ...optionsIn(await folderOf(t)), now: () => firstDay })
+  t.after(() => store.close())
+  // An earlier version stored the bare label.
+  store.add(requests('shop', 1))
+  const [day] = store.days()
+  store.separateBy(network.start(1).tenures)
+  store.add(requests('shop', 10))
+  network.owners.set('shop', bob)
+  store.namesChanged(['shop'])
+  store.add(requests('shop', 100))
+  assert.deepEqual(store.read(day!, 'shop'), [requests('shop', 100)])
+  assert.deepEqual(store.read(day!), [requests('shop', 111)])
+  network.owners.set('shop', ann)
+  assert.deepEqual(store.read(day!, 'shop'), [requests('shop', 11)])
 })

@@ -13,6 +13,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
 import type { Usage, UsageLog, UsageService } from '../../../base/usage.ts'
+import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
 export interface UsageStoreOptions {
   readonly folder: string
@@ -26,6 +27,10 @@ export interface UsageStoreOptions {
 }
 
 export interface UsageStore extends UsageLog {
+  /** Keeps the sums of each owner of a name apart from now on. */
+  separateBy(tenures: Pick<Tenures, 'keyOf' | 'adopt'>): void
+  /** Writes what was counted for former owners, so that nothing more is added to it. */
+  namesChanged(labels: Iterable<string>): void
   close(): void
 }
 
@@ -37,7 +42,11 @@ const unwrittenMax = 100_000
 /** Sites of one transaction. */
 const batch = 100
 
-type SiteSums = Map<UsageService, Map<string, number>>
+interface SiteSums {
+  /** The key of the tenure at the first report. It is stored in the column `site`. */
+  readonly tenure: string
+  readonly services: Map<UsageService, Map<string, number>>
+}
 
 /** Throws `state/locked` if another process uses the folder, `config/unreadable` if it cannot be used. */
 export async function openUsageStore(options: UsageStoreOptions): Promise<UsageStore> {
@@ -54,6 +63,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   const table = createTable(database, options.daysMax ?? daysMaxDefault)
   const unwritten = new Map<string, SiteSums>()
   const reports: (() => void)[] = []
+  let tenureOf = (site: string): string => site
   function* write(): Generator<void, void> {
     for (const report of reports) report()
     const day = dayOf(now())
@@ -79,12 +89,23 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   return {
     add(usage) {
       if (!unwritten.has(usage.site) && unwritten.size >= unwrittenMax) return meter.count('usage.dropped')
-      addTo(unwritten, usage)
+      const sums = unwritten.get(usage.site) ?? { tenure: tenureOf(usage.site), services: new Map() }
+      addTo(sums, usage)
+      unwritten.set(usage.site, sums)
+    },
+    separateBy(tenures) {
+      tenures.adopt(table.sites)
+      tenureOf = site => tenures.keyOf(site)
+    },
+    namesChanged(labels) {
+      const isSold = (label: string) =>
+        unwritten.has(label) && unwritten.get(label)!.tenure !== tenureOf(label)
+      if ([...labels].some(isSold)) writeAll()
     },
     onCollect: report => void reports.push(report),
     read(day, site) {
       writeAll()
-      return table.read(day, site)
+      return table.read(day, site === undefined ? undefined : tenureOf(site))
     },
     days() {
       writeAll()
@@ -109,10 +130,8 @@ function dayOf(at: number): string {
   return new Date(at).toISOString().slice(0, 10)
 }
 
-function addTo(sums: Map<string, SiteSums>, { service, site, unit, amount }: Usage): void {
+function addTo({ services }: SiteSums, { service, unit, amount }: Usage): void {
   assert(amount >= 0 && amount < Number.POSITIVE_INFINITY, 'an amount of usage is a number from 0')
-  let services = sums.get(site)
-  if (services === undefined) sums.set(site, (services = new Map()))
   let units = services.get(service)
   if (units === undefined) services.set(service, (units = new Map()))
   units.set(unit, (units.get(unit) ?? 0) + amount)
@@ -122,7 +141,9 @@ function createTable(database: DatabaseSync, daysMax: number) {
   const put = database.prepare(`
     INSERT INTO usage1 VALUES (?, ?, ?, ?, ?)
     ON CONFLICT DO UPDATE SET amount = amount + excluded.amount`)
-  const ofDay = database.prepare('SELECT * FROM usage1 WHERE day = ?')
+  const ofDay = database.prepare(`
+    SELECT substr(site, 1, instr(site || '_', '_') - 1) AS site, service, unit, total(amount) AS amount
+    FROM usage1 WHERE day = ? GROUP BY 1, 2, 3`)
   const ofSite = database.prepare('SELECT * FROM usage1 WHERE day = ? AND site = ?')
   // DISTINCT would read every row.
   const nextDay = database.prepare('SELECT day FROM usage1 WHERE day > ? ORDER BY day LIMIT 1')
@@ -142,14 +163,19 @@ function createTable(database: DatabaseSync, daysMax: number) {
   }
   const add = (day: string, sites: readonly [string, SiteSums][]): void => {
     inOneStep(database, () => {
-      for (const [site, services] of sites)
+      for (const [, { tenure, services }] of sites)
         for (const [service, units] of services)
-          for (const [unit, amount] of units) put.run(day, site, service, unit, amount)
+          for (const [unit, amount] of units) put.run(day, tenure, service, unit, amount)
       removeOldDays(day)
     })
   }
   return {
     days,
+    sites: () =>
+      database
+        .prepare('SELECT DISTINCT site FROM usage1')
+        .all()
+        .map(row => `${row['site']}`),
     add(day: string, sites: readonly [string, SiteSums][]): void {
       for (;;) {
         try {
@@ -166,7 +192,7 @@ function createTable(database: DatabaseSync, daysMax: number) {
       const rows = site === undefined ? ofDay.all(day) : ofSite.all(day, site)
       return rows.map(row => ({
         service: row['service'] as UsageService,
-        site: String(row['site']),
+        site: labelOfTenure(String(row['site'])),
         unit: String(row['unit']),
         amount: Number(row['amount']),
       }))

@@ -18,6 +18,7 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
         { address, port },
         {
           values,
+          spaceOf: site => host.tenures.keyOf(site),
           now: date,
           certificateFor: async name => certificates?.find(name),
           onCommand: site => usage.add({ service: 'cache', site, unit: 'requests', amount: 1 }),

@@ -51,10 +51,11 @@ export async function openLocalFunctions(
       throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
     }),
     ownerOf: () => self,
+    tenureOf: label => label,
     keysOf: label => keysOf(values, label),
     secretsOf: cacheSecrets(() => readSecretFile(context.folder), realClock.now, secretsMs).of,
     schedules: {
-      ...scheduleStore(values, store, Date.now),
+      ...scheduleStore(values, store, label => label, Date.now),
       sites: () => [{ label: context.label, place: 0 }],
     },
     rootOf: context.root,

@@ -32,6 +32,8 @@ import { stripTypes } from './strip-types.ts'
 export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack'> {
   readonly files: SiteFiles
   readonly ownerOf: (label: string) => string
+  /** Returns the key of the present owner's data (services/tenures.ts). */
+  readonly tenureOf: (label: string) => string
   /** Returns the values that functions read in `env`, beside those in their files. */
   readonly secretsOf: SiteSecrets['of']
   /** Opens a space of the key-value store. */
@@ -48,7 +50,7 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   /** Whether visitors see the errors of functions. It is true on the author's own machine. */
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
-  readonly onLog: (label: string, line: { level: string; text: string }) => void
+  readonly onLog: (tenure: string, line: { level: string; text: string }) => void
 }
 
 export interface FunctionUsage {
@@ -92,7 +94,7 @@ export class FunctionRunner implements SiteFunctions {
   #hasWarned = false
 
   constructor(sources: FunctionSources) {
-    const { settings, stack, schedules, log, use, onLog } = sources
+    const { settings, stack, schedules, log, use, onLog, tenureOf } = sources
     this.#sources = sources
     this.#pool = new ProcessPool({
       start: site => this.#start(site),
@@ -106,7 +108,7 @@ export class FunctionRunner implements SiteFunctions {
         requestMs: settings['functions.processorMs'],
         reserveMs: reserveRequests * settings['functions.processorMs'],
       },
-      onLimit: (site, { message }) => onLog(site, { level: 'error', text: message }),
+      onLimit: (site, { message }) => onLog(tenureOf(site), { level: 'error', text: message }),
       onUsage(site, { cpuMs, byteHours }) {
         use({ site, unit: 'cpu-ms', amount: cpuMs })
         use({ site, unit: 'byte-hours', amount: byteHours })
@@ -124,7 +126,7 @@ export class FunctionRunner implements SiteFunctions {
         onError(label, error) {
           if (!isFault(error)) log.error({ err: error, site: label }, 'a schedule failed because of a bug')
           else if (error.code !== 'function/unavailable')
-            onLog(label, { level: 'error', text: error.message })
+            onLog(tenureOf(label), { level: 'error', text: error.message })
         },
       }),
     )
@@ -188,8 +190,14 @@ export class FunctionRunner implements SiteFunctions {
 
   /** Faults: function/*. */
   async #send({ label, root }: Version, request: OriginRequest): Promise<OriginAnswer> {
-    const { settings, ownerOf, secretsOf } = this.#sources
-    const site = { label, root, owner: ownerOf(label), secrets: await secretsOf(label) }
+    const { settings, ownerOf, tenureOf, secretsOf } = this.#sources
+    const site = {
+      label,
+      root,
+      owner: ownerOf(label),
+      tenure: tenureOf(label),
+      secrets: await secretsOf(label),
+    }
     const lease = await this.#pool.acquire(site, request.client)
     const outcome = await lease.running.client.request(request).catch(error => {
       lease.release()
@@ -254,7 +262,7 @@ export class FunctionRunner implements SiteFunctions {
     return this.#sandbox
   }
 
-  async #start({ label, root, secrets }: FunctionSite): Promise<Process> {
+  async #start({ label, tenure, root, secrets }: FunctionSite): Promise<Process> {
     const { settings, meter, log, keysOf, rules, onLog, onSent } = this.#sources
     const [table, sandbox] = await Promise.all([
       this.#tableOf(root, neverAborted),
@@ -270,7 +278,7 @@ export class FunctionRunner implements SiteFunctions {
         onSent?.(label)
         return binding(request)
       }
-    const keys = keysOf(spaceOf(label))
+    const keys = keysOf(spaceOf(tenure))
     const keysFor = (name?: string): Binding =>
       counted(keyValueBinding(name === undefined ? keys : keysBelow(keys, `${name}:`), Date.now))
     const process = await startProcess({
@@ -281,11 +289,11 @@ export class FunctionRunner implements SiteFunctions {
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         kv: keysFor(),
-        cache: counted(cacheBinding(this.#responses, keysOf(spaceOf(label, 'responses')), label, Date.now)),
+        cache: counted(cacheBinding(this.#responses, keysOf(spaceOf(tenure, 'responses')), tenure, Date.now)),
         assets: counted(assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, Date.now)),
         internet: counted(internet),
       },
-      onLog: line => onLog(label, line),
+      onLog: line => onLog(tenure, line),
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),
     })
     meter.count('functions.started')

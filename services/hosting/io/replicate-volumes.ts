@@ -13,10 +13,12 @@ import { pipeline } from 'node:stream/promises'
 import { hostingApi, type VolumeSnapshot } from '../../../base/api/hosting.ts'
 import { targetOf } from '../../../base/api/route.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { realClock } from '../../../base/io/clock.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { http } from '../../../base/io/node-http.ts'
-import { type Application, volumePattern, volumesOf } from '../application.ts'
+import type { Host } from '../../host.ts'
+import { labelOfTenure } from '../../tenures.ts'
+import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
+import type { Deployment, Running } from '../deployment.ts'
 import type { Podman } from './podman.ts'
 import {
   archiveVolume,
@@ -26,45 +28,18 @@ import {
   readVolumeState,
 } from './volume-archive.ts'
 
-export interface VolumesOptions {
-  readonly podman: Podman
-  readonly folder: string
-  /** Limit for all volumes of an application together. */
-  readonly bytesMax: number
-  /** The key that the owner encrypted for this machine. Fault bytes/malformed. */
-  readonly keyOf: (name: string, application: Application) => Uint8Array
-  /** The system clock in ms. */
-  readonly date: () => number
-}
-
 export interface Holder {
   readonly address: string
   readonly httpPort: number
   readonly snapshot: VolumeSnapshot
 }
 
-export interface Volumes {
-  snapshotOf(name: string): VolumeSnapshot | undefined
-  /** A copy for another machine. Fault content/missing. */
-  read(name: string, hash: string): AsyncIterable<Uint8Array>
-  /** Fetches the newest copy if another machine has it. */
-  fetch(name: string, holders: readonly Holder[]): Promise<void>
-  /** Fills the volumes before the programs start. `pid` is a process of the application. */
-  prepare(name: string, application: Application, pid: number): Promise<void>
-  /** Copies the volumes if they changed. Fault bytes/too-large. */
-  save(
-    name: string,
-    application: Application,
-    at: { readonly pod: string; readonly pid: number },
-  ): Promise<void>
-  /** Deletes what belongs to none of `names` and is a week old. */
-  clean(names: ReadonlySet<string>): Promise<void>
-}
-
 interface Kept {
   readonly snapshot: VolumeSnapshot
-  /** The volume on this machine is as new as the copy, or newer. */
+  /** Whether the volume on this machine is at least as new as the copy. */
   readonly isOwn: boolean
+  /** Since when no application uses the volume, in ms since the epoch. */
+  readonly unusedSince?: number | undefined
 }
 
 const intervalMs = 10_000
@@ -75,113 +50,154 @@ const silentMs = 5000
 const unusedMs = 7 * 86_400_000
 const hashPattern = /^[0-9a-f]{64}$/
 
-export async function openVolumes(options: VolumesOptions): Promise<Volumes> {
-  const { podman, folder, bytesMax, keyOf, date } = options
-  const all = await readKept(folder)
-  const signatures = new Map<string, string>()
-  const dueAt = new Map<string, number>()
-  const keep = async (name: string, kept: Kept): Promise<void> => {
-    await writeWhole(join(folder, name, 'state.json'), JSON.stringify({ version: 1, ...kept }))
-    all.set(name, kept)
+/** Volumes and their copies are stored under the key of a tenure (services/tenures.ts). */
+export class Volumes {
+  readonly #host: Host
+  readonly #podman: Podman
+  readonly #folder: string
+  readonly #kept: Map<string, Kept>
+  /** The state of the files at the last copy, and when the next copy is due. */
+  readonly #signatures = new Map<string, string>()
+  readonly #dueAt = new Map<string, number>()
+
+  static async open(host: Host, podman: Podman, folder: string): Promise<Volumes> {
+    const kept = await readKept(folder)
+    host.tenures.adopt(() => kept.keys())
+    return new Volumes(host, podman, folder, kept)
+  }
+
+  private constructor(host: Host, podman: Podman, folder: string, kept: Map<string, Kept>) {
+    this.#host = host
+    this.#podman = podman
+    this.#folder = folder
+    this.#kept = kept
+  }
+
+  snapshotOf(tenure: string): VolumeSnapshot | undefined {
+    return this.#kept.get(tenure)?.snapshot
+  }
+
+  /** Returns a copy for another machine. Fault content/missing. */
+  read(tenure: string, hash: string): AsyncIterable<Uint8Array> {
+    if (Object.values(this.snapshotOf(tenure)?.hashes ?? {}).includes(hash))
+      return createReadStream(join(this.#folder, tenure, hash))
+    throw new Fault('content/missing', 'this machine has no such copy of a volume')
+  }
+
+  /** Fetches the newest copy if another machine has it. Fault net/unreachable. */
+  async fetch(tenure: string, holders: readonly Holder[]): Promise<void> {
+    const valid = holders.filter(({ snapshot }) => isSnapshot(snapshot))
+    const [newest] = valid.sort((a, b) => b.snapshot.at - a.snapshot.at)
+    if (newest === undefined || newest.snapshot.at <= (this.snapshotOf(tenure)?.at ?? 0)) return
+    const { at, hashes } = newest.snapshot
+    const own = join(this.#folder, tenure)
+    await mkdir(own, { recursive: true, mode: 0o700 })
+    for (const hash of Object.values(hashes)) {
+      const path = targetOf(hostingApi.volume, { params: { name: labelOfTenure(tenure), hash } })
+      await download(newest, path, join(own, hash), this.#bytesMax)
+    }
+    await this.#keep(tenure, { snapshot: { at, hashes }, isOwn: false })
+  }
+
+  /** Fills the volumes before the programs start. `pid` is a process of the application. */
+  async prepare(deployment: Deployment, pid: number): Promise<void> {
+    const { tenure, application } = deployment
+    const kept = this.#kept.get(tenure)
+    const here = await this.#podman.volumes()
+    this.#signatures.delete(tenure)
+    for (const volume of volumesOf(application)) {
+      const hash = kept?.snapshot.hashes[volume]
+      const isCopied = hash !== undefined && !(kept!.isOwn && here.includes(`${tenure}.${volume}`))
+      const path = await this.#podman.volume(`${tenure}.${volume}`, { isNew: isCopied })
+      if (!isCopied) continue
+      const archive = join(this.#folder, tenure, `${volume}.tar`)
+      await decryptArchive(
+        join(this.#folder, tenure, hash),
+        this.#keyOf(deployment),
+        archive,
+        2 * this.#bytesMax,
+      )
+      await extractVolume(pid, archive, path)
+      await rm(archive)
+    }
+    if (kept !== undefined) await this.#keep(tenure, { snapshot: kept.snapshot, isOwn: true })
+  }
+
+  /** Copies the volumes if they have changed. Fault bytes/too-large. */
+  async save(running: Running): Promise<void> {
+    const { clock, date } = this.#host
+    const { tenure } = running
+    const startedAt = clock.now()
+    if (startedAt < (this.#dueAt.get(tenure) ?? 0)) return
+    await this.#copy(running, Math.max(date(), (this.snapshotOf(tenure)?.at ?? 0) + 1))
+    const tookMs = clock.now() - startedAt
+    this.#dueAt.set(tenure, startedAt + Math.max(intervalMs, pausePerWork * tookMs))
+  }
+
+  /** Deletes the volumes that have belonged to none of the tenures in `used` for a week. */
+  async clean(used: ReadonlySet<string>): Promise<void> {
+    const date = this.#host.date()
+    for (const [tenure, kept] of this.#kept) {
+      const unusedSince = used.has(tenure) ? undefined : (kept.unusedSince ?? date)
+      if (unusedSince !== kept.unusedSince) await this.#writeState(tenure, { ...kept, unusedSince })
+      if (unusedSince === undefined || date < unusedSince + unusedMs) continue
+      this.#kept.delete(tenure)
+      await this.#podman.removeVolumes(Object.keys(kept.snapshot.hashes).map(volume => `${tenure}.${volume}`))
+      await rm(join(this.#folder, tenure), { recursive: true, force: true })
+    }
+  }
+
+  get #bytesMax(): number {
+    return this.#host.settings['hosting.volumeBytesMax']
+  }
+
+  /** Opens the key that the owner encrypted for this machine. Fault bytes/malformed. */
+  #keyOf({ name, application }: Deployment): Uint8Array {
+    const { peers } = this.#host
+    return peers.open(
+      Buffer.from(application.volumeKeys?.[peers.self] ?? '', 'base64url'),
+      volumePurpose(name),
+    )
+  }
+
+  async #copy(running: Running, at: number): Promise<void> {
+    const { tenure, application, pod, instance } = running
+    const own = join(this.#folder, tenure)
+    const volumes = await Promise.all(
+      volumesOf(application).map(async volume => {
+        const path = await this.#podman.volume(`${tenure}.${volume}`)
+        return { volume, path, archive: join(own, `${volume}.tar`) }
+      }),
+    )
+    const states = await Promise.all(volumes.map(({ path }) => readVolumeState(path)))
+    if (states.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > this.#bytesMax)
+      throw new Fault('bytes/too-large', `its volumes have more than ${this.#bytesMax} bytes`)
+    const signature = states.map(state => state.signature).join()
+    if (this.#signatures.get(tenure) === signature) return
+    await mkdir(own, { recursive: true, mode: 0o700 })
+    // The pause makes all files consistent, as after a power failure.
+    await this.#podman.paused(pod, async () => {
+      for (const { path, archive } of volumes) await archiveVolume(instance.pid, path, archive)
+    })
+    const hashes: Record<string, string> = {}
+    for (const { volume, archive } of volumes)
+      hashes[volume] = await encryptArchive(archive, this.#keyOf(running), own)
+    await this.#keep(tenure, { snapshot: { at, hashes }, isOwn: true })
+    this.#signatures.set(tenure, signature)
+  }
+
+  /** Records a copy, and deletes the older ones. */
+  async #keep(tenure: string, kept: Kept): Promise<void> {
+    await this.#writeState(tenure, kept)
     const used = new Set(['state.json', ...Object.values(kept.snapshot.hashes)])
-    for (const file of await readdir(join(folder, name)))
-      if (!used.has(file)) await rm(join(folder, name, file), { force: true })
+    for (const file of await readdir(join(this.#folder, tenure)))
+      if (!used.has(file)) await rm(join(this.#folder, tenure, file), { force: true })
   }
-  return {
-    snapshotOf: name => all.get(name)?.snapshot,
-    read(name, hash) {
-      if (Object.values(all.get(name)?.snapshot.hashes ?? {}).includes(hash))
-        return createReadStream(join(folder, name, hash))
-      throw new Fault('content/missing', 'this machine has no such copy of a volume')
-    },
-    async fetch(name, holders) {
-      const [newest] = holders.toSorted((a, b) => b.snapshot.at - a.snapshot.at)
-      if (newest === undefined || newest.snapshot.at <= (all.get(name)?.snapshot.at ?? 0)) return
-      await mkdir(join(folder, name), { recursive: true, mode: 0o700 })
-      for (const hash of Object.values(newest.snapshot.hashes))
-        await download(
-          newest,
-          targetOf(hostingApi.volume, { params: { name, hash } }),
-          join(folder, name, hash),
-          bytesMax,
-        )
-      await keep(name, { snapshot: newest.snapshot, isOwn: false })
-    },
-    async prepare(name, application, pid) {
-      const kept = all.get(name)
-      const here = await podman.volumes()
-      signatures.delete(name)
-      for (const volume of volumesOf(application)) {
-        const hash = kept?.snapshot.hashes[volume]
-        const isCopied = hash !== undefined && !(kept!.isOwn && here.includes(`${name}.${volume}`))
-        const path = await podman.volume(`${name}.${volume}`, { isNew: isCopied })
-        if (!isCopied) continue
-        const archive = join(folder, name, `${volume}.tar`)
-        await decryptArchive(join(folder, name, hash), keyOf(name, application), archive, 2 * bytesMax)
-        await extractVolume(pid, archive, path)
-        await rm(archive)
-      }
-      if (kept !== undefined) await keep(name, { ...kept, isOwn: true })
-    },
-    async save(name, application, { pod, pid }) {
-      const startedAt = realClock.now()
-      if (startedAt < (dueAt.get(name) ?? 0)) return
-      const known = signatures.get(name)
-      const at = Math.max(date(), (all.get(name)?.snapshot.at ?? 0) + 1)
-      const copied = await makeCopies(options, name, application, { pod, pid, known })
-      if (copied !== undefined) {
-        await keep(name, { snapshot: { at, hashes: copied.hashes }, isOwn: true })
-        signatures.set(name, copied.signature)
-      }
-      const tookMs = realClock.now() - startedAt
-      dueAt.set(name, startedAt + Math.max(intervalMs, pausePerWork * tookMs))
-    },
-    async clean(names) {
-      for (const [name, { snapshot }] of all) {
-        if (names.has(name) || snapshot.at > date() - unusedMs) continue
-        all.delete(name)
-        await podman.removeVolumes(Object.keys(snapshot.hashes).map(volume => `${name}.${volume}`))
-        await rm(join(folder, name), { recursive: true, force: true })
-      }
-    },
+
+  async #writeState(tenure: string, kept: Kept): Promise<void> {
+    this.#kept.set(tenure, kept)
+    await writeWhole(join(this.#folder, tenure, 'state.json'), JSON.stringify({ version: 1, ...kept }))
   }
-}
-
-interface Running {
-  readonly pod: string
-  readonly pid: number
-  /** The state of the files in the last copy. */
-  readonly known: string | undefined
-}
-
-/** Undefined if nothing has changed. Fault bytes/too-large. */
-async function makeCopies(
-  { podman, folder, bytesMax, keyOf }: VolumesOptions,
-  name: string,
-  application: Application,
-  { pod, pid, known }: Running,
-): Promise<{ hashes: Record<string, string>; signature: string } | undefined> {
-  const own = join(folder, name)
-  const volumes = await Promise.all(
-    volumesOf(application).map(async volume => {
-      const path = await podman.volume(`${name}.${volume}`)
-      return { volume, path, archive: join(own, `${volume}.tar`) }
-    }),
-  )
-  const states = await Promise.all(volumes.map(({ path }) => readVolumeState(path)))
-  const size = states.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  if (size > bytesMax) throw new Fault('bytes/too-large', `its volumes have more than ${bytesMax} bytes`)
-  const signature = states.map(state => state.signature).join()
-  if (known === signature) return undefined
-  await mkdir(own, { recursive: true, mode: 0o700 })
-  // All files are as they were at one moment, as after a power failure.
-  await podman.paused(pod, async () => {
-    for (const { path, archive } of volumes) await archiveVolume(pid, path, archive)
-  })
-  const hashes: Record<string, string> = {}
-  for (const { volume, archive } of volumes)
-    hashes[volume] = await encryptArchive(archive, keyOf(name, application), own)
-  return { hashes, signature }
 }
 
 async function readKept(folder: string): Promise<Map<string, Kept>> {
@@ -192,14 +208,14 @@ async function readKept(folder: string): Promise<Map<string, Kept>> {
       if (!isFault(error)) throw error
       return undefined
     })
-    const { version, snapshot, isOwn } = (json ?? {}) as Partial<Kept> & { version?: number }
-    if (version === 1 && isSnapshot(snapshot)) all.set(name, { snapshot, isOwn: isOwn === true })
+    const { version, snapshot, isOwn, unusedSince } = (json ?? {}) as Partial<Kept> & { version?: number }
+    if (version === 1 && isSnapshot(snapshot)) all.set(name, { snapshot, isOwn: isOwn === true, unusedSince })
   }
   return all
 }
 
-/** Other machines send them. */
-export function isSnapshot(value: unknown): value is VolumeSnapshot {
+/** The names become paths, and other machines choose them. */
+function isSnapshot(value: unknown): value is VolumeSnapshot {
   const { at, hashes } = (value ?? {}) as Partial<VolumeSnapshot>
   const all = Object.entries(hashes ?? {})
   const isValid = ([volume, hash]: readonly [string, unknown]): boolean =>

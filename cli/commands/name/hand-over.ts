@@ -1,0 +1,74 @@
+// `inxt name hand-over`: offers the data of a site to the account that will own its name next.
+
+import { Fault, isFault } from '../../../base/fault.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { listEdges } from '../../../client/registry-from-edges.ts'
+import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
+import { handoverApi, offerText } from '../../../services/handover/api.ts'
+import { offerMs } from '../../../services/tenures.ts'
+import { type AccountOptions, openChainFor } from '../../open-chain.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { requireAddress } from '../wallet/parse-address.ts'
+import { dayText, requireOwner } from './name.ts'
+
+const timeoutMs = 5000
+const concurrentMax = 50
+const listedMax = 10
+
+/** Any edge may hold logs, statistics or a volume, so the command fails unless all of them confirm. */
+export async function nameHandOver(
+  typed: string,
+  toTyped: string,
+  options: AccountOptions & { json: boolean },
+): Promise<void> {
+  const to = toTyped === 'none' ? null : requireAddress(toTyped, 'an address or none')
+  const name = await normalizeLabel(typed)
+  const { label } = name
+  await using chain = await openChainFor(options)
+  const wallet = await chain.openWallet()
+  await requireOwner({ chain, wallet, name })
+  if (to === wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
+  const edges = await listEdges(chain)
+  const terms = { to, at: Date.now() }
+  const body = {
+    ...terms,
+    signature: await wallet.sign(offerText(networkIdOf(chain.addresses), label, terms)),
+  }
+  const failures: string[] = []
+  const waiting = edges.values()
+  const send = async (): Promise<void> => {
+    for (const { addresses, httpPort } of waiting) {
+      const address = addresses[0]!
+      await callEdge({ address, httpPort }, handoverApi.offer, {
+        params: { name: label },
+        body,
+        timeoutMs,
+      }).catch(error => {
+        if (!isFault(error)) throw error
+        failures.push(`${address}: ${error.message}`)
+      })
+    }
+  }
+  await Promise.all(Array.from({ length: concurrentMax }, send))
+  if (failures.length > 0) {
+    const head = `${failures.length} of ${edges.length} edges did not confirm the ${to === null ? 'withdrawal' : 'offer'}.`
+    const meaning =
+      to === null ? 'may still hand the data over' : 'would not hand over the data that only they hold'
+    throw new Fault('net/unreachable', [head, ...failures.slice(0, listedMax)].join('\n'), {
+      hint: `These edges ${meaning}. Repeat the command before you transfer the name.`,
+    })
+  }
+  const untilAt = terms.at + offerMs
+  if (options.json)
+    return printJson({ name: label, to, until: to && new Date(untilAt).toISOString(), edges: edges.length })
+  const lines =
+    to === null
+      ? [`The next owner of ${label} gets none of its data.`]
+      : [
+          `If ${to} owns ${label} before ${dayText(untilAt)}, that account gets`,
+          'its stored values, cached responses, logs, statistics and volumes, but not its secrets.',
+          `Next: inxt name transfer ${label} ${to}`,
+        ]
+  createTerminal().line(`\n  ${lines.join('\n  ')}\n`)
+}

@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { ann, bob, TestNetwork } from '../testing-host.ts'
+import { removeFormerValues } from './former-values.ts'
+import { TestStores } from './testing-edges.ts'
+
+type Edge = Awaited<ReturnType<TestStores['open']>>
+
+const plain = { metadata: undefined, expiresAt: undefined }
+const put = ({ values, host }: Edge, text: string, key = 'key') =>
+  values.put(host.tenures.keyOf('shop'), key, utf8(text), plain)
+async function get({ values, host }: Edge, key = 'key'): Promise<string | undefined> {
+  const found = await values.get(host.tenures.keyOf('shop'), key)
+  return found?.value && fromUtf8(found.value)
+}
+
+async function setUp(...numbers: number[]): Promise<[TestStores, ...Edge[]]> {
+  const network = new TestStores()
+  network.owners.set('shop', ann)
+  const edges: Edge[] = []
+  for (const number of numbers) edges.push(await network.open(number))
+  return [network, ...edges]
+}
+
+test('values outlive all of their first homes if these fail one after the other', async () => {
+  const [network, first] = await setUp(1, 2, 3)
+  await put(first!, 'kept')
+  let last = first!
+  for (const number of [1, 2, 3]) {
+    await network.stop(number)
+    last = await network.open(number + 3)
+    await network.pass(12_000)
+  }
+  assert.equal(await get(last), 'kept')
+})
+
+test('the next owner reads nothing, also at an edge that was off during the sale', async () => {
+  const [network, first, second] = await setUp(1, 2, 3)
+  await put(first!, 'customer')
+  await network.stop(3)
+  network.owners.set('shop', bob)
+  const edges = [first!, second!, await network.open(3), await network.open(4)]
+  await network.pass(12_000)
+  for (const edge of edges) assert.equal(await get(edge), undefined)
+  await put(second!, 'new', 'other')
+  network.owners.set('shop', ann)
+  await network.pass(12_000)
+  for (const edge of edges)
+    assert.deepEqual([await get(edge), await get(edge, 'other')], ['customer', undefined])
+})
+
+test('an edge that has not seen the sale yet neither gives nor gets values', async () => {
+  const [network, first] = await setUp(1)
+  const late = await network.open(2, { owners: new Map([['shop', ann]]) })
+  await put(first!, 'customer')
+  network.owners.set('shop', bob)
+  assert.equal(await get(first!), undefined)
+  await put(late, 'another customer', 'late')
+  await put(first!, 'new', 'other')
+  await network.pass(12_000)
+  assert.deepEqual([await get(first!, 'late'), await get(late, 'other')], [undefined, undefined])
+})
+
+test('values that were handed over reach the buyer, also at a home that missed the offer', async () => {
+  const [network, ...edges] = await setUp(1, 2, 3)
+  await put(edges[0]!, 'customer')
+  for (const { host } of edges.slice(1))
+    await host.tenures.offer('shop', { from: ann, to: bob, at: host.date() })
+  network.owners.set('shop', bob)
+  for (const edge of edges) assert.equal(await get(edge), 'customer')
+  network.changed()
+  await network.pass(12_000)
+  for (const number of [2, 3]) await network.stop(number)
+  await network.pass(2000)
+  assert.equal(await get(edges[0]!), 'customer')
+})
+
+test('values of an earlier version stay with their owner, and its edges can still ask for them', async () => {
+  const [network] = await setUp()
+  await (await network.disk(1)).put('shop', 'key', { ...plain, value: utf8('old'), version: 1 })
+  const [first, second] = [await network.open(1), await network.open(2)]
+  await network.pass(12_000)
+  assert.deepEqual([await get(first), await get(second)], ['old', 'old'])
+  const { value } = await network.ask(TestNetwork.peerOf(2), { kind: 'get', site: 'shop', key: 'key' })
+  assert.equal(fromUtf8(value!.value!), 'old')
+  await network.stop(1)
+  network.owners.set('shop', bob)
+  assert.equal(await get(await network.open(1)), undefined)
+})
+
+test('the values of a former owner are deleted after 30 days, whatever restarts', async () => {
+  const [network, edge] = await setUp(1)
+  const disk = await network.disk(1)
+  await put(edge!, 'customer')
+  const former = edge!.host.tenures.keyOf('shop')
+  network.owners.set('shop', bob)
+  await put(edge!, 'new')
+  const hourMs = 3_600_000
+  await removeFormerValues(edge!.host, disk)
+  await network.pass(29 * 24 * hourMs, hourMs)
+  assert.notEqual(await disk.get(former, 'key'), undefined)
+  await network.stop(1)
+  const again = await network.open(1)
+  await removeFormerValues(again.host, disk)
+  await network.pass(2 * 24 * hourMs, hourMs)
+  assert.deepEqual([await disk.get(former, 'key'), await get(again)], [undefined, 'new'])
+})

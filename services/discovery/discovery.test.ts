@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { SignedRecord } from '../../overlay/records/record.ts'
+import type { Records } from '../../overlay/records/records.ts'
+import { bob, TestNetwork } from '../testing-host.ts'
+import { Discovery } from './discovery.ts'
+import { owner, signedRegistration } from './testing-registrations.ts'
+
+/** Three edges that check two instances of a service, whose leases last five minutes. */
+async function setUp() {
+  const network = new TestNetwork()
+  network.owners.set('mysite', owner.address)
+  const edges = new Map<number, Discovery>()
+  const grid: SignedRecord[] = []
+  /** Each entry is an edge and an address that it cannot reach. */
+  const blocked = new Set<string>()
+  const open = (number: number): void => {
+    const records = { range: async () => grid } as Partial<Records> as Records
+    const send = (record: SignedRecord): void => {
+      for (const [other, { acceptance }] of edges) if (other !== number) acceptance.accept(record, true)
+    }
+    const host = network.start(number, { peers: { records } })
+    edges.set(number, new Discovery(host, { send }, async ({ host }) => !blocked.has(`${number} ${host}`)))
+  }
+  for (const number of [1, 2, 3]) open(number)
+  const expiresAt = network.clock.now() + 300_000
+  for (const from of [0, 1] as const) {
+    const instance = { name: `web${from}`, hosts: [`9.9.9.${from + 1}`], check: 'tcp' }
+    grid.push(await signedRegistration(instance, { from, expiresAt }))
+    edges.get(1)!.acceptance.accept(grid.at(-1)!, false)
+  }
+  const namesAt = (number: number): string[] =>
+    edges
+      .get(number)!
+      .catalogue.available('mysite')
+      .map(({ name }) => name)
+      .sort()
+  return { network, blocked, open, namesAt }
+}
+
+test('an instance that fails its checks leaves the answers of all edges, and returns', async () => {
+  const { network, blocked, namesAt } = await setUp()
+  for (const number of [1, 2, 3]) blocked.add(`${number} 9.9.9.1`)
+  await network.pass(10_000)
+  for (const number of [1, 2, 3]) assert.deepEqual(namesAt(number), ['web1'])
+  blocked.add('1 9.9.9.2')
+  await network.pass(10_000)
+  assert.deepEqual(namesAt(2), ['web1'], 'one observer cannot remove the last instance')
+  blocked.clear()
+  await network.pass(10_000)
+  for (const number of [1, 2, 3]) assert.deepEqual(namesAt(number), ['web0', 'web1'])
+})
+
+test('a new edge finds the instances in the P-Grid, and they end with their lease', async () => {
+  const { network, open, namesAt } = await setUp()
+  open(4)
+  assert.deepEqual(namesAt(4), [])
+  await network.pass(2000)
+  assert.deepEqual(namesAt(4), ['web0', 'web1'])
+  await network.pass(300_000, 1000)
+  assert.deepEqual(namesAt(4), [])
+})
+
+test('instances end with the owner who admitted them', async () => {
+  const { network, namesAt } = await setUp()
+  network.owners.set('mysite', bob)
+  assert.deepEqual(namesAt(1), [])
+})

@@ -1,0 +1,124 @@
+// Binds the data of a site to its name and its owner. Values, cached responses, logs, statistics and volumes are stored
+// under the key of a tenure, so the next owner of a name starts with none of them.
+//
+// The key follows from the owner that the registry names now, and not from an event, so an edge that was off during a
+// sale needs to catch up on nothing. Only two exceptions are recorded: data from before there were tenures, and data
+// that its owner handed over. Keys are local to an edge; edges name the label and the owner to each other.
+
+export interface HandoverOffer {
+  readonly from: string
+  /** It is null if the owner withdrew the offer. */
+  readonly to: string | null
+  /** When the owner signed it, in ms since the epoch. */
+  readonly at: number
+}
+
+/** What an edge records about a name. */
+export interface TenureRecord {
+  readonly label: string
+  /** The keys that do not follow from the address of their owner. */
+  readonly keys: Readonly<Record<string, string>>
+  readonly offer?: HandoverOffer | undefined
+}
+
+export interface TenureOptions {
+  /** Returns the owner of a name, also after its term, because the owner may still renew it. */
+  readonly lastOwnerOf: (label: string) => string | undefined
+  readonly date: () => number
+  /** It is undefined at the first start with tenures. */
+  readonly restored: readonly TenureRecord[] | undefined
+  /** Stores all records. A failure is logged there. */
+  readonly save: (records: readonly TenureRecord[]) => Promise<void>
+}
+
+/** An offer ends before the grace period of 90 days can, so nobody gets data by registering an expired name. */
+export const offerMs = 30 * 86_400_000
+
+/** A key is the label, or the label with an underscore and more. No label contains an underscore. */
+export const labelOfTenure = (key: string): string => key.split('_', 1)[0]!
+
+export class Tenures {
+  readonly #options: TenureOptions
+  readonly #records: Map<string, TenureRecord>
+  #isMigrating: boolean
+
+  constructor(options: TenureOptions) {
+    this.#options = options
+    this.#records = new Map(options.restored?.map(record => [record.label, record]))
+    this.#isMigrating = options.restored === undefined
+  }
+
+  /** Returns the key under which the present owner's data is stored. It is a valid name for a file. */
+  keyOf(label: string): string {
+    const owner = this.ownerOf(label) ?? ''
+    const record = this.#records.get(label)
+    if (record === undefined) return usualKey(label, owner)
+    return keyIn(this.#isDue(record, owner) ? this.#handOver(record, owner) : record, owner)
+  }
+
+  isCurrent(key: string): boolean {
+    return this.keyOf(labelOfTenure(key)) === key
+  }
+
+  /** Returns the owner, also after the term. */
+  ownerOf(label: string): string | undefined {
+    return this.#options.lastOwnerOf(label)
+  }
+
+  /** Gives the data that an earlier version stored under bare labels to their present owners, at the first start. */
+  adopt(storedKeys: () => Iterable<string>): void {
+    for (const label of this.#isMigrating ? storedKeys() : []) {
+      const owner = labelOfTenure(label) === label ? this.ownerOf(label) : undefined
+      if (owner !== undefined) this.#records.set(label, { label, keys: { [owner]: label } })
+    }
+  }
+
+  /** Call it once all services have adopted their data. */
+  async endMigration(): Promise<void> {
+    if (!this.#isMigrating) return
+    this.#isMigrating = false
+    await this.#save().catch(() => {})
+  }
+
+  /** Carries out the offers for these names that are due, so that none expires because nobody used the site. */
+  namesChanged(labels: Iterable<string> = this.#records.keys()): void {
+    for (const label of labels) if (this.#records.get(label)?.offer !== undefined) this.keyOf(label)
+  }
+
+  /** Stores an offer of the present owner. Returns false if that owner has signed a later one. */
+  async offer(label: string, offer: HandoverOffer): Promise<boolean> {
+    this.keyOf(label) // an offer to this owner may be due
+    const record = this.#records.get(label) ?? { label, keys: {} }
+    if (record.offer?.from === offer.from && record.offer.at > offer.at) return false
+    this.#records.set(label, { ...record, offer })
+    await this.#save()
+    return true
+  }
+
+  #isDue({ offer }: TenureRecord, owner: string): boolean {
+    return offer?.to === owner && this.#options.date() < offer.at + offerMs
+  }
+
+  /** The seller gets a new key, and so never reads the buyer's data, even if the name returns to the seller. */
+  #handOver(record: TenureRecord, buyer: string): TenureRecord {
+    const { label, keys } = record
+    const { from, at } = record.offer!
+    const next = {
+      label,
+      keys: { ...keys, [buyer]: keyIn(record, from), [from]: `${usualKey(label, from)}-${at.toString(36)}` },
+      offer: { from, to: null, at: at + 1 },
+    }
+    this.#records.set(label, next)
+    // If this fails, the stored offer is carried out again after a restart.
+    this.#save().catch(() => {})
+    return next
+  }
+
+  #save(): Promise<void> {
+    return this.#options.save([...this.#records.values()])
+  }
+}
+
+const usualKey = (label: string, owner: string): string => `${label}_${owner.slice(2)}`
+
+const keyIn = ({ label, keys }: TenureRecord, owner: string): string => keys[owner] ?? usualKey(label, owner)

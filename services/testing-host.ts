@@ -1,0 +1,138 @@
+// Edges in memory for the tests of services: one virtual clock, one table of names, and a `Host` for each edge.
+
+import assert from 'node:assert/strict'
+import { startInterval } from '../base/io/interval.ts'
+import { silentLog } from '../base/io/log.ts'
+import { createMeter } from '../base/meter.ts'
+import type { Settings } from '../config/all-settings.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
+import { testKey } from '../overlay/testing-peers.ts'
+import type { Host, HostedSites, Peer, Peers } from './host.ts'
+import { SiteLogs } from './site-logs.ts'
+import { type TenureRecord, Tenures } from './tenures.ts'
+import { TestClock } from './testing-clock.ts'
+
+export const [ann, bob, eve] = ['a', 'b', 'e'].map(digit => `0x${digit.repeat(40)}`) as [
+  string,
+  string,
+  string,
+]
+
+export interface TestEdgeOptions {
+  readonly settings?: Partial<Settings>
+  readonly peers?: Partial<Peers>
+  /** Replaces the table of names, for an edge that lags behind the chain. */
+  readonly owners?: ReadonlyMap<string, string>
+}
+
+/** A member that a test has not provided fails the test when it is used. */
+function only<T extends object>(members: Partial<T>): T {
+  return new Proxy(members as T, {
+    get: (target, name) =>
+      name in target || name === 'then'
+        ? Reflect.get(target, name)
+        : assert.fail(`a test host has no ${String(name)}`),
+  })
+}
+
+export class TestNetwork {
+  readonly clock = new TestClock()
+  readonly owners = new Map<string, string>()
+  readonly unpaid = new Set<string>()
+  /** What services logged as errors, which are bugs. */
+  readonly errors: unknown[] = []
+  #members: readonly Peer[] = []
+  readonly #running = new Map<
+    string,
+    { readonly stack: AsyncDisposableStack; readonly listeners: (() => void)[] }
+  >()
+  /** The state files of all edges, which survive a restart. */
+  readonly #files = new Map<string, unknown>()
+
+  static peerOf(number: number): string {
+    return testKey(number).id
+  }
+
+  isAlive(peer: string): boolean {
+    return this.#running.has(peer)
+  }
+
+  /** Starts the edge with this number, or starts it again. */
+  start(number: number, options: TestEdgeOptions = {}): Host {
+    const { clock } = this
+    const { id: self, sign } = testKey(number)
+    const { owners = this.owners } = options
+    const stack = new AsyncDisposableStack()
+    const listeners: (() => void)[] = []
+    this.#running.set(self, { stack, listeners })
+    this.#members = [...this.#members, { peer: self, address: `192.0.2.${number}`, httpPort: 80 } as Peer]
+    this.changed()
+    const members = (): readonly Peer[] => this.#members
+    const onBug = (error: unknown): void => void this.errors.push(error)
+    return only<Host>({
+      settings: { ...settingsFrom([]), ...options.settings },
+      onReload() {},
+      networkId: 'test',
+      log: Object.assign(Object.create(silentLog), { error: onBug }),
+      meter: createMeter(),
+      clock,
+      date: clock.now,
+      isClockRight: () => true,
+      stack,
+      every: (intervalMs, _, task) => stack.defer(startInterval(intervalMs, task, onBug, clock)),
+      openStateFile: async (name, { parse, text }) => {
+        const write = (): void => void this.#files.set(`${self} ${name}`, JSON.parse(text()))
+        const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
+        return { restored, write, touch() {}, close: async () => write() }
+      },
+      tenures: new Tenures({
+        lastOwnerOf: label => owners.get(label),
+        date: clock.now,
+        restored: this.#files.get(`${self} tenures`) as TenureRecord[] | undefined,
+        save: async records => void this.#files.set(`${self} tenures`, records),
+      }),
+      sites: only<HostedSites>({
+        ownerOf: label => owners.get(label),
+        publishersOf: label => (owners.has(label) ? [owners.get(label)!] : undefined),
+        isUnpaid: label => this.unpaid.has(label),
+        edgesOf: members,
+        trustedEdgesOf: members,
+        logs: new SiteLogs(),
+        onZoneReplaced() {},
+        zonesVersion: () => this,
+      }),
+      peers: only<Peers>({
+        self,
+        sign,
+        live: members,
+        members,
+        onChange: action => void listeners.push(action),
+        storesValuesOf: () => true,
+        rttMs: () => 10,
+        rttBetweenMs: () => 10,
+        ...options.peers,
+      }),
+    })
+  }
+
+  /** Stops an edge. The others notice it at once. */
+  async stop(number: number): Promise<void> {
+    const self = TestNetwork.peerOf(number)
+    const { stack } = this.#running.get(self)!
+    this.#running.delete(self)
+    this.#members = this.#members.filter(({ peer }) => peer !== self)
+    await stack.disposeAsync()
+    this.changed()
+  }
+
+  /** Tells all edges that edges or names have changed. */
+  changed(): void {
+    for (const { listeners } of this.#running.values()) for (const listener of listeners) listener()
+  }
+
+  /** Lets virtual time pass, and fails if a service has logged an error. */
+  async pass(ms: number, stepMs = 200): Promise<void> {
+    await this.clock.pass(ms, stepMs)
+    assert.deepEqual(this.errors, [])
+  }
+}
