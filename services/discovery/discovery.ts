@@ -191,6 +191,7 @@ export class Discovery {
       return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
     }
     let permits = createPermits()
+    let sequence = 0
     this.#host.onReload(() => {
       permits = createPermits()
     })
@@ -201,7 +202,9 @@ export class Discovery {
       probe: check,
       now: clock.now,
       onReport: failing => {
-        const record = failureRecord(failing, { peer: peers.self, sign: peers.sign }, date())
+        // Two checks may end in the same millisecond, and a report counts only if its sequence is higher.
+        sequence = Math.max(sequence + 1, date())
+        const record = failureRecord(failing, { peer: peers.self, sign: peers.sign }, sequence)
         this.#reports.apply(reportOf(record))
         this.changes.allChanged()
         exchange.send(record)
