@@ -44,12 +44,12 @@ x-inxt: { health: /api/hello, count-max: 3 }`
 
 // They run at once, since they mostly wait.
 describe('applications', { skip, concurrency: true }, () => {
-  const [deployed, grown] = Array.from({ length: 2 }, () => Promise.withResolvers<void>())
+  const [deployed, grown, paid] = Array.from({ length: 3 }, () => Promise.withResolvers<void>())
   let place: Place
   let devnet: Devnet
   let data: string
   const command = async <T>(...words: string[]): Promise<T> => {
-    const names = words[0] === 'app' ? 2 : 1
+    const names = ['app', 'name'].includes(words[0]!) ? 2 : 1
     const all = [...words.slice(0, names), '--data', data, '--json', ...words.slice(names)]
     const { code, stdout, stderr } = await inxt(all)
     assert.equal(code, 0, `${stderr}\n${devnet.output()}`)
@@ -185,9 +185,17 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.ok((await visit(left[0]!)) > Number(before))
     const folder = runningFolder(join(data, `edge-${host.number}`, 'hosting'))
     await until('nothing is left of its containers', 60_000, async () => !existsSync(folder) || undefined)
+    await paid!.promise
+    await command('name', 'transfer', 'web', `0x${'11'.repeat(20)}`, '--yes')
+    await until(
+      'the buyer has an empty volume',
+      120_000,
+      async () => (await visit(left[0]!)) === 1 || undefined,
+    )
   })
 
-  test('are paid for, and their machines measured', async () => {
+  test('are paid for, and their machines measured', async t => {
+    t.after(() => paid!.resolve())
     await until('machines with measurements', 120_000, async () => {
       const { machines } = await ask(edge =>
         callEdge(edge, hostingApi.machines, { query: { bandwidth: 1000 } }),

@@ -20,7 +20,8 @@ const program = `export default {
     if (customer) {
       console.log('order of ' + customer)
       await env.KV.put('customer', customer)
-      await caches.default.put('http://shop/order', new Response(customer, { headers: { 'cache-control': 'max-age=600' } }))
+      const headers = { 'cache-control': 'max-age=600' }
+      await caches.default.put('http://shop/order', new Response(customer, { headers }))
     }
     const cached = await caches.default.match('http://shop/order')
     return Response.json([await env.KV.get('customer'), (await cached?.text()) ?? null])

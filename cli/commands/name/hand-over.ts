@@ -52,7 +52,7 @@ export async function nameHandOver(
   }
   await Promise.all(Array.from({ length: concurrentMax }, send))
   if (failures.length > 0) {
-    const head = `${failures.length} of ${edges.length} edges did not confirm the ${to === null ? 'withdrawal' : 'offer'}.`
+    const head = `${failures.length} of ${edges.length} edges did not confirm.`
     const meaning =
       to === null ? 'may still hand the data over' : 'would not hand over the data that only they hold'
     throw new Fault('net/unreachable', [head, ...failures.slice(0, listedMax)].join('\n'), {
