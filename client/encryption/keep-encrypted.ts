@@ -74,6 +74,23 @@ export async function keepEncrypted(
   throw new Fault('publish/discloses', what)
 }
 
+/**
+ * Whether an encrypted version replaces one that may be readable. The name is then cleared first: an edge that cannot
+ * fetch the new version cannot see that it is encrypted, and would go on serving the readable one.
+ */
+export async function becomesEncrypted(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  { name, version }: Pick<NextVersion, 'name' | 'version'>,
+): Promise<boolean> {
+  using stored = readBlocksFrom(edges)
+  const [root, get] = 'blocks' in version ? [version.root, localTree(version).get] : [version, stored.get]
+  if (!(await isEncrypted(root, get))) return false
+  const present = cidOf((await readName(chain.reader, chain.addresses, name)).contenthash)
+  if (present === undefined || present === formatCid(root)) return false
+  return !(await isEncrypted(parseCid(present), stored.get))
+}
+
 /** Returns undefined if the root block is missing. */
 async function isEncrypted(root: CID, get: GetBlock): Promise<boolean | undefined> {
   const bytes = await get(root).catch(withoutFault)

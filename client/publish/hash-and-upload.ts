@@ -8,7 +8,7 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import type { SkippedEntry } from '../../content/io/scan-folder.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
-import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { becomesEncrypted, keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
@@ -66,7 +66,15 @@ export async function withStoredFolder<T>(
   const { account, monitor, steps, deadlineMs, copies } = session
   const next = { name, version: imported, makePublic: request.makePublic, publisher: account.wallet.address }
   await keepEncrypted(account.chain, edges, next)
-  const owned = await ownName(account, name, isLive ? imported.root : undefined, session.confirm, steps)
+  const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
+  const owned = await ownName(
+    account,
+    name,
+    isLive ? imported.root : undefined,
+    session.confirm,
+    steps,
+    clearsFirst,
+  )
   const { root } = summary
   const grant = await signGrant(account.wallet, name, root)
   const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)

@@ -27,6 +27,7 @@ export type ConfirmCost = (cost: CostSummary) => Promise<void>
 
 /** Setting the content of a name for the first time; a later change costs less. */
 export const contentGas = 90_000
+const clearGas = 50_000
 
 export function contenthashOf(root: CID): string {
   return `0x${toHex(encodeContenthash(root))}`
@@ -46,6 +47,8 @@ export function cidOf(contenthash: string): string | undefined {
 export interface OwnedName {
   readonly label: string
   readonly contenthash: string
+  /** The present version is taken offline by a transaction of its own, so that no edge falls back to it. */
+  readonly isClearedFirst: boolean
 }
 
 /**
@@ -59,6 +62,7 @@ export async function ownName(
   root: CID | undefined,
   confirm: ConfirmCost,
   steps: Steps,
+  clearsFirst = false,
 ): Promise<OwnedName> {
   const { chain, wallet, registrar } = account
   const { owner, delegate, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
@@ -74,6 +78,9 @@ export async function ownName(
     const { commit, register } = await registrar.registrationGas(false)
     expenses.push({ what: `register ${name} for a year`, gas: commit + register, inxt: rent + premium })
   }
+  const isClearedFirst = clearsFirst && before !== '0x'
+  if (isClearedFirst)
+    expenses.push({ what: `take the readable version of ${name} offline`, gas: clearGas, inxt: 0n })
   if (root !== undefined && before !== contenthashOf(root))
     expenses.push({ what: `point ${name} to the new content`, gas: contentGas, inxt: 0n })
   if (expenses.length > 0 && chain.addresses.chainId !== devnetChainId) {
@@ -88,7 +95,7 @@ export async function ownName(
     const waiting = `${name}: waiting until the contract accepts the commitment`
     await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
   })
-  return { label: name, contenthash: before }
+  return { label: name, contenthash: before, isClearedFirst }
 }
 
 export interface PointedName {
@@ -103,7 +110,7 @@ export interface PointedName {
 /** Sends a transaction unless the chain already names this root. Fault publish/conflict. */
 export async function pointName(
   { chain, registrar }: Account,
-  { label, contenthash: expected }: OwnedName,
+  { label, contenthash: expected, isClearedFirst }: OwnedName,
   root: CID,
 ): Promise<PointedName> {
   const contenthash = contenthashOf(root)
@@ -113,8 +120,9 @@ export async function pointName(
   if (present === contenthash)
     return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone }
   if (present !== expected) throw conflict(label, present)
+  if (isClearedFirst) await registrar.setContenthash(label, '0x')
   const { transaction, blockNumber } = await registrar.setContenthash(label, contenthash)
-  return { sequence: before.sequence + 1, transaction, blockNumber, hasZone }
+  return { sequence: before.sequence + (isClearedFirst ? 2 : 1), transaction, blockNumber, hasZone }
 }
 
 /** Fault publish/conflict if the name does not point to `root` any more. */

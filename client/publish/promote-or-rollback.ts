@@ -10,7 +10,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
-import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { becomesEncrypted, keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
 import { hashFiles } from './hash-folder.ts'
@@ -51,7 +51,8 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   const { account, confirm, steps } = session
   const next = { name, version: root, makePublic: request.makePublic, publisher: account.wallet.address }
   await keepEncrypted(account.chain, session.edges, next)
-  const owned = await ownName(account, name, root, confirm, steps)
+  const clearsFirst = await becomesEncrypted(account.chain, session.edges, next)
+  const owned = await ownName(account, name, root, confirm, steps, clearsFirst)
   const stored = await ensureStored(session, request, root)
   const live = await goLive(session, owned, root)
   return { name, root: formatCid(root), ...stored, ...live }
