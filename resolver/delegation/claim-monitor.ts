@@ -18,14 +18,14 @@ import { changedDomains, claimsTo } from './sorted-claims.ts'
 
 export interface ClaimMonitorOptions extends Omit<ScheduleOptions, 'isDue'> {
   readonly random: Random
-  /** Maximum number of confirmed domains; more are not served. */
+  /** Domains beyond this many confirmed ones are not served. */
   readonly countMax: number
-  /** Limits for the interval that the parent's TTL gives. */
+  /** These two limit the interval that the parent's TTL gives. */
   readonly refreshMinMs: number
   readonly refreshMaxMs: number
   /** Delay before an unexpected result is checked. */
   readonly retryMs: number
-  /** How long a confirmed domain is served without a clear result. */
+  /** A confirmed domain is served for this long without a clear result. */
   readonly graceMs: number
 }
 
@@ -33,11 +33,11 @@ export interface ClaimMonitorOptions extends Omit<ScheduleOptions, 'isDue'> {
 export interface ConfirmedClaim<C extends Claim = Claim> {
   readonly claim: C
   readonly delegation: Delegation
-  /** Time of the last result that confirmed it, in ms. */
+  /** The last result confirmed the domain at this time. */
   readonly clearAt: number
 }
 
-/** State of an earlier run. Claims are on chain, so only the owner is stored. */
+/** An earlier run saved this state. Claims are on chain, so only the owner is stored. */
 export interface SavedDelegation extends Omit<ConfirmedClaim, 'claim'> {
   readonly domain: string
   readonly owner: string
@@ -45,14 +45,14 @@ export interface SavedDelegation extends Omit<ConfirmedClaim, 'claim'> {
 
 export interface ClaimStatus<C extends Claim = Claim> {
   readonly domain: string
-  /** Undefined if the domain is not served. */
+  /** The claim is undefined if the domain is not served. */
   readonly confirmed: ConfirmedClaim<C> | undefined
   /**
    * The latest result, which may contradict `confirmed`. Undefined before the first look-up and for results that are
    * not notable.
    */
   readonly result: ClaimResult<C> | undefined
-  /** Kind of the latest result, notable or not. */
+  /** This is the kind of the latest result, even if it is not notable. */
   readonly resultKind: ClaimResult['kind'] | undefined
   readonly checkedAt: number
 }
@@ -76,12 +76,12 @@ export interface ClaimMonitor<C extends Claim = Claim> {
   /** Returns the domains to look up now; call `finish` once for each. */
   takeDue(now: number): string[]
   finish(domain: string, finding: LookupResult, now: number): Change<C>[]
-  /** When `takeDue` may next return a domain, in ms; Infinity if only `finish` or new claims can change that. */
+  /** Returns when `takeDue` may next have a domain, or Infinity if only `finish` or new claims can change that. */
   wakeAt(): number
   status(domain: string): ClaimStatus<C> | undefined
   /** All domains that are confirmed, or whose parent names a claimant although they are not served. */
   statuses(): ClaimStatus<C>[]
-  /** Whether `statuses()` contains it. */
+  /** Returns whether `statuses()` contains it. */
   isNotable(standing: ClaimStatus<C>): boolean
 }
 
@@ -90,151 +90,193 @@ interface Entry<C extends Claim> extends ClaimStatus<C> {
   result: ClaimResult<C> | undefined
   resultKind: ClaimResult['kind'] | undefined
   checkedAt: number
-  /** Time of the next look-up; 0 for a new claim. */
+  /** The next look-up is due at this time, which is 0 for a new claim. */
   dueAt: number
-  /** Consecutive results that did not confirm the domain. */
+  /** This many results in a row did not confirm the domain. */
   failures: number
   /** The last clear result contradicted the confirmed state. */
   isContradicted: boolean
 }
 
-interface State<C extends Claim> extends ClaimMonitorOptions {
-  list: readonly C[]
-  /** All claimed domains; undefined before the first look-up. */
-  readonly entries: Map<string, Entry<C> | undefined>
-  /** The entries that `statuses` returns. */
-  readonly notable: Set<Entry<C>>
-  readonly schedule: Schedule
-  confirmedCount: number
-}
-
-/** Minimum interval between look-ups of an unconfirmed domain that queries cause. */
+/** Queries cause look-ups of an unconfirmed domain at most this often. */
 const requestIntervalMs = 10_000
 
 export function createClaimMonitor<C extends Claim>(options: ClaimMonitorOptions): ClaimMonitor<C> {
-  const entries = new Map<string, Entry<C> | undefined>()
-  const isDue: ScheduleOptions['isDue'] = (domain, isKept, dueAt) => {
-    const one = entries.get(domain)
-    if (one === undefined) return !isKept && !dueAt && entries.has(domain)
-    if ((one.confirmed !== undefined) !== isKept) return false
-    return dueAt === undefined || dueAt === one.dueAt
+  return new Monitor(options)
+}
+
+class Monitor<C extends Claim> implements ClaimMonitor<C> {
+  private readonly options: ClaimMonitorOptions
+  private list: readonly C[] = []
+  /** Every claimed domain is a key. Its entry is undefined before the first look-up. */
+  private readonly entries = new Map<string, Entry<C> | undefined>()
+  /** `statuses` returns these entries. */
+  private readonly notable = new Set<Entry<C>>()
+  private readonly schedule: Schedule
+  private confirmedCount = 0
+
+  constructor(options: ClaimMonitorOptions) {
+    const isDue: ScheduleOptions['isDue'] = (domain, isKept, dueAt) => {
+      const one = this.entries.get(domain)
+      if (one === undefined) return !isKept && !dueAt && this.entries.has(domain)
+      if ((one.confirmed !== undefined) !== isKept) return false
+      return dueAt === undefined || dueAt === one.dueAt
+    }
+    this.options = options
+    this.schedule = createSchedule({ ...options, isDue })
   }
-  const schedule = createSchedule({ ...options, isDue })
-  const state: State<C> = { ...options, list: [], entries, notable: new Set(), schedule, confirmedCount: 0 }
-  return {
-    setClaims(list, now) {
-      const before = state.list
-      state.list = list
-      return [...changedDomains(before, list)].flatMap(domain => claimsChanged(state, domain, before, now))
-    },
-    restore: (saved, now) => saved.flatMap(one => restore(state, one, now)),
-    requested(name, now) {
-      let isDue = false
-      for (let at = 0; ; at = name.indexOf('.', at) + 1) {
-        const domain = name.slice(at)
-        const one = entries.get(domain)
-        if (one === undefined ? entries.has(domain) : now - one.checkedAt >= requestIntervalMs) {
-          schedule.request(domain)
-          isDue = true
-        }
-        if (!name.includes('.', at)) return isDue
+
+  setClaims(list: readonly C[], now: number): Change<C>[] {
+    const before = this.list
+    this.list = list
+    return [...changedDomains(before, list)].flatMap(domain => this.#claimsChanged(domain, before, now))
+  }
+
+  restore(saved: readonly SavedDelegation[], now: number): Change<C>[] {
+    return saved.flatMap(one => this.#restore(one, now))
+  }
+
+  requested(name: string, now: number): boolean {
+    let isDue = false
+    for (let at = 0; ; at = name.indexOf('.', at) + 1) {
+      const domain = name.slice(at)
+      const one = this.entries.get(domain)
+      if (one === undefined ? this.entries.has(domain) : now - one.checkedAt >= requestIntervalMs) {
+        this.schedule.request(domain)
+        isDue = true
       }
-    },
-    takeDue: schedule.takeDue,
-    finish(domain, finding, now) {
-      schedule.finished(domain)
-      const one = entryOf(state, domain)
-      return one === undefined
-        ? []
-        : applyResult(state, one, evaluateClaims(claimsTo(state.list, domain), finding), now)
-    },
-    wakeAt: schedule.wakeAt,
-    status: domain => entries.get(domain) ?? (entries.has(domain) ? newEntry(domain) : undefined),
-    statuses: () => [...state.notable],
-    isNotable,
+      if (!name.includes('.', at)) return isDue
+    }
   }
-}
 
-/** Undefined for a domain without claims. */
-function entryOf<C extends Claim>({ entries }: State<C>, domain: string): Entry<C> | undefined {
-  if (!entries.has(domain)) return undefined
-  const one = entries.get(domain) ?? newEntry<C>(domain)
-  entries.set(domain, one)
-  return one
-}
+  takeDue(now: number): string[] {
+    return this.schedule.takeDue(now)
+  }
 
-/** Up to a tenth earlier, so that edges that learned of a claim together spread their look-ups. */
-function jittered({ random }: ClaimMonitorOptions, ms: number): number {
-  return ms * (1 - random.next() / 10)
-}
+  finish(domain: string, finding: LookupResult, now: number): Change<C>[] {
+    this.schedule.finished(domain)
+    const one = this.#entryOf(domain)
+    if (one === undefined) return []
+    return this.#applyResult(one, evaluateClaims(claimsTo(this.list, domain), finding), now)
+  }
 
-function plan<C extends Claim>({ schedule }: State<C>, one: Entry<C>, dueAt: number): void {
-  one.dueAt = dueAt
-  schedule.plan(one.domain, one.confirmed !== undefined, dueAt)
-}
+  wakeAt(): number {
+    return this.schedule.wakeAt()
+  }
 
-function applyResult<C extends Claim>(
-  state: State<C>,
-  one: Entry<C>,
-  result: ClaimResult<C>,
-  now: number,
-): Change<C>[] {
-  const { countMax, refreshMinMs, refreshMaxMs, retryMs, graceMs } = state
-  const { confirmed } = one
-  one.result = result
-  one.resultKind = result.kind
-  one.checkedAt = now
-  const hasRoom = confirmed === undefined ? state.confirmedCount < countMax : one.isContradicted
-  if (result.kind === 'served' && (hasRoom || confirmed?.claim === result.claim)) {
-    const { claim, delegation } = result
-    const changes = setConfirmed(state, one, { claim, delegation, clearAt: now })
-    const restMs = Math.min(refreshMaxMs, Math.max(refreshMinMs, 1000 * delegation.ttlS))
-    plan(state, one, now + jittered(state, restMs))
+  status(domain: string): ClaimStatus<C> | undefined {
+    return this.entries.get(domain) ?? (this.entries.has(domain) ? newEntry(domain) : undefined)
+  }
+
+  statuses(): ClaimStatus<C>[] {
+    return [...this.notable]
+  }
+
+  readonly isNotable = isNotable
+
+  /** Returns undefined for a domain without claims. */
+  #entryOf(domain: string): Entry<C> | undefined {
+    const { entries } = this
+    if (!entries.has(domain)) return undefined
+    const one = entries.get(domain) ?? newEntry<C>(domain)
+    entries.set(domain, one)
+    return one
+  }
+
+  /** Returns up to a tenth less, so that edges that learned of a claim together spread their look-ups. */
+  #jittered(ms: number): number {
+    const { random } = this.options
+    return ms * (1 - random.next() / 10)
+  }
+
+  #plan(one: Entry<C>, dueAt: number): void {
+    const { schedule } = this
+    one.dueAt = dueAt
+    schedule.plan(one.domain, one.confirmed !== undefined, dueAt)
+  }
+
+  #applyResult(one: Entry<C>, result: ClaimResult<C>, now: number): Change<C>[] {
+    const { countMax, refreshMinMs, refreshMaxMs, retryMs, graceMs } = this.options
+    const { confirmed } = one
+    one.result = result
+    one.resultKind = result.kind
+    one.checkedAt = now
+    const hasRoom = confirmed === undefined ? this.confirmedCount < countMax : one.isContradicted
+    if (result.kind === 'served' && (hasRoom || confirmed?.claim === result.claim)) {
+      const { claim, delegation } = result
+      const changes = this.#setConfirmed(one, { claim, delegation, clearAt: now })
+      const restMs = Math.min(refreshMaxMs, Math.max(refreshMinMs, 1000 * delegation.ttlS))
+      this.#plan(one, now + this.#jittered(restMs))
+      return changes
+    }
+    const isContrary = result.kind !== 'unclear'
+    if (confirmed !== undefined && (isContrary ? !one.isContradicted : now - confirmed.clearAt < graceMs)) {
+      one.isContradicted ||= isContrary
+      this.#plan(one, now + this.#jittered(retryMs))
+      return []
+    }
+    const changes = this.#setConfirmed(one, undefined)
+    if (!isNotable(one)) one.result = undefined
+    this.#plan(one, now + this.#jittered(Math.min(refreshMaxMs, retryMs * 2 ** one.failures)))
+    one.failures = Math.min(one.failures + 1, 20)
     return changes
   }
-  const isContrary = result.kind !== 'unclear'
-  if (confirmed !== undefined && (isContrary ? !one.isContradicted : now - confirmed.clearAt < graceMs)) {
-    one.isContradicted ||= isContrary
-    plan(state, one, now + jittered(state, retryMs))
-    return []
-  }
-  const changes = setConfirmed(state, one, undefined)
-  if (!isNotable(one)) one.result = undefined
-  plan(state, one, now + jittered(state, Math.min(refreshMaxMs, retryMs * 2 ** one.failures)))
-  one.failures = Math.min(one.failures + 1, 20)
-  return changes
-}
 
-/** Updates a domain whose claims differ from those in the list `before`. */
-function claimsChanged<C extends Claim>(
-  state: State<C>,
-  domain: string,
-  before: readonly C[],
-  now: number,
-): Change<C>[] {
-  const { entries, notable } = state
-  const claims = claimsTo(state.list, domain)
-  const one = entries.get(domain)
-  const { confirmed } = one ?? {}
-  const own = claims.find(({ owner }) => owner === confirmed?.claim.owner)
-  if (one !== undefined && confirmed !== undefined && own !== undefined) {
-    if (evaluateClaims(claims, confirmed.delegation).kind === 'contested') plan(state, one, now)
-    return setConfirmed(state, one, { ...confirmed, claim: own })
-  }
-  const changes = one === undefined ? [] : setConfirmed(state, one, undefined)
-  if (one !== undefined) notable.delete(one)
-  if (claims.length === 0) {
-    entries.delete(domain)
+  /** Updates a domain whose claims differ from those in the list `before`. */
+  #claimsChanged(domain: string, before: readonly C[], now: number): Change<C>[] {
+    const { entries, notable } = this
+    const claims = claimsTo(this.list, domain)
+    const one = entries.get(domain)
+    const { confirmed } = one ?? {}
+    const own = claims.find(({ owner }) => owner === confirmed?.claim.owner)
+    if (one !== undefined && confirmed !== undefined && own !== undefined) {
+      if (evaluateClaims(claims, confirmed.delegation).kind === 'contested') this.#plan(one, now)
+      return this.#setConfirmed(one, { ...confirmed, claim: own })
+    }
+    const changes = one === undefined ? [] : this.#setConfirmed(one, undefined)
+    if (one !== undefined) notable.delete(one)
+    if (claims.length === 0) {
+      entries.delete(domain)
+      return changes
+    }
+    entries.set(domain, undefined)
+    // After a claim was released, the other claimants are looked up again: it may have contested them.
+    const known = claimsTo(before, domain)
+    const isFewer = claims.length < known.length
+    for (const claim of claims) {
+      if (isFewer || !known.includes(claim)) this.schedule.claim(domain, claim.owner)
+    }
     return changes
   }
-  entries.set(domain, undefined)
-  // After a claim was released, the other claimants are looked up again: it may have contested them.
-  const known = claimsTo(before, domain)
-  const isFewer = claims.length < known.length
-  for (const claim of claims) {
-    if (isFewer || !known.includes(claim)) state.schedule.claim(domain, claim.owner)
+
+  #restore(saved: SavedDelegation, now: number): Change<C>[] {
+    const { domain, owner, delegation, clearAt } = saved
+    const result = evaluateClaims(claimsTo(this.list, domain), delegation)
+    if (result.kind !== 'served' || result.claim.owner !== owner) return []
+    const one = this.#entryOf(domain)
+    if (one === undefined || one.confirmed !== undefined || this.confirmedCount >= this.options.countMax)
+      return []
+    const changes = this.#setConfirmed(one, {
+      claim: result.claim,
+      delegation,
+      clearAt: Math.min(clearAt, now),
+    })
+    this.#plan(one, now + this.options.random.next() * this.options.retryMs)
+    return changes
   }
-  return changes
+
+  /** Sets or clears the confirmed state and returns the change. */
+  #setConfirmed(one: Entry<C>, after: ConfirmedClaim<C> | undefined): Change<C>[] {
+    const before = one.confirmed
+    this.confirmedCount += (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
+    one.confirmed = after
+    one.isContradicted = false
+    if (after !== undefined) one.failures = 0
+    if (isNotable(one)) this.notable.add(one)
+    else this.notable.delete(one)
+    const isSame = before?.claim === after?.claim && delegationText(before) === delegationText(after)
+    return isSame ? [] : [{ domain: one.domain, before, after }]
+  }
 }
 
 function newEntry<C extends Claim>(domain: string): Entry<C> {
@@ -247,38 +289,6 @@ function newEntry<C extends Claim>(domain: string): Entry<C> {
     isContradicted: false,
   }
   return { domain, ...nothing, dueAt: 0, failures: 0 }
-}
-
-function restore<C extends Claim>(state: State<C>, saved: SavedDelegation, now: number): Change<C>[] {
-  const { domain, owner, delegation, clearAt } = saved
-  const result = evaluateClaims(claimsTo(state.list, domain), delegation)
-  if (result.kind !== 'served' || result.claim.owner !== owner) return []
-  const one = entryOf(state, domain)
-  if (one === undefined || one.confirmed !== undefined || state.confirmedCount >= state.countMax) return []
-  const changes = setConfirmed(state, one, {
-    claim: result.claim,
-    delegation,
-    clearAt: Math.min(clearAt, now),
-  })
-  plan(state, one, now + state.random.next() * state.retryMs)
-  return changes
-}
-
-/** Sets or clears the confirmed state and returns the change. */
-function setConfirmed<C extends Claim>(
-  state: State<C>,
-  one: Entry<C>,
-  after: ConfirmedClaim<C> | undefined,
-): Change<C>[] {
-  const before = one.confirmed
-  state.confirmedCount += (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
-  one.confirmed = after
-  one.isContradicted = false
-  if (after !== undefined) one.failures = 0
-  if (isNotable(one)) state.notable.add(one)
-  else state.notable.delete(one)
-  const isSame = before?.claim === after?.claim && delegationText(before) === delegationText(after)
-  return isSame ? [] : [{ domain: one.domain, before, after }]
 }
 
 function isNotable({ confirmed, result }: ClaimStatus): boolean {

@@ -16,7 +16,7 @@ import type { DelegationCache } from './delegation-cache.ts'
 import { type Cut, type Host, type Reply, replyOf } from './read-reply.ts'
 
 export interface Question {
-  /** An IP address. */
+  /** The server is an IP address. */
   readonly server: string
   readonly name: Name
   readonly type: number
@@ -27,10 +27,10 @@ export type QuerySteps<T> = Generator<Question, T, Message | undefined>
 export type LookupResult =
   | {
       readonly kind: 'delegated'
-      /** The parent's NS set and glue, sorted by name. */
+      /** The hosts are the parent's NS set with its glue, sorted by name. */
       readonly hosts: readonly Host[]
       readonly ttlS: number
-      /** RDATA of the parent's DS set; undefined if its servers disagree. */
+      /** The parent's DS set is given as RDATA. It is undefined if the parent's servers disagree. */
       readonly ds: readonly Uint8Array[] | undefined
     }
   | { readonly kind: 'undelegated' }
@@ -41,11 +41,11 @@ export interface IteratorOptions {
   readonly random: Random
   /** Servers of a zone are queried in ascending order of this value, and in random order if it is equal. */
   readonly rank?: (server: string) => number
-  /** Called with every zone cut that is found, and the message of a server of `parent` that contains it. */
+  /** Receives every zone cut that is found, and the message of a server of `parent` that contains it. */
   readonly onReferral?: (cut: Cut, message: Message, parent: Name) => void
 }
 
-/** A usable message of a server of `zone`. */
+/** A server of `zone` sent this usable message. */
 export interface ZoneReply {
   readonly zone: Name
   readonly server: string
@@ -56,16 +56,11 @@ export interface ZoneReply {
 const questionsMax = 48
 /** MAX_MINIMISE_COUNT of RFC 9156 §2.3: number of labels that are revealed one at a time. */
 const minimisedMax = 10
-/** Maximum depth of host names that must be resolved to resolve another host name. */
+/** Resolving a host name may need other host names up to this depth. */
 const depthMax = 2
-/** Addresses of one host that are tried: one of each family. */
+/** One address of each family is tried for a host. */
 const addressesTried = 2
 
-interface IteratorState extends IteratorOptions {
-  left: number
-}
-
-/** A reply and its server. */
 interface ServerReply {
   readonly zone: Cut
   readonly host: Name
@@ -74,7 +69,7 @@ interface ServerReply {
   readonly message?: Message | undefined
 }
 
-/** The root zone from addresses of its servers. Their names are not needed. */
+/** Makes the root zone from addresses of its servers. Their names are not needed. */
 export function rootOf(addresses: readonly string[]): Cut {
   const hosts = addresses.map((address, i) => ({
     name: `\x01${String.fromCharCode(i + 1)}` as Name,
@@ -85,21 +80,21 @@ export function rootOf(addresses: readonly string[]): Cut {
 
 /** Finds what the parent of `domain` (not the root) delegates. */
 export function* lookUpDelegation(domain: Name, options: IteratorOptions): QuerySteps<LookupResult> {
-  const state = { ...options, left: questionsMax }
+  const iteration = new Iteration(options)
   const name = foldCase(domain)
-  const first = yield* followReferrals(state, name, types.NS, 0, true)
+  const first = yield* iteration.followReferrals(name, types.NS, 0, true)
   const firstText = delegationText(first.reply, name)
   if (firstText === undefined) return unclear(first)
   let second: ServerReply | undefined
   if (first.zone.hosts.length > 1) {
-    second = yield* queryZone(state, first.zone, name, types.NS, 0, first.host)
+    second = yield* iteration.queryZone(first.zone, name, types.NS, 0, first.host)
     const other = delegationText(second.reply, name)
     if (other === undefined) return unclear(second)
     if (other !== firstText) return { kind: 'unclear', why: 'two servers of the parent disagree' }
   }
   if (!('cut' in first.reply)) return { kind: 'undelegated' }
   const { hosts, ttlS } = first.reply.cut
-  const ds = yield* dsOf(state, name, second === undefined ? [first] : [first, second])
+  const ds = yield* iteration.dsOf(name, second === undefined ? [first] : [first, second])
   return { kind: 'delegated', hosts, ttlS, ds }
 }
 
@@ -109,8 +104,8 @@ export function* lookUpRecords(
   type: number,
   options: IteratorOptions,
 ): QuerySteps<ZoneReply | { readonly kind: 'unclear'; readonly why: string }> {
-  const state = { ...options, left: questionsMax }
-  const found = yield* followReferrals(state, foldCase(name), type, 0, type === types.DS)
+  const iteration = new Iteration(options)
+  const found = yield* iteration.followReferrals(foldCase(name), type, 0, type === types.DS)
   const { zone, server, message, reply } = found
   if (reply.kind === 'lame' || reply.kind === 'referral' || message === undefined) return unclear(found)
   return { zone: zone.name, server, message }
@@ -132,68 +127,127 @@ function delegationText(reply: Reply, name: Name): string | undefined {
   return reply.cut.name === name ? reply.cut.hosts.map(host => host.name).join('\0') : undefined
 }
 
-/** The DS set at the parent (RFC 4035 §3.1.4.1), if all servers that replied agree on it. */
-function* dsOf(
-  state: IteratorState,
-  name: Name,
-  replies: readonly ServerReply[],
-): QuerySteps<readonly Uint8Array[] | undefined> {
-  let agreed: readonly Uint8Array[] | undefined
-  for (const { zone, server } of replies) {
-    const { reply } = yield* queryServer(state, zone, server, name, types.DS)
-    if (reply.kind !== 'answer' && reply.kind !== 'nodata') return undefined
-    const set = reply.kind === 'answer' ? [...reply.rdata].sort(Buffer.compare) : []
-    if (agreed !== undefined && Buffer.compare(Buffer.concat(agreed), Buffer.concat(set)) !== 0)
-      return undefined
-    agreed = set
-  }
-  return agreed
-}
+/** One look-up shares its budget of questions with those for the addresses of its name servers. */
+class Iteration {
+  readonly #options: IteratorOptions
+  #left = questionsMax
 
-/** Follows referrals to the zone of `name`, or to its parent zone if `endsAtParent`. */
-function* followReferrals(
-  state: IteratorState,
-  name: Name,
-  type: number,
-  depth: number,
-  endsAtParent = false,
-): QuerySteps<ServerReply> {
-  const labelCount = labelsOf(name).length
-  const start = (): Cut => (endsAtParent ? state.cache.closestAbove(name) : state.cache.closest(name))
-  const revealedAfter = (known: number): number => {
-    let count = known + 1
-    while (count < labelCount && state.cache.isPlain(ending(name, count))) count++
-    return count
+  constructor(options: IteratorOptions) {
+    this.#options = options
   }
-  let zone = start()
-  let isRemembered = zone.name !== rootName
-  let revealed = revealedAfter(labelsOf(zone.name).length)
-  for (let steps = 0; ; steps++) {
-    const isLast = revealed >= labelCount || steps >= minimisedMax
-    const queried = isLast ? name : ending(name, revealed)
-    const found = yield* queryZone(state, zone, queried, isLast ? type : types.NS, depth)
-    const { reply } = found
-    if (reply.kind === 'lame' && isRemembered && state.left > 0) {
-      state.cache.remove(zone)
-      zone = start()
-      isRemembered = zone.name !== rootName
+
+  /** Returns the DS set at the parent (RFC 4035 §3.1.4.1), if all servers that replied agree on it. */
+  *dsOf(name: Name, replies: readonly ServerReply[]): QuerySteps<readonly Uint8Array[] | undefined> {
+    let agreed: readonly Uint8Array[] | undefined
+    for (const { zone, server } of replies) {
+      const { reply } = yield* this.#queryServer(zone, server, name, types.DS)
+      if (reply.kind !== 'answer' && reply.kind !== 'nodata') return undefined
+      const set = reply.kind === 'answer' ? [...reply.rdata].sort(Buffer.compare) : []
+      if (agreed !== undefined && Buffer.compare(Buffer.concat(agreed), Buffer.concat(set)) !== 0)
+        return undefined
+      agreed = set
+    }
+    return agreed
+  }
+
+  /** Follows referrals to the zone of `name`, or to its parent zone if `endsAtParent`. */
+  *followReferrals(name: Name, type: number, depth: number, endsAtParent = false): QuerySteps<ServerReply> {
+    const labelCount = labelsOf(name).length
+    const start = (): Cut =>
+      endsAtParent ? this.#options.cache.closestAbove(name) : this.#options.cache.closest(name)
+    const revealedAfter = (known: number): number => {
+      let count = known + 1
+      while (count < labelCount && this.#options.cache.isPlain(ending(name, count))) count++
+      return count
+    }
+    let zone = start()
+    let isRemembered = zone.name !== rootName
+    let revealed = revealedAfter(labelsOf(zone.name).length)
+    for (let steps = 0; ; steps++) {
+      const isLast = revealed >= labelCount || steps >= minimisedMax
+      const queried = isLast ? name : ending(name, revealed)
+      const found = yield* this.queryZone(zone, queried, isLast ? type : types.NS, depth)
+      const { reply } = found
+      if (reply.kind === 'lame' && isRemembered && this.#left > 0) {
+        this.#options.cache.remove(zone)
+        zone = start()
+        isRemembered = zone.name !== rootName
+        revealed = revealedAfter(labelsOf(zone.name).length)
+        continue
+      }
+      const next = reply.kind === 'answer' && !isLast ? servedCut(found, reply.cut) : referredCut(reply)
+      if (next !== undefined && found.message !== undefined)
+        this.#options.onReferral?.(next, found.message, zone.name)
+      if (next === undefined || (endsAtParent && next.name === name)) {
+        if (isLast || reply.kind === 'lame') return found
+        if (reply.kind === 'nodata') this.#options.cache.addPlain(queried)
+        // Some servers deny a name that has names below it (RFC 9156 §2.3 step 6), so a denial is checked with the full
+        // name.
+        revealed = reply.kind === 'absent' ? labelCount : revealedAfter(revealed)
+        continue
+      }
+      this.#options.cache.add(next)
+      zone = next
+      isRemembered = false
       revealed = revealedAfter(labelsOf(zone.name).length)
-      continue
     }
-    const next = reply.kind === 'answer' && !isLast ? servedCut(found, reply.cut) : referredCut(reply)
-    if (next !== undefined && found.message !== undefined) state.onReferral?.(next, found.message, zone.name)
-    if (next === undefined || (endsAtParent && next.name === name)) {
-      if (isLast || reply.kind === 'lame') return found
-      if (reply.kind === 'nodata') state.cache.addPlain(queried)
-      // Some servers deny a name that has names below it (RFC 9156 §2.3 step 6), so a denial is checked with the full
-      // name.
-      revealed = reply.kind === 'absent' ? labelCount : revealedAfter(revealed)
-      continue
+  }
+
+  /**
+   * Queries servers of `zone`, except `except`, until one gives a usable reply. Servers with known addresses come
+   * first.
+   */
+  *queryZone(zone: Cut, name: Name, type: number, depth: number, except?: Name): QuerySteps<ServerReply> {
+    const others = shuffle(
+      this.#options.random,
+      zone.hosts.filter(host => host.name !== except),
+    )
+    const rankOf = ({ addresses }: Host): number =>
+      addresses.length === 0 ? Number.MAX_VALUE : Math.min(...addresses.map(this.#options.rank ?? (() => 0)))
+    let last: ServerReply = {
+      zone,
+      host: rootName,
+      server: '',
+      reply: { kind: 'lame', why: 'no server has an address' },
     }
-    state.cache.add(next)
-    zone = next
-    isRemembered = false
-    revealed = revealedAfter(labelsOf(zone.name).length)
+    for (const host of others.sort((a, b) => rankOf(a) - rankOf(b))) {
+      for (const server of yield* this.#addressesOf(host, depth)) {
+        const { reply, message } = yield* this.#queryServer(zone, server, name, type)
+        last = { zone, host: host.name, server, reply, message }
+        if (reply.kind !== 'lame' || this.#left <= 0) return last
+      }
+    }
+    return last
+  }
+
+  *#addressesOf(host: Host, depth: number): QuerySteps<readonly string[]> {
+    const { rank = () => 0 } = this.#options
+    if (host.addresses.length > 0) {
+      const shuffled = shuffle(this.#options.random, [...host.addresses])
+      return shuffled.sort((a, b) => rank(a) - rank(b)).slice(0, addressesTried)
+    }
+    if (depth >= depthMax) return []
+    for (const type of [types.A, types.AAAA]) {
+      const { reply } = yield* this.followReferrals(host.name, type, depth + 1)
+      if (reply.kind === 'answer') return reply.rdata.slice(0, addressesTried).map(addressText)
+      if (reply.kind !== 'nodata') break
+    }
+    return []
+  }
+
+  *#queryServer(
+    zone: Cut,
+    server: string,
+    name: Name,
+    type: number,
+  ): QuerySteps<Pick<ServerReply, 'reply' | 'message'>> {
+    const lame = (why: string) => ({ reply: { kind: 'lame', why } as const })
+    if (this.#left <= 0) return lame(`more than ${questionsMax} questions are needed`)
+    this.#left--
+    const message = yield { server, name, type }
+    return message === undefined
+      ? lame('no answer')
+      : { reply: replyOf(message, zone.name, name, type), message }
   }
 }
 
@@ -202,8 +256,8 @@ function referredCut(reply: Reply): Cut | undefined {
 }
 
 /**
- * The cut of a zone whose own server answered for it. Without glue it would be unreachable if its name servers have
- * names below it, so that server is added.
+ * Returns the cut of a zone whose own server answered for it. Without glue it would be unreachable if its name servers
+ * have names below it, so that server is added.
  */
 function servedCut({ zone, host }: ServerReply, cut: Cut): Cut {
   const server = zone.hosts.find(({ name }) => name === host)
@@ -211,74 +265,9 @@ function servedCut({ zone, host }: ServerReply, cut: Cut): Cut {
   return isReachable ? cut : { ...cut, hosts: [server, ...cut.hosts.filter(({ name }) => name !== host)] }
 }
 
-/** The last `count` labels. */
+/** Returns the last `count` labels. */
 function ending(name: Name, count: number): Name {
   let ending = name
   for (let left = labelsOf(name).length; left > count; left--) ending = parentOf(ending)
   return ending
-}
-
-/**
- * Queries servers of `zone`, except `except`, until one gives a usable reply. Servers with known addresses come
- * first.
- */
-function* queryZone(
-  state: IteratorState,
-  zone: Cut,
-  name: Name,
-  type: number,
-  depth: number,
-  except?: Name,
-): QuerySteps<ServerReply> {
-  const others = shuffle(
-    state.random,
-    zone.hosts.filter(host => host.name !== except),
-  )
-  const rankOf = ({ addresses }: Host): number =>
-    addresses.length === 0 ? Number.MAX_VALUE : Math.min(...addresses.map(state.rank ?? (() => 0)))
-  let last: ServerReply = {
-    zone,
-    host: rootName,
-    server: '',
-    reply: { kind: 'lame', why: 'no server has an address' },
-  }
-  for (const host of others.sort((a, b) => rankOf(a) - rankOf(b))) {
-    for (const server of yield* addressesOf(state, host, depth)) {
-      const { reply, message } = yield* queryServer(state, zone, server, name, type)
-      last = { zone, host: host.name, server, reply, message }
-      if (reply.kind !== 'lame' || state.left <= 0) return last
-    }
-  }
-  return last
-}
-
-function* addressesOf(state: IteratorState, host: Host, depth: number): QuerySteps<readonly string[]> {
-  const { rank = () => 0 } = state
-  if (host.addresses.length > 0) {
-    const shuffled = shuffle(state.random, [...host.addresses])
-    return shuffled.sort((a, b) => rank(a) - rank(b)).slice(0, addressesTried)
-  }
-  if (depth >= depthMax) return []
-  for (const type of [types.A, types.AAAA]) {
-    const { reply } = yield* followReferrals(state, host.name, type, depth + 1)
-    if (reply.kind === 'answer') return reply.rdata.slice(0, addressesTried).map(addressText)
-    if (reply.kind !== 'nodata') break
-  }
-  return []
-}
-
-function* queryServer(
-  state: IteratorState,
-  zone: Cut,
-  server: string,
-  name: Name,
-  type: number,
-): QuerySteps<Pick<ServerReply, 'reply' | 'message'>> {
-  const lame = (why: string) => ({ reply: { kind: 'lame', why } as const })
-  if (state.left <= 0) return lame(`more than ${questionsMax} questions are needed`)
-  state.left--
-  const message = yield { server, name, type }
-  return message === undefined
-    ? lame('no answer')
-    : { reply: replyOf(message, zone.name, name, type), message }
 }

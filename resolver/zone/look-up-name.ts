@@ -1,4 +1,4 @@
-// The look-up algorithm of RFC 1034 §4.3.2, with one function per step.
+// The look-up algorithm of RFC 1034 §4.3.2, with one method per step.
 //
 // A look-up finds the closest zone, then the node, then the type; the first step that applies decides. An alias
 // restarts the look-up with another name, within the zone and a limited number of times. With DO, the result includes
@@ -40,10 +40,10 @@ export function lookUpIn(
   if (zone.isUnavailable === true) return notReady
   const apex = owner.slice(name.length - zone.apex.length) as Name
   const secure = dnssecOk && zone.denial !== undefined
-  return lookUpName({ zone, apex, type, secure, aliases: [], proofs: [] }, owner, name)
+  return new Lookup(zone, apex, type, secure).lookUpName(owner, name)
 }
 
-/** No zone matches: REFUSED. An empty answer or a referral to the root would help amplification attacks. */
+/** A name in no zone is REFUSED. An empty answer or a referral to the root would help amplification attacks. */
 const notAuthoritative: ZoneResult = {
   kind: 'error',
   rcode: rcodes.REFUSED,
@@ -57,111 +57,228 @@ const notReady: ZoneResult = {
   extendedError: extendedErrors.notReady,
 }
 
-/** State of one look-up, including its aliases. */
-interface LookupState {
-  readonly zone: Zone
-  /** In the case of the question. */
-  readonly apex: Name
-  readonly type: number
-  readonly secure: boolean
-  /** The chain of aliases so far, with signatures. */
-  readonly aliases: ResourceRecord[]
-  /** Proofs that wildcards in the chain applied. */
-  readonly proofs: Rrset[]
-  /** The first wildcard or DNAME in the chain, in lower case. */
-  through?: Name
-}
-
-/** Maximum number of aliases. The client can continue with the last name of the answer. */
+/** A look-up follows this many aliases. The client can continue with the last name of the answer. */
 const aliasesMax = 8
 
-/** Step 3 for `owner` (in the case of the question; `name` in lower case), repeated for each alias. */
-function lookUpName(state: LookupState, owner: Name, name: Name): ZoneResult {
-  const { zone, apex } = state
-  const seen: Name[] = []
-  for (;;) {
-    const node = zone.node(name, apex)
-    const found =
-      node !== undefined
-        ? answerExisting(state, node, owner, name)
-        : answerMissing(state, encloserOf(zone, name, apex), owner, name)
-    if ('kind' in found) return found
-    seen.push(name)
-    const { target } = found
-    const folded = foldCase(target)
-    if (seen.length >= aliasesMax || !isWithin(folded, zone.apex) || seen.includes(folded))
-      return aliasAnswer(state)
-    owner = target
-    name = folded
-  }
-}
-
-/** The target of an alias, where the look-up continues. */
+/** The look-up continues at the target. */
 interface Alias {
   readonly target: Name
 }
 
-/** Step 3a, or 3b if the node is below a delegation. The DS of a delegation belongs to this zone. */
-function answerExisting(state: LookupState, node: ZoneNode, owner: Name, name: Name): ZoneResult | Alias {
-  const { cut } = node
-  if (cut !== undefined && !(cut === node && state.type === types.DS)) return delegation(state, cut, owner)
-  return answerFromNode(state, node, owner, name, undefined)
-}
+/** One look-up keeps its state through all its aliases. */
+class Lookup {
+  private readonly zone: Zone
+  /** The apex has the case of the question. */
+  private readonly apex: Name
+  private readonly type: number
+  private readonly secure: boolean
+  /** The chain of aliases so far includes their signatures. */
+  private readonly aliases: ResourceRecord[] = []
+  /** These sets prove that wildcards in the chain applied. */
+  private readonly proofs: Rrset[] = []
+  /** This is the first wildcard or DNAME in the chain, in lower case. */
+  private through: Name | undefined
 
-/** The name does not exist: a delegation, DNAME or wildcard above it may apply (3b, RFC 6672 §3.2, 3c). */
-function answerMissing(
-  state: LookupState,
-  encloser: { node: ZoneNode; name: Name },
-  owner: Name,
-  name: Name,
-): ZoneResult | Alias {
-  if (encloser.node.cut !== undefined) return delegation(state, encloser.node.cut, owner)
-  const dname = encloser.node.rrset(types.DNAME)
-  if (dname !== undefined && 'data' in dname) return applyDname(state, dname, owner, encloser.name)
-  const wildcard = state.zone.node(wildcardOf(encloser.name), state.apex)
-  if (wildcard !== undefined) {
-    state.through ??= wildcardOf(encloser.name)
-    return answerFromNode(state, wildcard, owner, name, encloser.name)
+  constructor(zone: Zone, apex: Name, type: number, secure: boolean) {
+    this.zone = zone
+    this.apex = apex
+    this.type = type
+    this.secure = secure
   }
-  return nxdomain(state, name, encloser.name)
-}
 
-/** Answers from an existing node. `encloser` is given if the node is a wildcard. */
-function answerFromNode(
-  state: LookupState,
-  node: ZoneNode,
-  owner: Name,
-  name: Name,
-  encloser: Name | undefined,
-): ZoneResult | Alias {
-  const { type } = state
-  const set = type === types.ANY ? minimal(state, node) : node.rrset(type)
-  if (set === undefined) {
-    const alias = type === types.ANY ? undefined : node.rrset(types.CNAME)
-    const target = alias !== undefined && 'data' in alias ? alias.data[0] : undefined
-    if (type === types.RRSIG) return signatures(state, node, owner, name, encloser)
-    if (target?.kind !== 'host' || type === types.NSEC) return nodata(state, name, encloser)
-    if (encloser !== undefined) addProof(state, name, encloser)
-    pushSet(state.aliases, alias as Rrset, owner, state.secure)
-    return { target: target.host }
+  /** Repeats step 3 for each alias. `owner` has the case of the question, and `name` is in lower case. */
+  lookUpName(owner: Name, name: Name): ZoneResult {
+    const { zone, apex } = this
+    const seen: Name[] = []
+    for (;;) {
+      const node = zone.node(name, apex)
+      const found =
+        node !== undefined
+          ? this.#answerExisting(node, owner, name)
+          : this.#answerMissing(encloserOf(zone, name, apex), owner, name)
+      if ('kind' in found) return found
+      seen.push(name)
+      const { target } = found
+      const folded = foldCase(target)
+      if (seen.length >= aliasesMax || !isWithin(folded, zone.apex) || seen.includes(folded))
+        return this.#aliasAnswer()
+      owner = target
+      name = folded
+    }
   }
-  if (encloser !== undefined) addProof(state, name, encloser)
-  return answer(state, set, owner, () => nodata(state, name, encloser))
-}
 
-function answer(state: LookupState, set: NodeSet, owner: Name, absent: () => ZoneResult): ZoneResult {
-  if ('data' in set) {
-    const records = state.aliases
-    pushSet(records, set, owner, state.secure)
-    const glue = set.glue ?? noRecords
-    if (state.through === undefined) return { kind: 'answer', records, glue }
-    return { kind: 'answer', records, authorities: proofRecords(state.proofs), glue, through: state.through }
+  /** Step 3a, or 3b if the node is below a delegation. The DS of a delegation belongs to this zone. */
+  #answerExisting(node: ZoneNode, owner: Name, name: Name): ZoneResult | Alias {
+    const { cut } = node
+    if (cut !== undefined && !(cut === node && this.type === types.DS)) return this.#delegation(cut, owner)
+    return this.#answerFromNode(node, owner, name, undefined)
   }
-  if (set.kind === 'unavailable') return unavailable
-  const { aliases, secure } = state
-  const signed = set.signed && signedRecords(set.signed, owner, secure)
-  const chain = aliases.length === 0 ? undefined : aliases
-  return { kind: 'site', site: set.site, absent, signed, hosts: set.hosts, aliases: chain, owner }
+
+  /** The name does not exist: a delegation, DNAME or wildcard above it may apply (3b, RFC 6672 §3.2, 3c). */
+  #answerMissing(encloser: { node: ZoneNode; name: Name }, owner: Name, name: Name): ZoneResult | Alias {
+    if (encloser.node.cut !== undefined) return this.#delegation(encloser.node.cut, owner)
+    const dname = encloser.node.rrset(types.DNAME)
+    if (dname !== undefined && 'data' in dname) return this.#applyDname(dname, owner, encloser.name)
+    const wildcard = this.zone.node(wildcardOf(encloser.name), this.apex)
+    if (wildcard !== undefined) {
+      this.through ??= wildcardOf(encloser.name)
+      return this.#answerFromNode(wildcard, owner, name, encloser.name)
+    }
+    return this.#nxdomain(name, encloser.name)
+  }
+
+  /** Answers from an existing node. `encloser` is given if the node is a wildcard. */
+  #answerFromNode(node: ZoneNode, owner: Name, name: Name, encloser: Name | undefined): ZoneResult | Alias {
+    const { type } = this
+    const set = type === types.ANY ? this.#minimal(node) : node.rrset(type)
+    if (set === undefined) {
+      const alias = type === types.ANY ? undefined : node.rrset(types.CNAME)
+      const target = alias !== undefined && 'data' in alias ? alias.data[0] : undefined
+      if (type === types.RRSIG) return this.#signatures(node, owner, name, encloser)
+      if (target?.kind !== 'host' || type === types.NSEC) return this.#nodata(name, encloser)
+      if (encloser !== undefined) this.#addProof(name, encloser)
+      pushSet(this.aliases, alias as Rrset, owner, this.secure)
+      return { target: target.host }
+    }
+    if (encloser !== undefined) this.#addProof(name, encloser)
+    return this.#answer(set, owner, () => this.#nodata(name, encloser))
+  }
+
+  #answer(set: NodeSet, owner: Name, absent: () => ZoneResult): ZoneResult {
+    if ('data' in set) {
+      const records = this.aliases
+      pushSet(records, set, owner, this.secure)
+      const glue = set.glue ?? noRecords
+      if (this.through === undefined) return { kind: 'answer', records, glue }
+      return { kind: 'answer', records, authorities: proofRecords(this.proofs), glue, through: this.through }
+    }
+    if (set.kind === 'unavailable') return unavailable
+    const { aliases, secure } = this
+    const signed = set.signed && signedRecords(set.signed, owner, secure)
+    const chain = aliases.length === 0 ? undefined : aliases
+    return { kind: 'site', site: set.site, absent, signed, hosts: set.hosts, aliases: chain, owner }
+  }
+
+  /** The answer for a chain that leaves the zone, loops, or is too long. */
+  #aliasAnswer(): ZoneResult {
+    const authorities = proofRecords(this.proofs)
+    return { kind: 'answer', records: this.aliases, authorities, glue: [], ...this.#throughOf() }
+  }
+
+  #throughOf(): { through?: Name } {
+    const { through } = this
+    return through === undefined ? {} : { through }
+  }
+
+  /** Step 3b: NS, required glue, and DS or the proof that there is none. */
+  #delegation(cut: Cut, owner: Name): ZoneResult {
+    const { zone, secure } = this
+    const set = cut.rrset(types.NS)
+    assert(set !== undefined && 'data' in set, 'a delegation has NS records')
+    const suffix = owner.slice(owner.length - cut.name.length) as Name
+    const authorities: ResourceRecord[] = []
+    pushSet(authorities, set, suffix, false)
+    if (secure) {
+      const ds = cut.rrset(types.DS)
+      if (ds !== undefined && 'data' in ds) pushSet(authorities, ds, suffix, true)
+      else pushProofs(authorities, zone.denial!.nodata(cut.name, types.DS))
+      pushProofs(authorities, this.proofs)
+    }
+    const glue = this.#glueOf(set)
+    if (this.aliases.length === 0) return { kind: 'referral', authorities, glue }
+    return { kind: 'answer', records: this.aliases, authorities, glue, ...this.#throughOf() }
+  }
+
+  /** Returns the addresses that this zone has for the hosts of a delegation. */
+  #glueOf(set: Rrset): ResourceRecord[] {
+    const { zone, apex } = this
+    const glue: ResourceRecord[] = []
+    for (const data of set.data) {
+      if (data.kind !== 'host') continue
+      const host = foldCase(data.host)
+      const node = isWithin(host, zone.apex) ? zone.node(host, apex) : undefined
+      for (const type of [types.A, types.AAAA]) {
+        const addresses = node?.rrset(type)
+        if (addresses !== undefined && 'data' in addresses) pushSet(glue, addresses, data.host, false)
+      }
+    }
+    return glue
+  }
+
+  /** Answers from a DNAME (RFC 6672 §3.2): the record and the CNAME that it implies. */
+  #applyDname(dname: Rrset, owner: Name, encloser: Name): ZoneResult | Alias {
+    const records = this.aliases
+    this.through ??= encloser
+    const data = dname.data[0]
+    // A DNAME whose target is below itself applies repeatedly but is sent once.
+    if (!records.some(({ name, type }) => type === types.DNAME && foldCase(name) === encloser)) {
+      pushSet(records, dname, owner.slice(owner.length - encloser.length) as Name, this.secure)
+    }
+    assert(data?.kind === 'raw', 'the data of a DNAME is octets, as it is never compressed')
+    const to = Buffer.from(data.bytes).toString('latin1', 0, data.bytes.length - 1)
+    const target = (owner.slice(0, owner.length - encloser.length) + to) as Name
+    if (target.length > nameBytesMax) {
+      const authorities = proofRecords(this.proofs)
+      return { kind: 'answer', records, authorities, glue: [], rcode: rcodes.YXDOMAIN, through: encloser }
+    }
+    const alias: RecordData = { kind: 'host', host: target }
+    records.push({ name: owner, type: types.CNAME, class: classes.IN, ttlS: dname.ttlS, data: alias })
+    return this.type === types.CNAME ? this.#aliasAnswer() : { target }
+  }
+
+  /** The node or its wildcard exists, the type does not (RFC 2308 §2.2). */
+  #nodata(name: Name, encloser: Name | undefined): ZoneResult {
+    const { zone, secure } = this
+    if (!secure) return this.#absence('nodata', [])
+    const denial = zone.denial!
+    return this.#absence(
+      'nodata',
+      encloser === undefined ? denial.nodata(name, this.type) : denial.wildcardNodata(name, encloser),
+    )
+  }
+
+  /** Step 3c: neither the node nor a wildcard exists (RFC 2308 §2.1). */
+  #nxdomain(name: Name, encloser: Name): ZoneResult {
+    return this.#absence('nxdomain', this.secure ? this.zone.denial!.nxdomain(name, encloser) : [])
+  }
+
+  #absence(kind: 'nodata' | 'nxdomain', sets: readonly Rrset[]): ZoneResult {
+    const { zone, apex, secure, aliases } = this
+    const set = zone.soa(apex)
+    const soa = soaRecord(set, apex)
+    if (!secure) return aliases.length === 0 ? { kind, soa } : { kind, soa, aliases }
+    const proof: ResourceRecord[] = []
+    pushSignatures(proof, set, apex)
+    pushProofs(proof, distinct(...this.proofs, ...sets))
+    if (kind === 'nxdomain' && zone.denial!.compact === true)
+      return { kind, soa, aliases, proof, compact: true }
+    return { kind, soa, aliases, proof }
+  }
+
+  /**
+   * Answers ANY with little data, because large answers to small queries help attackers. A signed zone returns one
+   * RRset of the node (RFC 8482 §4.1); a generated HINFO would fail validation.
+   */
+  #minimal(node: ZoneNode): NodeSet | undefined {
+    const { zone, apex } = this
+    if (node.empty) return undefined
+    if (zone.denial !== undefined) return node.sets?.[0]
+    return { name: apex, type: types.HINFO, ttlS: hinfoTtlS, data: [hinfo], signatures: [] }
+  }
+
+  /** RRSIG is not an RRset: the answer has the signatures of one RRset, for the same reason as ANY. */
+  #signatures(node: ZoneNode, owner: Name, name: Name, encloser: Name | undefined): ZoneResult {
+    const set = node.sets?.find(candidate => candidate.signatures.length > 0)
+    if (set === undefined) return this.#nodata(name, encloser)
+    if (encloser !== undefined) this.#addProof(name, encloser)
+    pushSignatures(this.aliases, set, owner)
+    return this.#aliasAnswer()
+  }
+
+  /** Adds the proof that a wildcard applied. */
+  #addProof(name: Name, encloser: Name): void {
+    if (this.secure) this.proofs.push(...this.zone.denial!.wildcard(name, encloser))
+  }
 }
 
 function signedRecords(
@@ -178,16 +295,6 @@ function signedRecords(
   }
 }
 
-/** The answer for a chain that leaves the zone, loops, or is too long. */
-function aliasAnswer(state: LookupState): ZoneResult {
-  const authorities = proofRecords(state.proofs)
-  return { kind: 'answer', records: state.aliases, authorities, glue: [], ...throughOf(state) }
-}
-
-function throughOf({ through }: LookupState): { through?: Name } {
-  return through === undefined ? {} : { through }
-}
-
 /** Missing information must not be cached as absence. SERVFAIL sends the resolver to another server. */
 export const unavailable: ZoneResult = {
   kind: 'error',
@@ -195,129 +302,14 @@ export const unavailable: ZoneResult = {
   extendedError: extendedErrors.noReachableAuthority,
 }
 
-/** Step 3b: NS, required glue, and DS or the proof that there is none. */
-function delegation(state: LookupState, cut: Cut, owner: Name): ZoneResult {
-  const { zone, secure } = state
-  const set = cut.rrset(types.NS)
-  assert(set !== undefined && 'data' in set, 'a delegation has NS records')
-  const suffix = owner.slice(owner.length - cut.name.length) as Name
-  const authorities: ResourceRecord[] = []
-  pushSet(authorities, set, suffix, false)
-  if (secure) {
-    const ds = cut.rrset(types.DS)
-    if (ds !== undefined && 'data' in ds) pushSet(authorities, ds, suffix, true)
-    else pushProofs(authorities, zone.denial!.nodata(cut.name, types.DS))
-    pushProofs(authorities, state.proofs)
-  }
-  const glue = glueOf(state, set)
-  if (state.aliases.length === 0) return { kind: 'referral', authorities, glue }
-  return { kind: 'answer', records: state.aliases, authorities, glue, ...throughOf(state) }
-}
-
-/** Addresses that this zone has for the hosts of a delegation. */
-function glueOf({ zone, apex }: LookupState, set: Rrset): ResourceRecord[] {
-  const glue: ResourceRecord[] = []
-  for (const data of set.data) {
-    if (data.kind !== 'host') continue
-    const host = foldCase(data.host)
-    const node = isWithin(host, zone.apex) ? zone.node(host, apex) : undefined
-    for (const type of [types.A, types.AAAA]) {
-      const addresses = node?.rrset(type)
-      if (addresses !== undefined && 'data' in addresses) pushSet(glue, addresses, data.host, false)
-    }
-  }
-  return glue
-}
-
-/** Answers from a DNAME (RFC 6672 §3.2): the record and the CNAME that it implies. */
-function applyDname(state: LookupState, dname: Rrset, owner: Name, encloser: Name): ZoneResult | Alias {
-  const records = state.aliases
-  state.through ??= encloser
-  const data = dname.data[0]
-  // A DNAME whose target is below itself applies repeatedly but is sent once.
-  if (!records.some(({ name, type }) => type === types.DNAME && foldCase(name) === encloser)) {
-    pushSet(records, dname, owner.slice(owner.length - encloser.length) as Name, state.secure)
-  }
-  assert(data?.kind === 'raw', 'the data of a DNAME is octets, as it is never compressed')
-  const to = Buffer.from(data.bytes).toString('latin1', 0, data.bytes.length - 1)
-  const target = (owner.slice(0, owner.length - encloser.length) + to) as Name
-  if (target.length > nameBytesMax) {
-    const authorities = proofRecords(state.proofs)
-    return { kind: 'answer', records, authorities, glue: [], rcode: rcodes.YXDOMAIN, through: encloser }
-  }
-  const alias: RecordData = { kind: 'host', host: target }
-  records.push({ name: owner, type: types.CNAME, class: classes.IN, ttlS: dname.ttlS, data: alias })
-  return state.type === types.CNAME ? aliasAnswer(state) : { target }
-}
-
-/** The node or its wildcard exists, the type does not (RFC 2308 §2.2). */
-function nodata(state: LookupState, name: Name, encloser: Name | undefined): ZoneResult {
-  const { zone, secure } = state
-  if (!secure) return absence('nodata', state, [])
-  const denial = zone.denial!
-  return absence(
-    'nodata',
-    state,
-    encloser === undefined ? denial.nodata(name, state.type) : denial.wildcardNodata(name, encloser),
-  )
-}
-
-/** Step 3c: neither the node nor a wildcard exists (RFC 2308 §2.1). */
-function nxdomain(state: LookupState, name: Name, encloser: Name): ZoneResult {
-  return absence('nxdomain', state, state.secure ? state.zone.denial!.nxdomain(name, encloser) : [])
-}
-
-function absence(kind: 'nodata' | 'nxdomain', state: LookupState, sets: readonly Rrset[]): ZoneResult {
-  const { zone, apex, secure, aliases } = state
-  const set = zone.soa(apex)
-  const soa = soaRecord(set, apex)
-  if (!secure) return aliases.length === 0 ? { kind, soa } : { kind, soa, aliases }
-  const proof: ResourceRecord[] = []
-  pushSignatures(proof, set, apex)
-  pushProofs(proof, distinct(...state.proofs, ...sets))
-  if (kind === 'nxdomain' && zone.denial!.compact === true)
-    return { kind, soa, aliases, proof, compact: true }
-  return { kind, soa, aliases, proof }
-}
-
 function soaRecord({ type, ttlS, data }: Rrset, apex: Name): ResourceRecord {
   return { name: apex, type, class: classes.IN, ttlS, data: data[0]! }
 }
 
-/** "RFC8482" and an empty string: the HINFO of RFC 8482 §4.2. */
+/** The HINFO of RFC 8482 §4.2 has "RFC8482" and an empty string. */
 const hinfo: RecordData = { kind: 'raw', bytes: Uint8Array.from(Buffer.from('\x07RFC8482\x00', 'latin1')) }
 /** The content is constant, so clients may cache it for an hour. */
 const hinfoTtlS = 3600
-
-/**
- * Answers ANY with little data, because large answers to small queries help attackers. A signed zone returns one
- * RRset of the node (RFC 8482 §4.1); a generated HINFO would fail validation.
- */
-function minimal({ zone, apex }: LookupState, node: ZoneNode): NodeSet | undefined {
-  if (node.empty) return undefined
-  if (zone.denial !== undefined) return node.sets?.[0]
-  return { name: apex, type: types.HINFO, ttlS: hinfoTtlS, data: [hinfo], signatures: [] }
-}
-
-/** RRSIG is not an RRset: the answer has the signatures of one RRset, for the same reason as ANY. */
-function signatures(
-  state: LookupState,
-  node: ZoneNode,
-  owner: Name,
-  name: Name,
-  encloser: Name | undefined,
-): ZoneResult {
-  const set = node.sets?.find(candidate => candidate.signatures.length > 0)
-  if (set === undefined) return nodata(state, name, encloser)
-  if (encloser !== undefined) addProof(state, name, encloser)
-  pushSignatures(state.aliases, set, owner)
-  return aliasAnswer(state)
-}
-
-/** Adds the proof that a wildcard applied. */
-function addProof(state: LookupState, name: Name, encloser: Name): void {
-  if (state.secure) state.proofs.push(...state.zone.denial!.wildcard(name, encloser))
-}
 
 const noRecords: readonly ResourceRecord[] = []
 

@@ -54,8 +54,8 @@ export function runClaimMonitor<C extends Claim>(options: MonitorRunOptions<C>):
     queried(name) {
       if (monitor.requested(name, clock.now())) startDue()
     },
-    status: monitor.status,
-    statuses: monitor.statuses,
+    status: domain => monitor.status(domain),
+    statuses: () => monitor.statuses(),
     stop() {
       isStopped = true
       cancel()
