@@ -16,8 +16,8 @@ namespace {
 constexpr size_t kPacketBytesMax = 65000;
 /** Larger answers may exceed what a route takes at once, so they are never joined. */
 constexpr size_t kJoinedBytesMax = 1232;
-/** Those of seven bits of a hash. */
-constexpr unsigned kHashPlaces = 128;
+/** Seven bits of a hash select a slot. */
+constexpr unsigned kHashSlots = 128;
 constexpr uint8_t kNone = 255;
 
 /** Older systems would send the whole packet as one datagram. */
@@ -93,14 +93,14 @@ bool IsSameRoute(const Peer& one, const Peer& other) {
          memcmp(one.control, other.control, one.control_bytes) == 0;
 }
 
-/** The answers of a batch by client and size. */
+/** The answers of a batch are grouped by client and size. */
 struct Groups {
   uint8_t firsts[kSlots];
   unsigned count;
-  /** For each first answer. */
+  /** The index of these two is the first answer of a group. */
   uint8_t last[kSlots];
   uint8_t sizes[kSlots];
-  /** The next answer of the group, for each answer. */
+  /** Each answer links to the next one of its group. */
   uint8_t next[kSlots];
 };
 
@@ -111,24 +111,24 @@ bool CanJoin(const Batch& batch, const Groups& groups, unsigned first, unsigned 
 }
 
 void Group(const Batch& batch, unsigned received, bool can_divide, Groups* groups) {
-  uint8_t places[kHashPlaces];
-  memset(places, kNone, sizeof(places));
+  uint8_t slots[kHashSlots];
+  memset(slots, kNone, sizeof(slots));
   groups->count = 0;
   for (unsigned i = 0; i < received; i++) {
     if (batch.lengths[i] == 0) continue;
     groups->next[i] = kNone;
     const uint32_t hash = (batch.peers[i].name.sin6_port * 31u + abs(batch.lengths[i])) * 0x9e3779b1u;
-    unsigned place = hash >> 25;
-    while (places[place] != kNone && !(can_divide && CanJoin(batch, *groups, places[place], i)))
-      place = (place + 1) % kHashPlaces;
-    const uint8_t first = places[place];
+    unsigned slot = hash >> 25;
+    while (slots[slot] != kNone && !(can_divide && CanJoin(batch, *groups, slots[slot], i)))
+      slot = (slot + 1) % kHashSlots;
+    const uint8_t first = slots[slot];
     if (first != kNone) {
       groups->next[groups->last[first]] = i;
       groups->last[first] = i;
       groups->sizes[first]++;
       continue;
     }
-    places[place] = i;
+    slots[slot] = i;
     groups->last[i] = i;
     groups->sizes[i] = 1;
     groups->firsts[groups->count++] = i;

@@ -23,10 +23,10 @@ constexpr unsigned kSlots = 64;
 constexpr size_t kSlotBytes = 4096 + 64;
 /** Timers and other sockets have their turn after this many batches. */
 constexpr int kBatchesPerTurn = 4;
-/** How long a full send buffer may hold up everything else. */
+/** A full send buffer may hold up everything else for this long. */
 constexpr int kSendWaitMs = 10;
 
-/** A client, and the address of this machine that it asked. JavaScript reads `name` only. */
+/** A peer is a client with the address of this machine that it asked. JavaScript reads `name` only. */
 struct Peer {
   sockaddr_in6 name;
   uint32_t control_bytes;
@@ -34,7 +34,6 @@ struct Peer {
 };
 static_assert(sizeof(Peer) == 72, "the size is part of the interface to JavaScript");
 
-/** The datagrams of one batch and their answers. */
 struct Batch {
   uint8_t* input;
   uint8_t* output;
@@ -52,7 +51,6 @@ struct Batch {
   alignas(cmsghdr) char controls[kSlots][sizeof(Peer::control) + CMSG_SPACE(sizeof(uint16_t))];
 };
 
-/** What a socket needs for a thread of its own. */
 struct Worker {
   uv_thread_t thread;
   /** JavaScript posts it when the batch belongs to the thread again. */

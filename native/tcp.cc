@@ -22,14 +22,14 @@
 
 namespace {
 
-/** Of one call. The numbers are part of the interface to JavaScript. */
+/** A call has one of these results. The numbers are part of the interface to JavaScript. */
 enum Result { kSent = 0, kClientWaits = 1, kFileDiffers = 2, kChangedWhileSent = 3, kClientLeft = 4 };
 
 struct Part {
   char* path;
   /** Bytes [start, end) of the file. */
   double start, end;
-  /** As in `fs.Stats`: ino, size, ctimeMs. */
+  /** These are `ino`, `size` and `ctimeMs` of `fs.Stats`. */
   double inode, size, changed_at;
 };
 constexpr uint32_t kNumbers = 5;
@@ -40,7 +40,7 @@ struct Transfer {
   /** A duplicate, so that the number cannot belong to another connection when this one is closed. */
   int socket;
   int wait_ms;
-  /** Set if the files are read into a buffer instead of being sent. */
+  /** This is set if the files are read into a buffer instead of being sent. */
   uint8_t* output;
   napi_ref buffer;
   uint32_t count;

@@ -20,35 +20,35 @@
 
 namespace {
 
-/** At the same time. The number is part of a query's identifier. */
+/** This many queries can wait at the same time. The number is part of a query's identifier. */
 constexpr uint32_t kQueries = 4096;
 /** Sockets of each address family that are kept for later queries. */
 constexpr uint32_t kSpares = 64;
-/** Answers that JavaScript gets by one call. */
+/** JavaScript gets up to this many answers by one call. */
 constexpr int kAnswers = 64;
 constexpr size_t kDatagramBytes = 65536;
 constexpr size_t kAnswersBytes = 2 * kDatagramBytes;
 
 struct UpstreamQuery {
-  /** Negative if the place has no socket. */
+  /** Negative if the slot has no socket. */
   int fd;
   bool is_ipv6;
-  /** Whether the socket waits for an answer; otherwise it is a spare one. */
+  /** An active socket waits for an answer. Others are spare. */
   bool is_active;
-  /** Changes with every query at this place, so that an old identifier never means a new one. */
+  /** Changes with every query at this slot, so that an old identifier never means a new one. */
   uint32_t serial;
 };
 
-/** Places with a spare socket. */
+/** These slots have a spare socket. */
 struct Spares {
   uint32_t count;
-  uint32_t places[kSpares];
+  uint32_t slots[kSpares];
 };
 
 struct Upstream {
   uv_poll_t poll;
   int epoll;
-  /** The JavaScript object and the libuv handle. */
+  /** The JavaScript object and the libuv handle own it. */
   int owners;
   uint32_t next;
   napi_env env;
@@ -58,8 +58,8 @@ struct Upstream {
   /** These two belong to JavaScript. An answer is an identifier, its start in `input` and its size, or -1. */
   uint8_t* input;
   double* answers;
-  UpstreamQuery places[kQueries];
-  /** For IPv4 and IPv6. */
+  UpstreamQuery slots[kQueries];
+  /** IPv4 and IPv6 have one list each. */
   Spares spares[2];
 };
 
@@ -67,15 +67,15 @@ void ReleaseUpstream(Upstream* upstream) {
   if (--upstream->owners == 0) free(upstream);
 }
 
-double IdentifierOf(const Upstream* upstream, uint32_t place) {
-  return static_cast<double>(upstream->places[place].serial) * kQueries + place;
+double IdentifierOf(const Upstream* upstream, uint32_t slot) {
+  return static_cast<double>(upstream->slots[slot].serial) * kQueries + slot;
 }
 
-/** Null if the query has ended. */
+/** Returns null if the query has ended. */
 UpstreamQuery* FindQuery(Upstream* upstream, double identifier) {
-  const uint32_t place = static_cast<uint64_t>(identifier) % kQueries;
-  UpstreamQuery* query = &upstream->places[place];
-  return query->is_active && IdentifierOf(upstream, place) == identifier ? query : nullptr;
+  const uint32_t slot = static_cast<uint64_t>(identifier) % kQueries;
+  UpstreamQuery* query = &upstream->slots[slot];
+  return query->is_active && IdentifierOf(upstream, slot) == identifier ? query : nullptr;
 }
 
 void CloseSocket(UpstreamQuery* query) {
@@ -96,12 +96,12 @@ bool Detach(int fd) {
   return false;
 }
 
-void EndQuery(Upstream* upstream, uint32_t place) {
-  UpstreamQuery* query = &upstream->places[place];
+void EndQuery(Upstream* upstream, uint32_t slot) {
+  UpstreamQuery* query = &upstream->slots[slot];
   Spares* spares = &upstream->spares[query->is_ipv6];
   query->serial++;
   query->is_active = false;
-  if (spares->count < kSpares && Detach(query->fd)) spares->places[spares->count++] = place;
+  if (spares->count < kSpares && Detach(query->fd)) spares->slots[spares->count++] = slot;
   else CloseSocket(query);
 }
 
@@ -113,12 +113,12 @@ void OnAnswers(uv_poll_t* handle, int, int) {
   uint32_t found = 0;
   // What does not fit waits for the next turn.
   for (int i = 0; i < count && used + kDatagramBytes <= kAnswersBytes; i++) {
-    const uint32_t place = events[i].data.u32;
-    if (!upstream->places[place].is_active) continue;
-    const ssize_t bytes = recv(upstream->places[place].fd, upstream->input + used, kDatagramBytes, MSG_DONTWAIT);
+    const uint32_t slot = events[i].data.u32;
+    if (!upstream->slots[slot].is_active) continue;
+    const ssize_t bytes = recv(upstream->slots[slot].fd, upstream->input + used, kDatagramBytes, MSG_DONTWAIT);
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) continue;
     double* answer = upstream->answers + 3 * found++;
-    answer[0] = IdentifierOf(upstream, place);
+    answer[0] = IdentifierOf(upstream, slot);
     answer[1] = static_cast<double>(used);
     answer[2] = static_cast<double>(bytes);
     if (bytes > 0) used += bytes;
@@ -127,7 +127,7 @@ void OnAnswers(uv_poll_t* handle, int, int) {
 }
 
 void CloseUpstream(Upstream* upstream) {
-  for (UpstreamQuery& query : upstream->places)
+  for (UpstreamQuery& query : upstream->slots)
     if (query.fd >= 0) CloseSocket(&query);
   uv_poll_stop(&upstream->poll);
   close(upstream->epoll);
@@ -140,7 +140,7 @@ void CloseUpstream(Upstream* upstream) {
   });
 }
 
-/** openUpstream(onAnswers, input, answers) returns an object for the functions below. It lasts as long as the thread. */
+/** openUpstream(onAnswers, input, answers) returns the object for the next functions. It ends with the thread. */
 napi_value OpenUpstream(napi_env env, napi_callback_info info) {
   size_t count = 3;
   napi_value arguments[3], result;
@@ -155,7 +155,7 @@ napi_value OpenUpstream(napi_env env, napi_callback_info info) {
     free(upstream);
     return Throw(env, "openUpstream", has_memory ? errno : EINVAL);
   }
-  for (UpstreamQuery& query : upstream->places) query.fd = -1;
+  for (UpstreamQuery& query : upstream->slots) query.fd = -1;
   upstream->env = env;
   upstream->owners = 2;
   upstream->poll.data = upstream;
@@ -175,43 +175,43 @@ napi_value OpenUpstream(napi_env env, napi_callback_info info) {
   return result;
 }
 
-/** A place with a socket of the family, or `kQueries` if there can be no other. */
-uint32_t TakePlace(Upstream* upstream, bool is_ipv6) {
+/** Returns a slot with a socket of the family, or `kQueries` if there can be no other. */
+uint32_t TakeSlot(Upstream* upstream, bool is_ipv6) {
   Spares* spares = &upstream->spares[is_ipv6];
-  if (spares->count > 0) return spares->places[--spares->count];
+  if (spares->count > 0) return spares->slots[--spares->count];
   uint32_t tried = 0;
-  while (tried < kQueries && upstream->places[upstream->next % kQueries].fd >= 0) tried++, upstream->next++;
+  while (tried < kQueries && upstream->slots[upstream->next % kQueries].fd >= 0) tried++, upstream->next++;
   if (tried == kQueries) return kQueries;
-  const uint32_t place = upstream->next++ % kQueries;
+  const uint32_t slot = upstream->next++ % kQueries;
   const int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) return kQueries;
   epoll_event event = {};
   event.events = EPOLLIN;
-  event.data.u32 = place;
+  event.data.u32 = slot;
   if (epoll_ctl(upstream->epoll, EPOLL_CTL_ADD, fd, &event) == 0) {
-    UpstreamQuery* query = &upstream->places[place];
+    UpstreamQuery* query = &upstream->slots[slot];
     query->fd = fd;
     query->is_ipv6 = is_ipv6;
-    return place;
+    return slot;
   }
   close(fd);
   return kQueries;
 }
 
-/** Sends a packet from a new random port that only `address` reaches. Returns the place, or `kQueries`. */
+/** Sends a packet from a new random port that only `address` reaches. Returns the slot, or `kQueries`. */
 uint32_t SendQuery(Upstream* upstream, const char* address, int port, const void* packet, size_t packet_bytes) {
   sockaddr_storage name = {};
   const bool is_ipv6 = strchr(address, ':') != nullptr;
   const int result = is_ipv6 ? uv_ip6_addr(address, port, reinterpret_cast<sockaddr_in6*>(&name))
                              : uv_ip4_addr(address, port, reinterpret_cast<sockaddr_in*>(&name));
-  const uint32_t place = result == 0 ? TakePlace(upstream, is_ipv6) : kQueries;
-  if (place == kQueries) return kQueries;
-  UpstreamQuery* query = &upstream->places[place];
+  const uint32_t slot = result == 0 ? TakeSlot(upstream, is_ipv6) : kQueries;
+  if (slot == kQueries) return kQueries;
+  UpstreamQuery* query = &upstream->slots[slot];
   query->is_active = true;
   const socklen_t bytes = is_ipv6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
   if (connect(query->fd, reinterpret_cast<sockaddr*>(&name), bytes) == 0 &&
       send(query->fd, packet, packet_bytes, 0) >= 0)
-    return place;
+    return slot;
   CloseSocket(query);
   return kQueries;
 }
@@ -235,8 +235,8 @@ napi_value Ask(napi_env env, napi_callback_info info) {
   napi_get_value_string_latin1(env, arguments[1], address, sizeof(address), nullptr);
   napi_get_value_int32(env, arguments[2], &port);
   napi_get_typedarray_info(env, arguments[3], nullptr, &packet_bytes, &packet, nullptr, nullptr);
-  const uint32_t place = SendQuery(upstream, address, port, packet, packet_bytes);
-  const double identifier = place == kQueries ? -1 : IdentifierOf(upstream, place);
+  const uint32_t slot = SendQuery(upstream, address, port, packet, packet_bytes);
+  const double identifier = slot == kQueries ? -1 : IdentifierOf(upstream, slot);
   napi_create_double(env, identifier, &result);
   return result;
 }
@@ -266,7 +266,7 @@ napi_value EndQueryOf(napi_env env, napi_callback_info info) {
   napi_get_value_double(env, arguments[1], &identifier);
   Upstream* upstream = UpstreamOf(env, arguments[0]);
   const UpstreamQuery* query = FindQuery(upstream, identifier);
-  if (query != nullptr) EndQuery(upstream, static_cast<uint32_t>(query - upstream->places));
+  if (query != nullptr) EndQuery(upstream, static_cast<uint32_t>(query - upstream->slots));
   return nullptr;
 }
 

@@ -23,10 +23,10 @@ export interface DnsSources {
   readonly network: Network
   readonly clients: EdgeSelector
   readonly names: Names
-  /** Beside that of the suffix: of owners and of domains; the same array until one changes. */
+  /** Returns the zones of owners and of domains, as the same array until one changes. */
   readonly zones: () => readonly Zone[]
   readonly admittedTo: AdmittedTo
-  /** `respond` that also reports refused queries. */
+  /** Wraps `respond` so that it also reports refused queries. */
   readonly withRefusalHook: (respond: Respond) => Respond
 }
 

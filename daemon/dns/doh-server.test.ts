@@ -185,7 +185,7 @@ async function statusOver(session: ClientHttp2Session): Promise<number> {
   return headers[':status']
 }
 
-/** The Connection field of the answer to a query over a kept connection. */
+/** Returns the Connection field of the answer to a query over a kept connection. */
 async function connectionField(port: number, agent: Agent): Promise<string | undefined> {
   const request = requestHttp1({ host: address, port, path, agent, rejectUnauthorized: false })
   request.end()

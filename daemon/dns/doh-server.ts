@@ -44,7 +44,7 @@ function withSize(response: DohResponse) {
   return { ...response, sizeBytes: response.body.length }
 }
 
-/** The limits of DNS over TCP and TLS, for requests of one DNS message. */
+/** Returns the limits of DNS over TCP and TLS, applied to requests of one DNS message. */
 function limitsOf(options: ServeTlsOptions): Partial<HttpLimits> {
   const { idleTimeoutMs, lifetimeMs, queriesPerConnectionMax } = { ...defaultStreamLimits, ...options }
   const { connectionsMax = defaultConnectionsMax, connectionsPerNetworkMax } = options

@@ -55,7 +55,7 @@ export function answeringFrom(settings: Settings, log: Log): Answering {
 /** More would wait for the thread that answers. */
 const workersMax = 5
 
-/** The number of threads for UDP that the settings mean, on a machine with `cores`. */
+/** Returns the number of threads for UDP on a machine with `cores`. */
 export function workersFrom(settings: Pick<Settings, 'dns.workers'>, cores = availableParallelism()): number {
   const workers = settings['dns.workers']
   if (workers > 0) return workers

@@ -15,7 +15,9 @@ export interface OnlineSuffix {
   sign(suffix: Zone, servers: Servers, children: () => readonly Zone[]): Zone
 }
 
-/** Undefined if no key folder is set. Faults: config/unreadable, config/invalid, state/broken, wallet/locked. */
+/**
+ * Returns undefined if no key folder is set. Faults: config/unreadable, config/invalid, state/broken, wallet/locked.
+ */
 export async function openOnlineSuffix({
   settings,
   log,

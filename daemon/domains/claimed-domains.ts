@@ -20,7 +20,6 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
-  /** A responder for these zones. */
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
 }
 
@@ -34,7 +33,7 @@ export function withClaimedDomains(
   { registry, ttls, respondWith }: ClaimedDomainsOptions,
 ): Respond {
   let known: readonly ClaimEntry[] = []
-  /** Null for several claimants. */
+  /** A domain with several claimants maps to null. */
   let claims = new Map<string, ClaimEntry | null>()
   const claimOf = (domain: string): ClaimEntry | undefined => {
     const now = registry.claims()

@@ -36,7 +36,7 @@ const kept = (one: ClaimEntry, ds: Uint8Array[] = []): ConfirmedClaim => ({
   clearAt: 4e12,
 })
 
-/** A minimal registry. Nobody answers at the address of the root servers, so every look-up fails. */
+/** The registry is minimal. Nobody answers at the address of the root servers, so every look-up fails. */
 async function open(
   folder: string,
   given: { meter?: EdgeContext['meter']; names?: Map<string, string> } = {},

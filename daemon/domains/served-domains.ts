@@ -17,7 +17,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ServedDomains {
   /** The label of the site for a host, which may be a served domain or a name below one. */
   labelOf(host: string): string | undefined
-  /** Whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
+  /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
   serves(domain: string, label: string): boolean
   /**
    * `own`, and a generated zone for each served domain without one in `own`; the same array until either changes.
@@ -43,12 +43,12 @@ export interface ServedDomainsOptions {
 
 interface Served {
   readonly confirmed: ConfirmedClaim<ClaimEntry>
-  /** Undefined while the site is not registered. */
+  /** The label is undefined while the site is not registered. */
   readonly label: string | undefined
   readonly zone: Zone | undefined
 }
 
-/** Undefined if the domain is so long that names of a site do not fit below it. */
+/** Returns undefined if the domain is so long that names of a site do not fit below it. */
 function zoneOf(options: DomainZoneOptions): Zone | undefined {
   try {
     return withServices(createDomainZone(options), options.site, options.names)

@@ -28,13 +28,12 @@ import type { SiteServices } from './site-services.ts'
 export interface RegistryAnswersOptions {
   readonly suffix: string
   readonly names: RegistryNames
-  /** Zones that owners published for their names. */
+  /** Owners published these zones for their names. */
   readonly zones?: { load(label: string): Promise<void>; zones(): readonly Zone[] }
-  /** Services below the sites. */
   readonly services?: SiteServices
   /** `near` is a gateway on this machine, for the addresses of all sites. */
   readonly isGateway?: boolean
-  /** Live edges, the nearest first. Never waits. */
+  /** Returns the live edges, the nearest first. It never waits. */
   readonly near: () => readonly EdgeAddress[]
   /** Resolves when edges were measured; called when `near` returns none. */
   readonly awaitEdges: () => Promise<void>
@@ -42,11 +41,11 @@ export interface RegistryAnswersOptions {
 }
 
 export interface RegistryAnswers {
-  /** Undefined for a name outside the suffix. */
+  /** Returns undefined for a name outside the suffix. */
   answer(name: Name, type: number): Promise<Resolution> | undefined
 }
 
-/** As many as edges put into an answer. */
+/** Edges put as many into an answer. */
 const addressesMax = 4
 const ttlS = 5
 const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
@@ -115,8 +114,8 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
 }
 
 /**
- * The zones of owners with the services of their sites, also the signed ones: this resolver has checked both, and asks
- * for no proofs.
+ * Returns the zones of owners with the services of their sites, also the signed ones: this resolver has checked both,
+ * and asks for no proofs.
  */
 function zonesWithServices({ zones, services }: RegistryAnswersOptions, suffix: Name): () => readonly Zone[] {
   if (zones === undefined || services === undefined) return () => zones?.zones() ?? noZones

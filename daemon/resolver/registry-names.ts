@@ -18,10 +18,10 @@ import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/h
 import type { Site } from '../../resolver/zone/registered-names.ts'
 
 export interface ProvenSite {
-  /** Undefined if nobody holds the name. */
+  /** The site is undefined if nobody holds the name. */
   readonly site: Site | undefined
   readonly record: ProvenName
-  /** The endpoint or the edge that gave the proof. */
+  /** This endpoint or edge gave the proof. */
   readonly source: string
   readonly provedAt: number
 }
@@ -43,12 +43,12 @@ export interface RegistryNamesOptions {
     header: Promise<TrustedHeader>,
     target: ProofTarget,
   ) => Promise<{ record: ProvenName; source: string }>
-  /** The edges to ask, the nearest first. */
+  /** Returns the edges to ask, the nearest first. */
   readonly edges: () => readonly RecordSource[]
   readonly clock: Clock
-  /** The system clock in ms. The term of a name ends with it, unless the newest block shows that it is wrong. */
+  /** Returns the system clock in ms. The term of a name ends by it, unless the newest block shows that it is wrong. */
   readonly wallNow: () => number
-  /** An edge gave an invalid proof. */
+  /** Is called when an edge gave an invalid proof. */
   readonly onLie: (edge: string, label: string, what: string) => void
 }
 
@@ -57,11 +57,11 @@ export interface RegistryNames {
   known(label: string): ProvenSite | undefined
   /** Proves the name, or returns an earlier proof if nobody can make one now. Faults: chain/unreachable. */
   find(label: string): Promise<ProvenSite>
-  /** The last proof, whatever its age. */
+  /** Returns the last proof, whatever its age. */
   latest(label: string): ProvenSite | undefined
-  /** The names that were proven last, the newest first. */
+  /** Returns the names that were proven last, the newest first. */
   recent(countMax: number): (readonly [label: string, proven: ProvenSite])[]
-  /** The newest block that a proof was made for. */
+  /** Returns the newest block that a proof was made for. */
   height(): number
   /** An edge sent wrong bytes, so its proofs are no longer requested. */
   reportLiar(edge: string): void
@@ -69,7 +69,7 @@ export interface RegistryNames {
   liars(): readonly string[]
 }
 
-/** As the TTL of answers. */
+/** This equals the TTL of answers. */
 const freshMs = 5_000
 /** An earlier proof is better than no answer when no endpoint can be reached. */
 const keptMs = 7 * 86_400_000
@@ -156,7 +156,7 @@ function createKeptNames() {
   return {
     get: (label: string) => names.get(label),
     height: () => height,
-    /** The newest first. */
+    /** The newest name comes first. */
     recent: (countMax: number) => [...names].slice(-countMax).reverse(),
     keep(label: string, proven: ProvenSite): void {
       height = Math.max(height, proven.record.block.number)
@@ -209,7 +209,7 @@ async function fromEdges(
   )
 }
 
-/** The record that a proof from an edge shows. Throws Fault `proof/invalid` and others for an invalid one. */
+/** Returns the record that an edge's proof shows. Throws Fault `proof/invalid` and others for an invalid one. */
 async function checked(
   value: Uint8Array,
   target: ProofTarget,
@@ -228,7 +228,7 @@ function siteOf(record: ProvenName, now: number): Site | undefined {
   return { contentCid: cidOf(record.contenthash), sequence: record.sequence }
 }
 
-/** Undefined for content that edges do not serve. */
+/** Returns undefined for content that edges do not serve. */
 function cidOf(contenthash: string): string | undefined {
   if (contenthash === '0x') return undefined
   try {

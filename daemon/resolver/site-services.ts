@@ -13,9 +13,9 @@ import { type RegisteredInstance, registrationEntry } from '../../services/disco
 export interface SiteServicesOptions {
   /** Signed records of the services of a site that are healthy, the nearest first. Rejects with a Fault. */
   readonly request: (site: string) => Promise<readonly Uint8Array[]>
-  /** A steady clock in ms. */
+  /** Returns the time of a steady clock in ms. */
   readonly now: () => number
-  /** The system clock in ms. */
+  /** Returns the system clock in ms. */
   readonly wallNow: () => number
 }
 

@@ -15,7 +15,7 @@ import { dataText } from '../../resolver/wire/presentation.ts'
 import type { Explanation, ResolverStatus } from './page-api.ts'
 import { pageFields, pageText } from './status-page.ts'
 
-/** How many names a file gives, and what was ignored. */
+/** Says how many names a file gives, and what was ignored. */
 export function listText({
   file,
   kind,

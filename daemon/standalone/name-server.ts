@@ -35,23 +35,23 @@ import { onReloadSignal, shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
 
 export interface StandaloneOptions {
-  /** `example.com=FILE` */
+  /** Each entry has the form `example.com=FILE`. */
   readonly zone: readonly string[]
   readonly dns: readonly string[]
   readonly dot: readonly string[]
   readonly doh: readonly string[]
   readonly tlsCert?: string
   readonly tlsKey?: string
-  /** TSIG keys of secondary servers, written by `tsig-keygen`. */
+  /** The file has the TSIG keys of secondary servers, as `tsig-keygen` writes them. */
   readonly tsigFile?: string
-  /** `example.com=ADDRESS,ADDRESS` */
+  /** Each entry has the form `example.com=ADDRESS,ADDRESS`. */
   readonly transfer: readonly string[]
-  /** Folder that keeps the differences between zone versions over a restart. */
+  /** This folder keeps the differences between zone versions over a restart. */
   readonly journal?: string
   /** Folder with the keys of zones that are signed while answering. */
   readonly signOnline?: string
   readonly logLevel?: string
-  /** A settings file, of which the settings that begin with `dns.` apply. */
+  /** Only the settings of this file that begin with `dns.` apply. */
   readonly config?: string
   readonly set: readonly string[]
 }
@@ -103,7 +103,7 @@ export async function serveDnsStandalone(options: StandaloneOptions): Promise<vo
   log.info({ why: await stopped }, 'the name server stops')
 }
 
-/** `example.com=FILE`. */
+/** Parses `example.com=FILE`. */
 function zoneFileOf(text: string): ZoneFile {
   const [, name, file] = /^([^=]+)=(.+)$/s.exec(text) ?? []
   if (name === undefined || file === undefined) {
@@ -124,7 +124,7 @@ interface ServerContext {
 interface Listeners {
   /** The line `ready: …` prints these. */
   readonly addresses: readonly string[]
-  /** Addresses of plain DNS, by which secondary servers know this one. */
+  /** Secondary servers know this one by its addresses of plain DNS. */
   readonly dns: readonly ListenAddress[]
   readonly encrypted: readonly TlsListener[]
 }

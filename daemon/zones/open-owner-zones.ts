@@ -29,9 +29,8 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import type { Network } from '../live-network.ts'
 
-/** What zones need to know about custom domains. */
 export interface ZoneDomains {
-  /** Whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
+  /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
   serves(domain: string, label: string): boolean
   /** Adds the addresses of the site `label` to an unsigned zone. */
   withSite(zone: Zone, label: string): Zone
@@ -120,7 +119,7 @@ function isServed(apex: Name, label: string, suffix: string, domains: ZoneDomain
   return domain === `${label}.${suffix}` ? !reservedLabels.has(label) : domains.serves(domain, label)
 }
 
-/** The files of a published zone. Faults: content/*, bytes/too-large. */
+/** Reads the files of a published zone. Faults: content/*, bytes/too-large. */
 export async function readPublished(
   { blocks }: Pick<ContentPart, 'blocks'>,
   root: string,

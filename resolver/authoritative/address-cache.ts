@@ -18,7 +18,7 @@ export interface AddressCacheOptions {
   readonly cacheHits: Counter
 }
 
-/** A node of a trie in which each step adds one edge. */
+/** A combination is a node of a trie in which each step adds one edge. */
 class Combination {
   longer: Map<EdgeAddress, Combination> | undefined
   /** The order is A, AAAA, HTTPS. */

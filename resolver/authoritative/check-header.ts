@@ -6,7 +6,7 @@
 import { opcodes, rcodes } from '../wire/codes.ts'
 import { flagBits, headerBytes, opcodeOf } from '../wire/header.ts'
 
-/** One for OPT, one for TSIG or SIG(0). */
+/** A query may have an OPT, and a TSIG or SIG(0). */
 const additionalsMax = 2
 
 /** Returns `'silence'`, or the rcode to answer with: NOERROR if the body may be parsed. */

@@ -7,11 +7,11 @@ import type { ServerCookies } from './cookie.ts'
 import type { ClientAddress, Query } from './read-query.ts'
 
 export interface ClientVerification {
-  /** 4 or 16 octets. */
+  /** The address has 4 or 16 octets. */
   readonly address: Uint8Array
-  /** True if the client has received a packet from this server at its address. */
+  /** A verified client has received a packet from this server at its address. */
   readonly isVerified: boolean
-  /** The cookie to answer with. */
+  /** The answer carries this cookie. */
   readonly cookie: Uint8Array | undefined
 }
 

@@ -11,18 +11,18 @@ import type { ZoneResult } from '../zone/lookup-result.ts'
 import { acceptsCompact, type Query } from './read-query.ts'
 
 export interface OptOptions {
-  /** Largest UDP message that this server accepts. */
+  /** This server accepts UDP messages up to this size. */
   readonly udpBytesMax: number
-  /** Name of this server (RFC 5001). Absent unless the operator sets it. */
+  /** The server has a name (RFC 5001) only if the operator sets it. */
   readonly nsid?: Uint8Array | undefined
-  /** Idle timeout of connections (RFC 7828), in ms. Absent, it is not announced. */
+  /** The idle timeout of connections (RFC 7828) is announced if it is given. */
   readonly idleTimeoutMs?: number | undefined
 }
 
-/** Values that depend on the query. */
+/** These values depend on the query. */
 export interface OptValues {
   readonly cookie: Uint8Array | undefined
-  /** Number of bits of the client subnet that the answer depends on; undefined if subnets are ignored. */
+  /** The answer depends on this many bits of the client subnet. It is undefined if subnets are ignored. */
   readonly scopeBits: number | undefined
   /** The zone uses compact denial, so the answer may set CO. */
   readonly isCompact: boolean
@@ -30,9 +30,9 @@ export interface OptValues {
 
 const emptyOptBytes = 11
 const noOptions: readonly EdnsOption[] = []
-/** Padding block size for answers (RFC 8467 §4.1). */
+/** Answers are padded to a multiple of this size (RFC 8467 §4.1). */
 const blockBytes = 468
-/** Code and length. */
+/** An option begins with its code and its length. */
 const optionHeadBytes = 4
 
 /** Returns the OPT of the answer, or undefined if the query has none (RFC 6891 §6.1.1). */
@@ -53,7 +53,7 @@ export function optFor(
   }
 }
 
-/** The extended error (RFC 8914) of `decision`. */
+/** Returns the extended error of RFC 8914. */
 export function extendedErrorOf(decision: ZoneResult): number | undefined {
   return decision.kind === 'error' ? decision.extendedError : undefined
 }
@@ -90,7 +90,7 @@ function plus(options: readonly EdnsOption[], option: EdnsOption): readonly Edns
   return options.length === 0 ? [option] : [...options, option]
 }
 
-/** Size of `opt` in octets, without padding. */
+/** The size does not include padding. */
 export function optBytes(opt: EdnsReply | undefined): number {
   if (opt === undefined) return 0
   let bytes = emptyOptBytes
@@ -104,7 +104,7 @@ export function isPadded({ extensions, transport }: Query): boolean {
   return isEncrypted && extensions !== 'malformed' && extensions.wantsPadding
 }
 
-/** Size of a message with a body of `bodyBytes`, `opt` and padding. */
+/** Returns the size of a message with its body, `opt` and padding. */
 export function wholeBytes(bodyBytes: number, opt: EdnsReply | undefined, padded: boolean): number {
   const plainBytes = bodyBytes + optBytes(opt)
   if (!padded || opt === undefined) return plainBytes

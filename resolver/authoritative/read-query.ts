@@ -13,7 +13,7 @@ import { type Extensions, noExtensions, readExtensions } from './edns-options.ts
 /** `tls` is RFC 7858, `https` is RFC 8484. Only `udp` limits the size of answers. */
 export type Transport = 'udp' | 'tcp' | 'tls' | 'https'
 
-/** Source of the packet. It may change when the answer was returned, so code that needs it later copies it. */
+/** The source of a packet may change once the answer is returned, so code that needs it later copies it. */
 export interface ClientAddress {
   readonly address: string
   readonly port: number
@@ -25,7 +25,7 @@ export interface Query {
   readonly id: number
   readonly flags: number
   readonly question: Question
-  /** False if the query only requests a cookie (RFC 7873 §5.4). `question` is then the root with type 0. */
+  /** A query that only requests a cookie (RFC 7873 §5.4) has none. `question` is then the root with type 0. */
   readonly hasQuestion: boolean
   readonly edns: Edns | 'faulty' | undefined
   readonly extensions: Extensions | 'malformed'
@@ -43,7 +43,6 @@ export function acceptsCompact({ edns }: Query): boolean {
   return edns !== undefined && edns !== 'faulty' && edns.dnssecOk && edns.compactOk === true
 }
 
-/** The placeholder for a query without a question. */
 export const noQuestion: Question = { name: rootName, type: 0, class: 0 }
 
 /** Parses a packet whose header is valid. Throws Fault `bytes/malformed`. */

@@ -296,8 +296,8 @@ test('answers with cached addresses equal others for every spelling, size and tr
     const [query, { id, questions }] = [decodeMessage(packet), decodeMessage(got)]
     assert.deepEqual([id, questions], [query.id, query.questions], 'octet for octet')
   }
-  const { 'dns.answerCache.hits': ready = 0 } = meter.read()
-  assert.ok(ready > 200, `${ready} answers were cached`)
+  const { 'dns.answerCache.hits': hits = 0 } = meter.read()
+  assert.ok(hits > 200, `${hits} answers were cached`)
 })
 
 test('the next answer shows a publication and a change of the edges', () => {

@@ -33,7 +33,7 @@ function pick<T>(random: Random, items: readonly T[]): T {
   return items[integerBelow(random, items.length)]!
 }
 
-/** Random packets of any length, some of them valid. */
+/** Returns an option of any length. Some are valid. */
 function option(random: Random): { code: number; bytes: Uint8Array } {
   const code = integerBelow(random, 20)
   if (code === 10 && random.next() < 0.7)
@@ -75,7 +75,7 @@ function mutated(random: Random, packet: Uint8Array): Uint8Array {
   return random.next() < 0.2 ? packet.subarray(0, integerBelow(random, packet.length + 1)) : packet
 }
 
-/** The size limit of the packet: 512 octets, or what its OPT allows up to 1232. */
+/** Returns 512 octets, or what the OPT of the packet allows up to 1232. */
 function allowed(packet: Uint8Array): number {
   try {
     const opt = decodeMessage(packet).additionals.find(({ type }) => type === 41)

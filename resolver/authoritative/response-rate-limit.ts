@@ -18,33 +18,33 @@ import type { ZoneResult } from '../zone/lookup-result.ts'
 
 /** The rates and `slip` may change while the limiter is in use. */
 export interface LimitOptions {
-  /** Answers per second for one prefix and name, and the size of a burst. 0 disables this limit. */
+  /** This is the rate for one prefix and name, and the size of a burst. 0 disables the limit. */
   readonly answersPerS: number
-  /** Limit for all names of a prefix together; 0 disables it. */
+  /** This is the rate for all names of a prefix together. 0 disables the limit. */
   readonly prefixAnswersPerS: number
   /** Queries per second from one prefix above which large answers are truncated; 2000 by default. */
   readonly floodQueriesPerS?: number
-  /** Which answers above the rate are sent truncated: 1 for all, 2 for every second one, 0 for none. */
+  /** Answers above the rate are sent truncated: all of them for 1, every second one for 2, none for 0. */
   readonly slip: number
-  /** Number of buckets for names, and of those for prefixes: a power of two. Each takes 16 octets. */
+  /** Each table has this many buckets of 16 octets. The number must be a power of two. */
   readonly buckets: number
-  /** Random value that hides which prefixes share a bucket. */
+  /** The random seed hides which prefixes share a bucket. */
   readonly seed: number
-  /** Milliseconds from any origin. The limiter ignores steps backwards. */
+  /** Returns milliseconds from any origin. The limiter ignores steps backwards. */
   now(): number
-  /** Called for each answer that was not sent in full. */
+  /** It is called for each answer that was not sent in full. */
   onLimited?(address: Uint8Array, result: 'slip' | 'drop'): void
 }
 
 /** `small`: the answer may be sent if it hardly exceeds the query (`amplificationMax`). */
 export type LimitResult = 'send' | 'small' | 'slip' | 'drop'
 
-/** Octets of an answer for each octet of its query, above which a flood is amplified. */
+/** An answer that is more than this many times as large as its query amplifies a flood. */
 export const amplificationMax = 1.5
 
-/** Prefixes that usually belong to one network: /24 and /56. */
+/** A /24 or a /56 usually belongs to one network. */
 const prefixBytes = { ipv4: 3, ipv6: 7 }
-/** Number of adjacent slots that can hold a bucket. */
+/** A bucket can lie in one of this many adjacent slots. */
 const slotsPerKey = 4
 
 /** `burstS` is the size of a full bucket and `debtS` that of an overdrawn one, in seconds of the rate. */
@@ -147,7 +147,7 @@ export function limitKeyFor(found: ZoneResult, name: Name, apex: Name | undefine
   }
 }
 
-/** A table of token buckets. The slots of one key lie in one cache line of the CPU. */
+/** The slots of one key lie side by side, so that a look-up reads little memory. */
 class Buckets {
   readonly #shape: BucketShape
   readonly #mask: number

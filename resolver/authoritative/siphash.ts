@@ -6,10 +6,10 @@
 
 import { assert } from '../../base/fault.ts'
 
-/** Content of eight blocks without the length octet. */
+/** Eight blocks hold this much beside the length octet. */
 const messageBytesMax = 63
 
-/** The blocks of the message, lower half first. One shared buffer is enough, because the function is synchronous. */
+/** Each block has its lower half first. One shared buffer is enough, because the function is synchronous. */
 const words = new Int32Array(16)
 
 /**

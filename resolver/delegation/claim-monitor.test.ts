@@ -323,10 +323,10 @@ describe('unverified claims', () => {
     assert.ok(monitor.takeDue(70 * minuteMs).includes('example.com'))
   })
 
-  /** Sorted; `mine` follows all of them. */
+  /** The claims are sorted, and `mine` follows all of them. */
   const flood = (ownerOf: (i: number) => string): Claim[] =>
     Array.from({ length: 50_000 }, (_, i) => ({ ...mine, name: `a${1e6 + i}.org`, owner: ownerOf(i) }))
-  /** Number of look-ups until `mine` is looked up. */
+  /** Returns the number of look-ups until `mine` is looked up. */
   const turnOf = (monitor: ClaimMonitor, from: number): number => {
     for (let now = from, lookups = 1; lookups < 1000; now += 1000) {
       for (const domain of monitor.takeDue(now)) {

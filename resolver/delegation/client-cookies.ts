@@ -11,18 +11,17 @@ import { ednsOf, optionCodes } from '../wire/edns.ts'
 import { type Message, rcodeOf } from '../wire/message.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 
-/** `forged`: ignore it. `unsure`: ask again over TCP. `rejected`: ask again without a cookie. */
+/** The caller ignores a `forged` reply, asks again over TCP if `unsure`, and without a cookie if `rejected`. */
 export type CookieResult = 'good' | 'forged' | 'unsure' | 'rejected'
 
 export interface ClientCookies {
-  /** The options for a query to `server`. */
   optionsFor(server: string): readonly EdnsOption[]
   /** Checks an answer of `server` to a query with these options. */
   check(server: string, answer: Message): CookieResult
 }
 
 const clientBytes = 8
-/** RFC 7873 §4: 8 to 32 octets. */
+/** A server cookie has 8 to 32 octets (RFC 7873 §4). */
 const serverBytes = [8, 32] as const
 const serversMax = 20_000
 

@@ -8,14 +8,16 @@ import { parentOf, rootName } from '../wire/name.ts'
 import type { Cut } from './read-reply.ts'
 
 export interface DelegationCache {
-  /** The closest cached zone cut at or above `name`. */
+  /** Returns the closest cached zone cut at or above `name`. */
   closest(name: Name): Cut
-  /** The closest cached zone cut strictly above `name`; the root if there is no other. */
+  /** Returns the closest cached zone cut strictly above `name`; the root if there is no other. */
   closestAbove(name: Name): Cut
   add(cut: Cut): void
   /** Removes a zone cut whose servers are unusable; the root stays. */
   remove(cut: Cut): void
-  /** Whether a server said lately that `name` is no zone cut, so that names below it need no question about it. */
+  /**
+   * Returns whether a server said lately that `name` is no zone cut, so that names below it need no question about it.
+   */
   isPlain(name: Name): boolean
   addPlain(name: Name): void
 }

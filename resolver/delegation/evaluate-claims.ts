@@ -12,12 +12,12 @@ import type { LookupResult } from './iterative-lookup.ts'
 import type { Host } from './read-reply.ts'
 
 export interface Claim {
-  /** The domain as text: lower case, without a dot at the end. */
+  /** The domain is text in lower case, without a dot at the end. */
   readonly name: string
   readonly owner: string
-  /** Node of the site that the domain shows. */
+  /** The domain shows the site with this node. */
   readonly site: string
-  /** 32 hexadecimal digits in lower case. */
+  /** The token has 32 hexadecimal digits in lower case. */
   readonly token: string
 }
 
@@ -27,7 +27,7 @@ export type ClaimResult<C extends Claim = Claim> =
   | { readonly kind: 'served'; readonly claim: C; readonly delegation: Delegation }
   /** The NS set has tokens of several claimants, so none is confirmed. */
   | { readonly kind: 'contested'; readonly claims: readonly C[]; readonly delegation: Delegation }
-  /** Delegated, but not to a claimant. */
+  /** The domain is delegated, but not to a claimant. */
   | { readonly kind: 'elsewhere'; readonly delegation: Delegation }
   | { readonly kind: 'undelegated' }
   | { readonly kind: 'unclear'; readonly why: string }
@@ -43,8 +43,8 @@ export function evaluateClaims<C extends Claim>(claims: readonly C[], finding: L
 }
 
 /**
- * How the parent's DS set matches the zone. `unsigned`: neither DS nor keys. `secure`: a DS matches a key. `island`:
- * signed without DS, so nobody validates it. `bogus`: no DS matches a key, so validators reject the zone.
+ * A zone is `unsigned` without DS and keys, and `secure` if a DS of the parent matches a key. An `island` is signed
+ * without DS, so nobody validates it. In a `bogus` zone no DS matches a key, so validators reject it.
  */
 export type Security = 'unsigned' | 'secure' | 'island' | 'bogus' | 'unclear'
 
@@ -55,14 +55,14 @@ export function securityOf(domain: Name, ds: Delegation['ds'], keys: readonly Ui
   return ds.some(one => keys.some(key => matchesKey(domain, one, key))) ? 'secure' : 'bogus'
 }
 
-/** Digest types of RFC 4034, RFC 4509 and RFC 6605. */
+/** These are the digest types of RFC 4034, RFC 4509 and RFC 6605. */
 const hashes = new Map([
   [1, 'sha1'],
   [2, 'sha256'],
   [4, 'sha384'],
 ])
 
-/** RFC 4034 §5.1.4: tag, algorithm, and a digest of owner and key. */
+/** Compares tag, algorithm, and the digest of owner and key (RFC 4034 §5.1.4). */
 function matchesKey(domain: Name, ds: Uint8Array, key: Uint8Array): boolean {
   const hash = hashes.get(ds[3] ?? 0)
   if (hash === undefined || key.length < 4) return false
@@ -74,7 +74,7 @@ function matchesKey(domain: Name, ds: Uint8Array, key: Uint8Array): boolean {
   return equalBytes(ds.subarray(4), digest)
 }
 
-/** The first host below the domain without an address at the parent. Resolvers cannot reach it. */
+/** Returns the first host below the domain without an address at the parent. Resolvers cannot reach it. */
 export function hostWithoutGlue(domain: Name, { hosts }: Delegation): Host | undefined {
   return hosts.find(({ name, addresses }) => isWithin(name, domain) && addresses.length === 0)
 }

@@ -8,11 +8,11 @@ export interface DomainContext {
   /** Label of the site that the claim names; undefined if the site is not registered. */
   readonly label: string | undefined
   readonly security: Security
-  /** Addresses of edges that serve now. */
+  /** The edges that serve now have these addresses. */
   readonly live: ReadonlySet<string>
 }
 
-/** Undefined if there is no problem. */
+/** Returns undefined if there is no problem. */
 export function problemOf(status: ClaimStatus, { label, security, live }: DomainContext): string | undefined {
   const { domain, confirmed, result } = status
   if (confirmed === undefined) {
@@ -48,7 +48,7 @@ export function resultText(result: ClaimResult | undefined): string {
   }
 }
 
-/** Undefined if no action is needed. */
+/** Returns undefined if no action is needed. */
 export function securityText(security: Security): string | undefined {
   if (security === 'bogus') {
     const what =
@@ -60,7 +60,7 @@ export function securityText(security: Security): string | undefined {
   return undefined
 }
 
-/** A name server below the domain that resolvers cannot use. */
+/** Returns a name server below the domain that resolvers cannot use. */
 function unreachableHost(
   domain: string,
   { confirmed }: ClaimStatus,

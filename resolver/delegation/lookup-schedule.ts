@@ -9,13 +9,13 @@ import { Heap } from '../../base/heap.ts'
 import { createUnverifiedClaims } from './unverified-claims.ts'
 
 export interface ScheduleOptions {
-  /** Concurrent look-ups, for confirmed domains and for unverified claims each. */
+  /** Confirmed domains and unverified claims may each have this many look-ups at once. */
   readonly lookupsMax: number
-  /** Look-ups of unverified claims per minute. */
+  /** The rate applies to look-ups of unverified claims. */
   readonly perMinMax: number
   /**
-   * Whether an entry for `dueAt` still counts for a domain that is confirmed or not; without `dueAt`, whether any
-   * does.
+   * Returns whether an entry for `dueAt` still counts for a domain that is confirmed or not; without `dueAt`, whether
+   * any does.
    */
   readonly isDue: (domain: string, isConfirmed: boolean, dueAt?: number) => boolean
 }
@@ -28,7 +28,7 @@ export interface Schedule {
   /** Returns the domains to look up now. Each counts as running until `finished`. */
   takeDue(now: number): string[]
   finished(domain: string): void
-  /** In ms; Infinity if nothing is scheduled or no look-up may begin. */
+  /** Returns Infinity if nothing is scheduled or no look-up may begin. */
   wakeAt(): number
 }
 

@@ -14,9 +14,9 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface Host {
-  /** In lower case. */
+  /** The name is in lower case. */
   readonly name: Name
-  /** As the parent returns them; empty for a host outside its bailiwick. */
+  /** The parent returns these addresses. A host outside its bailiwick has none. */
   readonly addresses: readonly string[]
 }
 
@@ -29,7 +29,7 @@ export interface Cut {
 
 export type Reply =
   | { readonly kind: 'referral'; readonly cut: Cut }
-  /** The requested set; for NS also as a zone cut. */
+  /** The reply has the requested set. An NS set is also given as a zone cut. */
   | { readonly kind: 'answer'; readonly rdata: readonly Uint8Array[]; readonly cut: Cut }
   | { readonly kind: 'absent' | 'nodata' }
   | { readonly kind: 'lame'; readonly why: string }
@@ -63,7 +63,7 @@ function lame(why: string): Reply {
   return { kind: 'lame', why }
 }
 
-/** The NS set of one owner below `zone`, at or above `name`. */
+/** Returns the NS set of one owner below `zone`, at or above `name`. */
 function referralIn(message: Message, zone: Name, name: Name): Cut | undefined {
   const all = message.authorities.filter(record => record.type === types.NS && record.class === classes.IN)
   const owner = all[0] && foldCase(all[0].name)

@@ -21,7 +21,7 @@ export function confirmedText(confirmed: Iterable<ConfirmedClaim>): string {
   return `${JSON.stringify({ version, domains }, null, 1)}\n`
 }
 
-/** The inverse, from JSON; undefined for any other format. */
+/** Reads the same format from JSON, and returns undefined for any other. */
 export function parseConfirmed(json: unknown): readonly SavedDelegation[] | undefined {
   const { version: written, domains } = (json ?? {}) as { version?: unknown; domains?: unknown }
   if (written !== version || !Array.isArray(domains)) return undefined

@@ -12,7 +12,7 @@ import { readZone } from '../zone/parse-zone-file.ts'
 import { createDelegationCache } from './delegation-cache.ts'
 import { type LookupResult, lookUpDelegation, type Question, rootOf } from './iterative-lookup.ts'
 
-/** Zone files by apex, by server address. */
+/** A world has zone files by server address, then by apex. */
 export type World = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 /** `body` below an SOA; names are relative to the apex. The zone's own server is `ns` with the address `at`. */
@@ -39,9 +39,9 @@ function respondFrom(zones: Readonly<Record<string, string>>): Respond {
 }
 
 export interface Internet {
-  /** The server's packet; undefined if there is no such server. */
+  /** Returns the server's packet; undefined if there is no such server. */
   answer(question: Question): Uint8Array | undefined
-  /** All questions so far, as `address name type`. */
+  /** Each question is logged as `address name type`. */
   readonly questionLog: string[]
 }
 
@@ -86,7 +86,7 @@ export function runLookup(
   }
 }
 
-/** The message of an honest server. */
+/** Returns the message of an honest server. */
 export function message(internet: Internet): (question: Question) => Message | undefined {
   return question => {
     const packet = internet.answer(question)

@@ -9,15 +9,15 @@
 import { Heap } from '../../base/heap.ts'
 
 export interface UnverifiedClaims {
-  /** A domain for which a query arrived; ignored if too many are waiting. */
+  /** Adds a domain for which a query arrived, unless too many are waiting. */
   request(domain: string): void
-  /** A new claim of `owner`. */
+  /** Adds a new claim of `owner`. */
   claim(domain: string, owner: string): void
   /** Schedules another look-up, not before `dueAt`. Replaces earlier schedules of the domain. */
   retry(domain: string, dueAt: number): void
   /** Returns the next domain; `isOpen` decides whether a domain still needs a look-up. */
   take(now: number, isOpen: (domain: string, dueAt?: number) => boolean): string | undefined
-  /** When `take` may return a domain; 0 means now. */
+  /** Returns when `take` may have a domain. 0 means now. */
   dueAt(): number
 }
 
@@ -38,7 +38,7 @@ const turnWeight = 2 ** 40
 export function createUnverifiedClaims(): UnverifiedClaims {
   const requested = new Set<string>()
   const owners = new Map<string, Owner>()
-  /** By number of turns, then latest first. */
+  /** Owners are ordered by their number of turns, then the latest first. */
   const turns = new Heap<Owner>()
   const retries = new Heap<string>()
   let sequence = 0

@@ -23,15 +23,15 @@ export type Algorithm = (typeof algorithms)[keyof typeof algorithms]
 
 interface Curve {
   readonly jwk: { readonly kty: 'EC' | 'OKP'; readonly crv: string }
-  /** Octets of the private key, and of each coordinate of the public key. */
+  /** The private key and each coordinate of the public key have this size. */
   readonly bytes: number
-  /** DER around the private key (RFC 5915 §3, RFC 8410 §7); OpenSSL computes the public key. */
+  /** This DER surrounds the private key (RFC 5915 §3, RFC 8410 §7). OpenSSL computes the public key. */
   readonly der: { readonly type: 'sec1' | 'pkcs8'; readonly prefix: string; readonly suffix: string }
 }
 
 interface Definition {
   readonly hash: 'sha1' | 'sha256' | 'sha384' | 'sha512' | null
-  /** Undefined for RSA. */
+  /** RSA has no curve. */
   readonly curve?: Curve
 }
 
@@ -67,17 +67,17 @@ const definitions: Readonly<Record<Algorithm, Definition>> = {
   [algorithms.ED448]: { hash: null, curve: ed448 },
 }
 
-/** RFC 5702 §2. Smaller keys of old zones still validate. */
+/** The limit is that of RFC 5702 §2. Smaller keys of old zones still validate. */
 const modulusBytesMax = 512
 const modulusBytesMin = 64
-/** Enough for 2^32 + 1. Verification time grows with the exponent. */
+/** This is enough for 2^32 + 1. Verification time grows with the exponent. */
 const exponentBytesMax = 5
 
 export function isSupported(algorithm: unknown): algorithm is Algorithm {
   return Object.hasOwn(definitions, String(algorithm)) && typeof algorithm === 'number'
 }
 
-/** Whether new signatures may use the algorithm (RFC 9905). */
+/** Returns whether new signatures may use the algorithm (RFC 9905). */
 export function canSign(algorithm: Algorithm): boolean {
   return definitions[algorithm].hash !== 'sha1'
 }
@@ -86,25 +86,25 @@ export function isRsa(algorithm: Algorithm): boolean {
   return definitions[algorithm].curve === undefined
 }
 
-/** The mnemonic of the IANA registry, as BIND writes it into key files. */
+/** Returns the mnemonic of the IANA registry, as BIND writes it into key files. */
 export function algorithmText(algorithm: Algorithm): string {
   return Object.entries(algorithms).find(([, number]) => number === algorithm)![0]
 }
 
-/** The hash that Node's `sign` and `verify` need; null if the algorithm includes it. */
+/** Returns the hash that Node's `sign` and `verify` need, or null if the algorithm includes it. */
 export function hashOf(algorithm: Algorithm): string | null {
   return definitions[algorithm].hash
 }
 
-/** Length of the signatures by a key, given as the public key field of its DNSKEY. */
+/** `publicKey` is the public key field of a DNSKEY. */
 export function signatureBytes(algorithm: Algorithm, publicKey: Uint8Array): number {
   const { curve } = definitions[algorithm]
   return curve === undefined ? (rsaParts(publicKey)?.modulus.length ?? 0) : 2 * curve.bytes
 }
 
 /**
- * A signature in the form that OpenSSL reads: for ECDSA, DER of both numbers (RFC 3279 §2.2.3). Node converts them
- * too (`dsaEncoding`), for a tenth of the time of the whole check.
+ * Returns a signature in the form that OpenSSL reads: for ECDSA, DER of both numbers (RFC 3279 §2.2.3). Node converts
+ * them too (`dsaEncoding`), for a tenth of the time of the whole check.
  */
 export function openSslSignature(algorithm: Algorithm, signature: Uint8Array): Uint8Array {
   if (definitions[algorithm].curve?.jwk.kty !== 'EC') return signature
@@ -113,7 +113,7 @@ export function openSslSignature(algorithm: Algorithm, signature: Uint8Array): U
   return concatBytes([Uint8Array.of(0x30, numbers.length), numbers])
 }
 
-/** At most 48 octets, so that every length fits into one octet. */
+/** The number has at most 48 octets, so that every length fits into one octet. */
 function derNumber(bytes: Uint8Array): Uint8Array {
   let start = 0
   while (start < bytes.length - 1 && bytes[start] === 0) start++
@@ -125,7 +125,7 @@ function derNumber(bytes: Uint8Array): Uint8Array {
   ])
 }
 
-/** Whether the public key field of a DNSKEY has a valid length and structure. */
+/** Returns whether the public key field of a DNSKEY has a valid length and structure. */
 export function isPublicKey(algorithm: Algorithm, bytes: Uint8Array): boolean {
   const { curve } = definitions[algorithm]
   if (curve === undefined) return rsaParts(bytes) !== undefined
@@ -153,7 +153,7 @@ function publicJwk(algorithm: Algorithm, bytes: Uint8Array): JsonWebKey | undefi
   return { ...curve.jwk, x, ...(curve.jwk.kty === 'EC' && { y: base64url(bytes.subarray(curve.bytes)) }) }
 }
 
-/** RFC 3110 §2: the length of the exponent in one octet, or in two after a zero; the exponent; the modulus. */
+/** The exponent's length (one octet, or two after a zero) precedes exponent and modulus (RFC 3110 §2). */
 function rsaParts(bytes: Uint8Array): { exponent: Uint8Array; modulus: Uint8Array } | undefined {
   const isLong = bytes[0] === 0
   const start = isLong ? 3 : 1
@@ -168,7 +168,7 @@ function rsaParts(bytes: Uint8Array): { exponent: Uint8Array; modulus: Uint8Arra
   return hasGoodLengths && modulus[0] !== 0 ? { exponent, modulus } : undefined
 }
 
-/** The public key field of a DNSKEY. */
+/** Returns the public key field of a DNSKEY. */
 export function publicKeyBytes(key: KeyObject): Uint8Array {
   const { kty, e, n, x, y } = createPublicKey(key).export({ format: 'jwk' })
   const decode = (text: string | undefined): Buffer => Buffer.from(text ?? '', 'base64url')
@@ -200,13 +200,13 @@ export function parsePrivateKey(algorithm: Algorithm, secret: Uint8Array): KeyOb
   return createPrivateKey({ key, format: 'der', type })
 }
 
-/** The inverse of `parsePrivateKey`. */
+/** Reverses `parsePrivateKey`. */
 export function privateKeyBytes(key: KeyObject): Uint8Array {
   if (key.asymmetricKeyType === 'rsa') return key.export({ format: 'der', type: 'pkcs1' })
   return Buffer.from(key.export({ format: 'jwk' }).d!, 'base64url')
 }
 
-/** Node's description of a new key pair of the algorithm, for `generateKeyPair`. */
+/** Returns the arguments with which Node's `generateKeyPair` makes a key of the algorithm. */
 export function keyPairOptions(algorithm: Algorithm): { readonly type: string; readonly options: object } {
   const { curve } = definitions[algorithm]
   // 2048 bits: RFC 8624 considers 1024 too short, and longer signatures do not fit into UDP answers.

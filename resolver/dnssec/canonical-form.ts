@@ -6,17 +6,17 @@ import { foldCase, type Name } from '../wire/name.ts'
 import { canonicalData, type RecordData, readData } from '../wire/rdata.ts'
 import { Reader } from '../wire/reader.ts'
 
-/** Uncompressed and in lower case (RFC 4034 §6.2). */
+/** Returns the name uncompressed and in lower case (RFC 4034 §6.2). */
 export function nameBytes(name: Name): Uint8Array {
   return Buffer.from(`${foldCase(name)}\0`, 'latin1')
 }
 
-/** The inverse of `dataOctets`, for class IN. Throws a Fault. */
+/** Reverses `dataOctets` for class IN. Throws a Fault. */
 export function dataOf(type: number, rdata: Uint8Array): RecordData {
   return readData(new Reader(rdata), type, classes.IN, rdata.length)
 }
 
-/** Canonical RDATA of a set, in canonical order without duplicates (RFC 4034 §6.3). */
+/** Returns the canonical RDATA of a set, in canonical order without duplicates (RFC 4034 §6.3). */
 export function canonicalSet(type: number, data: readonly RecordData[]): Uint8Array[] {
   if (data.length === 1) return [canonicalData(data[0]!, type)]
   const sorted = data.map(one => canonicalData(one, type)).sort(Buffer.compare)

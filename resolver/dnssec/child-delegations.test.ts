@@ -99,7 +99,7 @@ function query(name: string, type: number): Message {
   return decodeMessage(respond(packet, { address: '192.0.2.99', port: 53 }, 'udp')!)
 }
 
-/** `type status` of each set. */
+/** Returns `type status` for each set. */
 function verdicts({ answers, authorities }: Message): string[] {
   return rrsetsOf([...answers, ...authorities]).map(set => {
     const [signature] = set.signatures

@@ -23,20 +23,20 @@ import {
 } from './algorithms.ts'
 import { nameBytes } from './canonical-form.ts'
 
-/** Digest types of DS (RFC 4509, RFC 6605). */
+/** These are the digest types of DS (RFC 4509, RFC 6605). */
 export const digestTypes = { SHA256: 2, SHA384: 4 } as const
 
-/** The flags of RFC 4034 §2.1.1: zone key, and secure entry point. */
+/** The two flags mark a zone key and a secure entry point (RFC 4034 §2.1.1). */
 const zoneBit = 0x0100
 const entryPointBit = 0x0001
 const dnskeyProtocol = 3
 
 export interface PublicKey {
   readonly zone: Name
-  /** DNSKEY flags: 257 for a key that the parent's DS names, 256 for any other key. */
+  /** The flags are 257 for a key that the parent's DS names, and 256 for any other key. */
   readonly flags: number
   readonly algorithm: Algorithm
-  /** The public key field of DNSKEY. */
+  /** These octets are the public key field of DNSKEY. */
   readonly bytes: Uint8Array
   readonly tag: number
 }
@@ -49,7 +49,7 @@ export function flagsOf(entryPoint: boolean): number {
   return zoneBit | (entryPoint ? entryPointBit : 0)
 }
 
-/** RDATA of DNSKEY, and of CDNSKEY (RFC 4034 §2.1, RFC 7344 §3.2). */
+/** Returns the RDATA of DNSKEY and of CDNSKEY (RFC 4034 §2.1, RFC 7344 §3.2). */
 export function dnskeyBytes(key: Omit<PublicKey, 'tag' | 'zone'>): Uint8Array {
   return concatBytes([
     Uint8Array.of(key.flags >> 8, key.flags & 0xff, dnskeyProtocol, key.algorithm),
@@ -73,14 +73,14 @@ export function keyTag(rdata: Uint8Array): number {
   return (sum + (sum >> 16)) & 0xffff
 }
 
-/** By digest type. SHA-1 is for validation only (RFC 9905). */
+/** The key is the digest type. SHA-1 is for validation only (RFC 9905). */
 const digestHashes: Readonly<Record<number, string>> = { 1: 'sha1', 2: 'sha256', 4: 'sha384' }
 
 export function isSupportedDigest(digestType: number): boolean {
   return Object.hasOwn(digestHashes, digestType)
 }
 
-/** RDATA of DS, and of CDS (RFC 4034 §5.1.4). */
+/** Returns the RDATA of DS and of CDS (RFC 4034 §5.1.4). */
 export function dsBytes(key: PublicKey, digestType: number): Uint8Array {
   const hash = createHash(digestHashes[digestType] ?? 'sha256')
   const digest = hash.update(nameBytes(key.zone)).update(dnskeyBytes(key)).digest()
@@ -126,7 +126,7 @@ function privateObject(algorithm: Algorithm, secret: Uint8Array): KeyObject {
   }
 }
 
-/** Parsed public keys; `invalid` for no point on the curve. Parsing takes as long as checking a signature. */
+/** Parsing a key takes as long as checking a signature. A key that is no point on the curve is `invalid`. */
 const objects = new WeakMap<PublicKey, KeyObject | 'invalid'>()
 
 function publicObject(key: PublicKey): KeyObject | 'invalid' {

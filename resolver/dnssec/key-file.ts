@@ -21,7 +21,7 @@ import {
 import { dataOf } from './canonical-form.ts'
 import { dnskeyBytes, type PublicKey, readDnskey } from './dnskey.ts'
 
-/** Random values for one encryption: a salt of 32 octets and a nonce of 12. */
+/** One encryption needs a random salt of 32 octets and a nonce of 12. */
 export interface SealRandomness {
   readonly salt: Uint8Array
   readonly nonce: Uint8Array
@@ -49,7 +49,7 @@ export function fileNameOf(zone: Name): string {
   )
 }
 
-/** The `.key` file: a comment and the DNSKEY record. */
+/** Returns the `.key` file: a comment and the DNSKEY record. */
 export function publicFile(key: PublicKey, role: string, ttlS: number): string {
   const record = {
     name: key.zone,
@@ -77,7 +77,7 @@ function fileHead(algorithm: Algorithm): string {
   return `Private-key-format: v1.3\nAlgorithm: ${algorithm} (${algorithmText(algorithm)})\n`
 }
 
-/** The fields of an RSA key in BIND's files, with their names in a JSON Web Key. */
+/** The fields of an RSA key have one name in BIND's files and another in a JSON Web Key. */
 const rsaFields = {
   Modulus: 'n',
   PublicExponent: 'e',
@@ -89,7 +89,7 @@ const rsaFields = {
   Coefficient: 'qi',
 } as const
 
-/** The `.private` file without encryption. */
+/** Returns the `.private` file without encryption. */
 export function privateFile(algorithm: Algorithm, secret: Uint8Array): string {
   if (!isRsa(algorithm)) {
     return `${fileHead(algorithm)}PrivateKey: ${Buffer.from(secret).toString('base64')}\n`
@@ -101,7 +101,7 @@ export function privateFile(algorithm: Algorithm, secret: Uint8Array): string {
   return fileHead(algorithm) + lines.join('')
 }
 
-/** The `.private` file, encrypted. */
+/** Returns the encrypted `.private` file. */
 export function sealedFile(
   algorithm: Algorithm,
   secret: Uint8Array,
@@ -128,7 +128,7 @@ function deriveKey(passphrase: string, salt: Uint8Array, cost: number): Uint8Arr
 
 export interface PrivateKeyFile {
   readonly algorithm: Algorithm
-  /** The private key, or a function that decrypts it. */
+  /** The secret is the private key, or a function that decrypts it. */
   readonly secret: Uint8Array | ((passphrase: string) => Uint8Array)
 }
 
@@ -154,7 +154,7 @@ export function parsePrivateFile(text: string, file: string): PrivateKeyFile {
   return { algorithm, secret }
 }
 
-/** Undefined if a field is missing or wrong. */
+/** Returns undefined if a field is missing or wrong. */
 function rsaSecret(fields: ReadonlyMap<string, string>): Uint8Array | undefined {
   const key: JsonWebKey = { kty: 'RSA' }
   for (const [field, part] of Object.entries(rsaFields)) {

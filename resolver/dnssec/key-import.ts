@@ -26,7 +26,7 @@ interface Times {
 const revokeBit = 0x0080
 const entryPointBit = 0x0001
 
-/** Undefined if there is no key that is still in use. */
+/** Returns undefined if there is no key that is still in use. */
 export function importKeys(zone: Name, files: readonly KeyFiles[], nowS: number): Keyring | undefined {
   const found = files
     .filter(({ key }) => (key.flags & revokeBit) === 0)

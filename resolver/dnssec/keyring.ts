@@ -15,9 +15,9 @@ export interface Keyring {
   readonly algorithm: Algorithm
   readonly keys: readonly KeyState[]
   readonly timing: Timing
-  /** Serial of the last signed version. */
+  /** The last signed version has this serial. */
   readonly serial?: number
-  /** Time of the last use, in seconds since the epoch. */
+  /** The time of the last use is in seconds since the epoch. */
   readonly usedAtS: number
 }
 
@@ -94,7 +94,6 @@ function isKeyState(value: unknown): value is KeyState {
   )
 }
 
-/** The algorithm of the key with this state. */
 export function algorithmOf(ring: Keyring, state: KeyState): Algorithm {
   return state.algorithm ?? ring.algorithm
 }

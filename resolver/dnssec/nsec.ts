@@ -14,12 +14,11 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { dataOf, nameBytes } from './canonical-form.ts'
 
-/** A name with an entry in the chain. */
 export interface ChainName {
   readonly name: Name
-  /** Types of the sets at the name, without RRSIG, NSEC and NSEC3. */
+  /** The types do not include RRSIG, NSEC and NSEC3. */
   readonly types: readonly number[]
-  /** Whether any set at the name is signed: false for a delegation without DS. */
+  /** A delegation without DS has no signed set. */
   readonly isSigned: boolean
 }
 
@@ -69,7 +68,7 @@ function nsec3Owner(hash: Uint8Array, apex: Name): Name {
 export interface OptOutChain {
   /** The names that `links` must contain. */
   readonly names: readonly ChainName[]
-  /** Omitted names that no record with the flag covers. */
+  /** No record with the flag covers these omitted names. */
   readonly uncovered: readonly Name[]
 }
 
@@ -105,7 +104,7 @@ export function optOutChain(
   return { names: [...kept.values()], uncovered: omitted.filter(name => !isCovered(name)) }
 }
 
-/** NSEC3PARAM at the apex. Only the zone's own servers read it, so its TTL is 0. */
+/** Returns NSEC3PARAM for the apex. Only the zone's own servers read it, so its TTL is 0. */
 export function nsec3Param(apex: Name, options: Nsec3Options = nsec3Default): Rrset {
   const data = [dataOf(types.NSEC3PARAM, paramBytes(0, options))]
   return { name: apex, type: types.NSEC3PARAM, ttlS: 0, data, signatures: [] }

@@ -58,7 +58,7 @@ const options = { signer, keySigner: signer, keySets, nowS: () => nowS }
 const zone = signOnline(plain, { ...options, denial: 'compact' })
 const ladder = createZoneLookup([zone])
 
-/** The sets of a section with their status. Glue and the NS set of a delegation must be unsigned. */
+/** Returns the sets of a section with their status. Glue and the NS set of a delegation must be unsigned. */
 function statusesOf(records: readonly ResourceRecord[]): string[] {
   return rrsetsOf(records).map(set => {
     const [signature] = set.signatures

@@ -17,29 +17,28 @@ import { nameBeyond, type OnlineSigner } from './online-signer.ts'
 
 export interface OnlineZoneOptions {
   /**
-   * How to deny a name: `compact` uses one NSEC (RFC 9824); `covering` uses two that cover the name and the
-   * wildcard (RFC 4470), which keeps NXDOMAIN.
+   * `compact` denies a name by one NSEC (RFC 9824). `covering` uses two that cover the name and the wildcard (RFC
+   * 4470), which keeps NXDOMAIN.
    */
   readonly denial: 'compact' | 'covering'
-  /** Signs the zone's sets. */
   readonly signer: OnlineSigner
-  /** Signs `keySets`. The same signer if one key has both purposes. */
+  /** This one signs `keySets`. It is the same as `signer` if one key has both purposes. */
   readonly keySigner: OnlineSigner
-  /** DNSKEY, and CDS and CDNSKEY if the parent reads them; at the apex, without signatures. */
+  /** The apex gets DNSKEY, and CDS and CDNSKEY if the parent reads them. The sets have no signatures. */
   readonly keySets: readonly Rrset[]
   /** Seconds since the epoch. */
   readonly nowS: () => number
-  /** For a zone with sites: how to answer with the addresses of edges. */
+  /** A zone with sites needs this to answer with the addresses of edges. */
   readonly site?: SiteAnswers
 }
 
 export interface SiteAnswers {
   readonly ttlS: number
-  /** Which of A, AAAA and HTTPS at least one edge has now. The others are denied. */
+  /** Returns which of A, AAAA and HTTPS at least one edge has now. The others are denied. */
   types(): readonly number[]
 }
 
-/** Types that a generated node may have. A node from records lists its own. */
+/** A generated node may have these types. A node from records lists its own. */
 const probed = [types.A, types.NS, types.SOA, types.CNAME, types.TXT, types.AAAA, types.HTTPS, types.CAA]
 
 /** `zone` must not be signed. `options` are read for each answer, so keys may change. */
@@ -96,7 +95,7 @@ class OnlineNode implements Cut {
     const set = this.node.rrset(type)
     if (set === undefined || !this.isOurs(type)) return set
     if ('data' in set) return signer.sign(this.owned(set), nowS())
-    return set.kind === 'site' ? this.placed(set, type) : set
+    return set.kind === 'site' ? this.signedSite(set, type) : set
   }
 
   /** A generated set has no owner name; a signed set needs one. */
@@ -104,8 +103,8 @@ class OnlineNode implements Cut {
     return set.name === rootName && this.name !== rootName ? { ...set, name: this.name } : set
   }
 
-  /** Edge addresses of a site, signed once for each combination, in any order. */
-  private placed(set: SiteSet, type: number): NodeSet | undefined {
+  /** The addresses of a site's edges are signed once for each combination, in any order. */
+  private signedSite(set: SiteSet, type: number): NodeSet | undefined {
     const { site, signer, nowS } = this.options
     if (site === undefined || set.signed !== undefined) return set
     if (set.hosts === undefined && !site.types().includes(type)) return undefined
@@ -128,7 +127,7 @@ class OnlineNode implements Cut {
     return this.cut === undefined || (this.cut === this && type === types.DS)
   }
 
-  /** What an NSEC at this name says, without RRSIG and NSEC. */
+  /** Returns what an NSEC at this name lists, without RRSIG and NSEC. */
   get present(): readonly number[] {
     const own = this.node.sets?.map(({ type }) => type) ?? probed.filter(type => this.has(type))
     const seen = this.cut === undefined ? own : own.filter(type => type === types.NS || type === types.DS)
@@ -138,7 +137,7 @@ class OnlineNode implements Cut {
   private has(type: number): boolean {
     const set = this.node.rrset(type)
     if (set === undefined || 'data' in set || set.kind === 'unavailable') return set !== undefined
-    return this.placed(set, type) !== undefined
+    return this.signedSite(set, type) !== undefined
   }
 }
 

@@ -16,13 +16,12 @@ import { nsecSet } from './nsec.ts'
 import { signSet } from './rrsig.ts'
 
 export interface OnlineOptions {
-  /** Keys that sign the zone's sets; more than one during a rollover. */
+  /** More than one key signs during a rollover. */
   readonly keys: readonly SigningKey[]
-  /** Lifetime of a signature in seconds. */
   readonly lifetimeS: number
-  /** How far in the past signatures begin. */
+  /** Signatures begin this far in the past. */
   readonly leadS: number
-  /** Number of cached signatures; the least recently used is evicted first. */
+  /** This many signatures are cached. The least recently used one is evicted first. */
   readonly cacheMax: number
 }
 
@@ -36,18 +35,18 @@ export interface OnlineSigner {
   sign(set: Rrset, nowS: number): Rrset
   /** Denies the name, or all types except `present` at it, by one signed NSEC (RFC 9824 §3). */
   deny(denial: Denial, nowS: number): Rrset
-  /** The SOA for a negative answer, with the TTL of the denial (RFC 2308 §5, RFC 9077). */
+  /** Returns the SOA for a negative answer, with the TTL of the denial (RFC 2308 §5, RFC 9077). */
   negativeSoa(soa: Rrset, nowS: number): Rrset
-  /** Number of signatures made, and number of cached ones. */
+  /** This many signatures were made, and this many are cached. */
   readonly counts: { readonly signed: number; readonly kept: number }
 }
 
 export type Denial = {
-  /** As spelled in the question; it is the owner name of the NSEC. */
+  /** The name is spelled as in the question, and becomes the owner of the NSEC. */
   readonly name: Name
   /**
-   * Types at the name, without RRSIG, NSEC and NXNAME. `none` if the name does not exist; empty for an empty
-   * non-terminal.
+   * The types do not include RRSIG, NSEC and NXNAME. A missing name has `none`, and an empty non-terminal an empty
+   * list.
    */
   readonly present: readonly number[] | 'none'
   readonly ttlS: number
@@ -55,9 +54,7 @@ export type Denial = {
 
 interface CacheEntry {
   readonly set: Rrset
-  /**
-   * When to sign again: with a third of the lifetime left, so that cached copies expire before the signature.
-   */
+  /** The set is signed again with a third of the lifetime left, so that cached copies expire before the signature. */
   readonly renewAtS: number
 }
 
@@ -94,7 +91,7 @@ export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
   }
 }
 
-/** The TTL of a negative answer: the lower of the SOA's TTL and its last field (RFC 2308 §5). */
+/** Returns the TTL of a negative answer: the lower of the SOA's TTL and its last field (RFC 2308 §5). */
 export function negativeTtlS(soa: Rrset): number {
   const [data] = soa.data
   return data?.kind === 'authority' ? Math.min(soa.ttlS, data.negativeS) : soa.ttlS
@@ -108,7 +105,7 @@ function signNow(set: Rrset, { keys, lifetimeS, leadS }: OnlineOptions, nowS: nu
   return { set: { ...set, signatures }, renewAtS: nowS + (2 * lifetimeS) / 3 }
 }
 
-/** The signed content as a string. Because it is the cache key, a changed zone needs no invalidation. */
+/** Returns the signed content as a string. Because it is the cache key, a changed zone needs no invalidation. */
 function idOf({ name, type, ttlS, data }: Rrset): string {
   let id = `${type} ${ttlS} ${name}\0`
   for (const one of data) id += `${latin1(one)}\n`
@@ -122,13 +119,13 @@ function latin1(data: RecordData): string {
 
 const nameBytesMax = 254
 
-/** The first name after `name` in canonical order: `\000.name` if that is not too long. */
+/** Returns the first name after `name` in canonical order: `\000.name` if that is not too long. */
 export function nameAfter(name: Name): Name {
   return name.length + 2 <= nameBytesMax ? (`\x01\0${name}` as Name) : nameBeyond(name)
 }
 
 /**
- * The first name after `name` and everything below it: `\000` is appended to the first label. If that is too
+ * Returns the first name after `name` and everything below it: `\000` is appended to the first label. If that is too
  * long, the last octet that can grow is incremented. Returns the parent if none can.
  */
 export function nameBeyond(name: Name): Name {

@@ -12,7 +12,7 @@ import { type AddressType, compareMembers, membersMax, signedRrset } from './pre
 import { type Head, readAddresses, readHead } from './presigned-addresses-codec.ts'
 
 export interface AddressChooser {
-  /** In canonical order. */
+  /** The owners are in canonical order. */
   readonly owners: readonly Name[]
   /**
    * Returns the signed set of `owner` (lower case) with as many of `ranked` (best first) as were signed together,
@@ -22,22 +22,21 @@ export interface AddressChooser {
   choose(owner: Name, type: AddressType, ranked: readonly Uint8Array[]): Rrset | undefined
 }
 
-/** Consecutive sets of one owner with the same number of members. */
+/** A run has the consecutive sets of one owner with the same number of members. */
 interface Run {
   readonly at: number
   readonly count: number
-  /** Octets of each set. */
   readonly setBytes: number
 }
 
 interface FamilyView {
   readonly addresses: readonly Uint8Array[]
   readonly positions: ReadonlyMap<string, number>
-  /** By owner, then by number of members minus one. */
+  /** The indices are the owner, then the number of members minus one. */
   readonly runs: readonly (readonly Run[])[]
 }
 
-/** Number of cached sets. */
+/** This many sets are cached. */
 const cacheMax = 1024
 
 /** `octets` must have passed `decodePresignedAddresses` and must not change. */
@@ -100,7 +99,7 @@ function membersBytes(size: number): number {
   return 1 + 2 * size
 }
 
-/** Offset of the set with these members (ascending). */
+/** Returns the offset of the set with these members, which must be ascending. */
 function findSet(
   { bytes }: Reader,
   { at, count, setBytes }: Run,
@@ -124,7 +123,7 @@ function hexOf(address: Uint8Array): string {
   return Buffer.from(address.buffer, address.byteOffset, address.length).toString('hex')
 }
 
-/** All three, then the best with one other, then the best alone, then the others alone. */
+/** Returns all three, then the best with one other, then the best alone, then the others alone. */
 function combinations(best: readonly number[]): number[][] {
   const [a, b, c] = best
   const sets: number[][] = []

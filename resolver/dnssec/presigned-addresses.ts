@@ -28,42 +28,41 @@ export type AddressType = (typeof addressTypes)[number]
 /** An answer has up to three edges. */
 export const membersMax = 3
 
-/** 4 or 16 octets each; at least one. */
+/** An edge has at least one address, of 4 or 16 octets. */
 export interface AdmittedEdge {
   readonly ipv4?: Uint8Array
   readonly ipv6?: Uint8Array
 }
 
-/** Addresses of one type in the order of the owner's list, and the signed sets of them. */
+/** A family has the addresses of one type in the order of the owner's list, and their signed sets. */
 export interface Family {
   readonly addresses: readonly Uint8Array[]
   readonly sets: readonly SignedMembers[]
 }
 
 export interface SignedMembers {
-  /** Index into `owners`. */
+  /** This is an index into `owners`. */
   readonly owner: number
-  /** Indices into `addresses`, ascending. */
+  /** The members are ascending indices into `addresses`. */
   readonly members: readonly number[]
-  /** How long before `expirationAtS` this signature expires: 0 to `earlierMaxS`. */
+  /** The signature expires this long before `expirationAtS`, by at most `earlierMaxS`. */
   readonly earlierS: number
-  /** 64 octets. */
   readonly signature: Uint8Array
 }
 
-/** 18 hours, the range of two octets. */
+/** Two octets hold 18 hours. */
 export const earlierMaxS = 0xffff
 
 /** The validity is that of the set that expires last. */
 export interface PresignedAddresses extends Validity {
-  /** In lower case, like the owners. */
+  /** The zone and the owners are in lower case. */
   readonly zone: Name
-  /** Serial of the zone that it belongs to. */
+  /** The addresses belong to the zone with this serial. */
   readonly serial: number
   readonly ttlS: number
   readonly algorithm: number
   readonly tag: number
-  /** Names of the site, in canonical order. */
+  /** The owners are the names of the site, in canonical order. */
   readonly owners: readonly Name[]
   readonly families: Readonly<Record<AddressType, Family>>
 }
@@ -94,7 +93,7 @@ export function addressSets(edges: number, near: (edge: number) => readonly numb
 export interface PresignPlan {
   readonly owners: readonly Name[]
   readonly edges: readonly AdmittedEdge[]
-  /** From `usefulSets`. */
+  /** `usefulSets` makes these. */
   readonly sets: readonly (readonly number[])[]
   readonly serial: number
   readonly ttlS: number
@@ -146,7 +145,7 @@ function family(
   return { addresses, sets: signed }
 }
 
-/** The order of sets in the file: by size, then by members. */
+/** Sets are ordered in the file by size, then by members. */
 export function compareMembers(a: readonly number[], b: readonly number[]): number {
   if (a.length !== b.length) return a.length - b.length
   const i = a.findIndex((member, i) => member !== b[i])
@@ -180,7 +179,7 @@ export function signedRrset(
   return { name, type, ttlS, data, signatures: [rrsig] }
 }
 
-/** Without a leading `*`, as RRSIG counts. */
+/** A leading `*` does not count, as in RRSIG. */
 function labelsIn(name: Name): number {
   let count = 0
   for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) count++
@@ -216,13 +215,12 @@ function statusOf(set: Rrset, key: PublicKey, nowS: number): SignatureStatus {
   return verifySignature(set, set.signatures[0]!, key, nowS)
 }
 
-/** When the first signature expires. */
 export function firstExpirationS({ expirationAtS, families }: PresignedAddresses): number {
   const earlierS = addressTypes.flatMap(type => families[type].sets.map(set => set.earlierS))
   return expirationAtS - earlierS.reduce((most, one) => Math.max(most, one), 0)
 }
 
-/** The set in the zone file, for servers without presigned addresses: the first edges of the owner's list. */
+/** Returns the first edges of the owner's list. The zone file has them for servers without presigned addresses. */
 export function firstAddresses(edges: readonly AdmittedEdge[], type: AddressType): RecordData[] {
   return edges
     .map(({ ipv4, ipv6 }) => (type === types.A ? ipv4 : ipv6))

@@ -22,7 +22,7 @@ import {
 const timing: Timing = { dnskeyTtlS: 3, zoneTtlMaxS: 5, dsTtlS: 7, propagationS: 1, parentPropagationS: 2 }
 
 interface Moment {
-  /** Key tags by use. */
+  /** The lists have key tags by use. */
   readonly parent: readonly number[]
   readonly published: readonly number[]
   readonly signsKeys: readonly number[]
@@ -74,7 +74,7 @@ function play(first: Role[], role: Role, method: Method, parentDelay: number, si
 /** Keys of the new algorithm have these tags. */
 const isNew = (tag: number): boolean => tag >= 9
 
-/** The first combination of cached data that does not validate. */
+/** Returns the first combination of cached data that does not validate. */
 function brokenMix(moments: readonly Moment[]): string | undefined {
   const oldest = timing.propagationS
   for (let hour = 15; hour < moments.length; hour++) {

@@ -11,7 +11,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Algorithm } from './algorithms.ts'
 import type { KeyUse } from './sign-zone.ts'
 
-/** CSK: one key for both purposes. */
+/** A CSK is one key for both purposes. */
 export type Role = 'csk' | 'ksk' | 'zsk'
 export type Method = 'pre-publish' | 'double-signature' | 'double-ds' | 'algorithm'
 
@@ -36,36 +36,34 @@ export interface KeyState {
   readonly role: Role
   readonly method: Method
   readonly state: State
-  /** Seconds since the epoch. */
+  /** The time is in seconds since the epoch. */
   readonly sinceS: number
-  /** When the DS was confirmed at the parent. */
+  /** The DS was confirmed at the parent at this time. */
   readonly dsSeenAtS?: number
-  /** If it differs from the algorithm of the key ring. */
+  /** A key has its own algorithm only if it differs from that of the key ring. */
   readonly algorithm?: Algorithm
 }
 
-/** All in seconds. */
 export interface Timing {
   readonly dnskeyTtlS: number
-  /** The longest TTL in the zone. */
   readonly zoneTtlMaxS: number
-  /** TTL of the DS at the parent. */
+  /** The DS has this TTL at the parent. */
   readonly dsTtlS: number
-  /** Until every edge serves a new version. */
+  /** Every edge serves a new version after this time. */
   readonly propagationS: number
-  /** Until every server of the parent has the new DS. */
+  /** Every server of the parent has the new DS after this time. */
   readonly parentPropagationS: number
 }
 
 /** Most registries publish DS records with a TTL of one day. */
 export const defaultTiming = { dsTtlS: 86_400, propagationS: 3600, parentPropagationS: 3600 } as const
 
-/** For a zone whose TTLs are not known. */
+/** This timing applies to a zone whose TTLs are not known. */
 export const timingOfUnknownZone: Timing = { ...defaultTiming, dnskeyTtlS: 3600, zoneTtlMaxS: 86_400 }
 
 export type Uses = Omit<KeyUse, 'key'>
 
-/** What a key is used for in its current state; `others` are all keys of the zone. */
+/** Returns what a key is used for in its current state. `others` are all keys of the zone. */
 export function usesOf(key: KeyState, others: readonly KeyState[]): Uses {
   const { role, state, method } = key
   const isPublished = state === 'published' || state === 'ready' || state === 'active' || isKeptFor(key)
@@ -89,7 +87,7 @@ function isKeptFor({ state, method }: KeyState): boolean {
   return state === 'retired' && method !== 'double-ds' && method !== 'algorithm'
 }
 
-/** When the key enters the next state; undefined if nothing is due, or if only a confirmation can move it. */
+/** Returns when the key enters the next state, or undefined if nothing is due or only a confirmation can move it. */
 export function nextStateAtS(key: KeyState, timing: Timing): number | undefined {
   const { state, role, method, sinceS, dsSeenAtS } = key
   if (followsKsk(key)) return undefined
@@ -122,8 +120,8 @@ function followsKsk({ role, method, state }: KeyState): boolean {
 }
 
 /**
- * Called for each new version of the zone: moves every key that is due at `nowS` to its next state. A key that
- * becomes active retires its predecessor.
+ * Moves every key that is due at `nowS` to its next state, for each new version of the zone. A key that becomes active
+ * retires its predecessor.
  */
 export function advance(keys: readonly KeyState[], timing: Timing, nowS: number): KeyState[] {
   let next = [...keys]
@@ -165,7 +163,6 @@ export function defaultMethod(role: Role): Method {
   return role === 'zsk' ? 'pre-publish' : 'double-signature'
 }
 
-/** Whether a rollover of `role` is in progress. */
 export function isRolling(keys: readonly KeyState[], role: Role): boolean {
   return keys.some(key => key.role === role && key.state !== 'active' && key.state !== 'removed')
 }
@@ -205,7 +202,7 @@ export interface Successor {
   readonly role: Role
   readonly method: Method
   readonly algorithm?: Algorithm
-  /** The new ZSK, if a KSK and a ZSK change their algorithm. */
+  /** A new ZSK exists if a KSK and a ZSK change their algorithm. */
   readonly zskTag?: number
 }
 
@@ -230,7 +227,7 @@ export function dsSeen(keys: readonly KeyState[], nowS: number): KeyState[] {
   return keys.map(key => (waits(key) ? { ...key, dsSeenAtS: nowS } : key))
 }
 
-/** What the key waits for, as text for people. */
+/** Says in words what the key waits for. */
 export function waitReason(key: KeyState): string {
   const isSeen = key.dsSeenAtS !== undefined
   if (followsKsk(key) && key.state !== 'active') return 'the KSK of the same algorithm'

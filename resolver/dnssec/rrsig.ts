@@ -14,7 +14,7 @@ import { canonicalRecords, canonicalSet, dataOf, nameBytes } from './canonical-f
 import { type PublicKey, type SigningKey, verifyWithKey } from './dnskey.ts'
 
 export interface Validity {
-  /** Seconds since the epoch. */
+  /** The times are in seconds since the epoch. */
   readonly inceptionAtS: number
   readonly expirationAtS: number
 }
@@ -29,12 +29,12 @@ export interface Signature extends Validity {
   readonly bytes: Uint8Array
 }
 
-/** The parts of a record set that a signature covers. The owner name may be in any case. */
+/** A signature covers these parts of a record set. The owner name may be in any case. */
 export type Covered = Pick<Rrset, 'name' | 'type' | 'ttlS' | 'data'>
 
 const headBytes = 18
 
-/** Number of labels without the root and without a leading `*` (RFC 4034 §3.1.3). */
+/** The root and a leading `*` do not count (RFC 4034 §3.1.3). */
 function labelCount(owner: Name): number {
   const labels = labelsOf(owner)
   return labels[0] === '*' ? labels.length - 1 : labels.length
@@ -96,12 +96,12 @@ function nameEnd(octets: Uint8Array): number {
   return at + 1
 }
 
-/** Whether `a` precedes `b` modulo 2^32 (RFC 1982). */
+/** Returns whether `a` precedes `b` modulo 2^32 (RFC 1982). */
 function isBefore(a: number, b: number): boolean {
   return ((a - b) | 0) < 0
 }
 
-/** Seconds until the signature expires; negative if it has expired. */
+/** Returns the time until the signature expires, which is negative if it has expired. */
 export function lifeLeftS(signature: Validity, nowS: number): number {
   return (signature.expirationAtS - nowS) | 0
 }
@@ -131,7 +131,7 @@ export function verifySignature(
 }
 
 /**
- * The owner name that was signed: the wildcard if the name has more labels than the signature covers (§5.3.2).
+ * Returns the owner name that was signed: the wildcard if the name has more labels than the signature covers (§5.3.2).
  */
 function signedOwner(name: Name, labels: number): Name | undefined {
   const count = labelCount(name)

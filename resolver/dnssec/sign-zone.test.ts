@@ -91,7 +91,7 @@ function planOf(more: Partial<SigningPlan> = {}): SigningPlan {
 const signed = (plan: SigningPlan): Rrset[] => signZone(zone, plan, nowS, seededRandom(1))
 const flat = (sets: readonly Rrset[]): ResourceRecord[] => sets.flatMap(set => recordsOf(set, 1))
 
-/** All types in the generic notation of RFC 3597. */
+/** Writes all types in the generic notation of RFC 3597. */
 function fileText(records: readonly ResourceRecord[]): string {
   const line = ({ name, type, ttlS, data }: ResourceRecord): string => {
     const octets = dataOctets(data)

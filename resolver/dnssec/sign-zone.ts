@@ -18,32 +18,32 @@ import { type ChainName, nsec3Chain, nsec3Param, nsecChain } from './nsec.ts'
 import { signSet } from './rrsig.ts'
 import { zoneDigest } from './zone-digest.ts'
 
-/** What a key is used for in one version of the zone; rollover.ts decides. */
+/** rollover.ts decides what a key is used for in one version of the zone. */
 export interface KeyUse {
   readonly key: SigningKey
-  /** Whether the key is in the DNSKEY set. */
+  /** A published key is in the DNSKEY set. */
   readonly isPublished: boolean
-  /** Whether the key signs DNSKEY, CDS and CDNSKEY. */
+  /** The key signs DNSKEY, CDS and CDNSKEY. */
   readonly signsKeys: boolean
   readonly signsZone: boolean
-  /** Whether the parent should publish a DS for it (RFC 7344). */
+  /** The parent should publish a DS for the key (RFC 7344). */
   readonly isWanted: boolean
 }
 
 export interface SigningPlan {
-  /** In lower case. */
+  /** The apex is in lower case. */
   readonly apex: Name
   readonly keys: readonly KeyUse[]
   readonly denial: 'nsec' | 'nsec3'
   readonly hasDigest: boolean
-  /** From `nowS` to the expiration of a signature, before jitter. */
+  /** A signature expires this long after `nowS`, before jitter. */
   readonly lifetimeS: number
   /** Each signature expires up to this much earlier. */
   readonly jitterS: number
-  /** How far in the past signatures begin, for validators whose clocks are slow. */
+  /** Signatures begin this far in the past, for validators whose clocks are slow. */
   readonly leadS: number
   readonly dnskeyTtlS: number
-  /** Replaces the serial of the SOA. */
+  /** This replaces the serial of the SOA. */
   readonly serial?: number
 }
 
@@ -56,7 +56,7 @@ export const defaultPlan = {
   dnskeyTtlS: 3600,
 } as const satisfies Partial<SigningPlan>
 
-/** Types that a signer adds at any name, and types that it adds at the apex. */
+/** A signer adds these types at any name, and the next ones at the apex. */
 const addedAnywhere: readonly number[] = [types.RRSIG, types.NSEC, types.NSEC3]
 const addedAtApex: readonly number[] = [
   types.DNSKEY,
@@ -150,7 +150,7 @@ export function keySets({
   ]
 }
 
-/** Whether the zone is authoritative for a set, so that the set must be signed (RFC 4035 §2.2). */
+/** Returns whether the zone is authoritative for a set, so that the set must be signed (RFC 4035 §2.2). */
 export function authority(apex: Name, sets: readonly Rrset[]): (set: Rrset) => boolean {
   const cuts = new Set<Name>()
   const dnames = new Set<Name>()
@@ -170,7 +170,7 @@ export function authority(apex: Name, sets: readonly Rrset[]): (set: Rrset) => b
   }
 }
 
-/** The names in the denial chain, in lower case: authoritative names and delegations. */
+/** Returns the names in the denial chain, in lower case: authoritative names and delegations. */
 export function chainNames(apex: Name, sets: readonly Rrset[]): ChainName[] {
   const isAuthoritative = authority(apex, sets)
   const isBelow = (set: Rrset): boolean =>

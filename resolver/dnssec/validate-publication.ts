@@ -19,18 +19,18 @@ import { decodePresignedAddresses } from './presigned-addresses-codec.ts'
 import type { Validity } from './rrsig.ts'
 import { mostUrgent, spansOf, validateZone } from './validate-zone.ts'
 
-/** File names in the published folder. */
+/** The published folder has files with these names. */
 export const zoneFileName = 'zone'
 export const addressesFileName = 'places'
 
 export interface PublishedFiles {
   readonly zone: Uint8Array
-  /** Undefined if the owner presigned no addresses. */
+  /** The file is undefined if the owner presigned no addresses. */
   readonly addresses: Uint8Array | undefined
 }
 
 export interface ValidatedZone {
-  /** In lower case. */
+  /** The apex is in lower case. */
   readonly apex: Name
   readonly serial: number
   readonly records: number
@@ -40,7 +40,7 @@ export interface ValidatedZone {
   readonly packed: PackedZone
 }
 
-/** Why a publication is not served. */
+/** A refusal says why a publication is not served. */
 export type Refusal = ValidationRefusal | 'foreign' | 'older' | 'missing'
 
 type ValidationRefusal = 'broken' | 'expired' | 'early' | 'too large' | 'too slow'
@@ -49,7 +49,7 @@ export type ValidationResult =
   | { readonly zone: ValidatedZone }
   | { readonly refusal: ValidationRefusal; readonly why: string }
 
-/** The name of the zone in a published file: its first word. Throws Fault `config/invalid`. */
+/** Returns the name of the zone in a published file: its first word. Throws Fault `config/invalid`. */
 export function publishedApex(zone: Uint8Array): Name {
   // A name has 255 octets, each written with up to four characters.
   const [word = ''] = Buffer.from(zone.subarray(0, 1024)).toString('latin1').split(/\s/, 1)

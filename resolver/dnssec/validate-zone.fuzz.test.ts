@@ -33,7 +33,7 @@ const zones = (['nsec', 'nsec3'] as const).map(denial =>
   ),
 )
 
-/** Undefined if the octets are not valid data of the type, so no file could contain them. */
+/** Returns undefined if the octets are not valid data of the type, so no file could contain them. */
 function dataIfAny(type: number, octets: Uint8Array): RecordData | undefined {
   try {
     return dataOf(type, octets)

@@ -26,7 +26,7 @@ export interface ZoneReport extends ZoneLifetime {
 }
 
 export interface ZoneLifetime {
-  /** When the first signature expires, in seconds since the epoch. */
+  /** The first signature expires at this time, in seconds since the epoch. */
   readonly endsAtS: number
   /** Freshness of the signature that needs attention first. */
   readonly freshness: Freshness
@@ -36,7 +36,7 @@ export type Freshness = 'fresh' | 'warning' | 'alarm' | 'expired'
 
 const findingsMax = 100
 
-/** Based on the lifetime of the signature: warning with a third left, alarm with a tenth. */
+/** A signature causes a warning with a third of its lifetime left, and an alarm with a tenth. */
 export function freshnessOf(inceptionAtS: number, expirationAtS: number, nowS: number): Freshness {
   const left = lifeLeftS({ inceptionAtS, expirationAtS }, nowS)
   const share = left / lifeLeftS({ inceptionAtS, expirationAtS }, inceptionAtS)
@@ -69,7 +69,7 @@ function isAt({ name, type }: Rrset, apex: Name, wanted: number): boolean {
   return type === wanted && foldCase(name) === apex
 }
 
-/** The distinct validity periods of the readable signatures in `records`. */
+/** Returns the distinct validity periods of the readable signatures in `records`. */
 export function spansOf(records: readonly ResourceRecord[]): readonly Validity[] {
   return validities(records.filter(({ type }) => type === types.RRSIG).map(({ data }) => data))
 }
@@ -85,7 +85,7 @@ function validities(signatures: readonly RecordData[]): readonly Validity[] {
   return [...spans.values()]
 }
 
-/** The remaining lifetime of signatures with these validity periods. */
+/** Returns the remaining lifetime of signatures with these validity periods. */
 export function lifetimeOf(spans: readonly Validity[], nowS: number): ZoneLifetime {
   let leftS = Number.POSITIVE_INFINITY
   let rank = 0
@@ -97,8 +97,8 @@ export function lifetimeOf(spans: readonly Validity[], nowS: number): ZoneLifeti
 }
 
 /**
- * The periods that reach expiry, alarm and warning first, and the one that begins last. `lifetimeOf` returns the
- * same for them as for all periods, of which there may be a million.
+ * Returns the periods that reach expiry, alarm and warning first, and the one that begins last. `lifetimeOf` returns
+ * the same for them as for all periods, of which there may be a million.
  */
 export function mostUrgent(spans: readonly Validity[], nowS: number): readonly Validity[] {
   const left = (span: Validity, share: number): number =>
@@ -172,7 +172,7 @@ function statusText(status: Exclude<SignatureStatus, 'valid'>, data: RecordData)
 }
 
 /**
- * Whether the zone has no key of the signature's algorithm, as at both ends of an algorithm rollover (RFC 6781
+ * Returns whether the zone has no key of the signature's algorithm, as at both ends of an algorithm rollover (RFC 6781
  * §4.1.4).
  */
 function isOfOther(data: RecordData, keys: readonly PublicKey[]): boolean {
@@ -219,7 +219,7 @@ function withoutOptOut(nsec3: Uint8Array): Uint8Array {
   return rdata
 }
 
-/** Undefined if the record is malformed. */
+/** Returns undefined if the record is malformed. */
 function paramOf(param: Rrset): Nsec3Options | undefined {
   const rdata = dataOctets(param.data[0]!)
   if (rdata.length < 5) return undefined

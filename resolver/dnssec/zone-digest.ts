@@ -27,9 +27,7 @@ export function zoneDigest(apex: Name, sets: readonly Rrset[], serial: number): 
   return dataOf(types.ZONEMD, concatBytes([head, digestOf(apex, sets)]))
 }
 
-/**
- * Whether the ZONEMD matches the zone; undefined if the zone has none of a supported scheme (RFC 8976 §4).
- */
+/** Returns whether the ZONEMD matches the zone; undefined if the zone has none of a supported scheme (RFC 8976 §4). */
 export function isDigestRight(apex: Name, sets: readonly Rrset[], serial: number): boolean | undefined {
   const claims = sets.filter(({ name, type }) => type === types.ZONEMD && foldCase(name) === apex)
   const known = claims.flatMap(({ data }) => data.map(dataOctets)).filter(isKnown)

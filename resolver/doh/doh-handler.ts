@@ -15,11 +15,11 @@ import { jsonMedia, jsonView, queryFromWords } from './json-answer.ts'
 
 export interface DohRequest {
   readonly method: string
-  /** Path and query. */
+  /** The target has the path and the query. */
   readonly target: string
   readonly contentType: string | undefined
   readonly body: AsyncIterable<Uint8Array>
-  /** IP address as text. */
+  /** The client is an IP address as text. */
   readonly client: string
 }
 
@@ -34,7 +34,7 @@ export interface DohHandlerOptions {
   readonly path?: string
 }
 
-/** The path of the examples in RFC 8484, which clients use by default. */
+/** Clients use the path of the examples in RFC 8484 by default. */
 export const defaultDohPath = '/dns-query'
 const messageBytesMax = 65_535
 

@@ -17,7 +17,7 @@ export function isRejection(value: Uint8Array | Rejection): value is Rejection {
   return !(value instanceof Uint8Array)
 }
 
-/** The query in the `dns` parameter of a GET request (base64url without padding, RFC 4648 §5). */
+/** Returns the query in the `dns` parameter of a GET request (base64url without padding, RFC 4648 §5). */
 export function queryFromGet(parameters: URLSearchParams): Uint8Array | Rejection {
   const values = parameters.getAll('dns')
   if (values.length !== 1)
@@ -32,14 +32,14 @@ export function queryFromGet(parameters: URLSearchParams): Uint8Array | Rejectio
     : { status: 413, reason: 'a message has at most 65,535 bytes' }
 }
 
-/** The media type without its parameters, in lower case. */
+/** Returns the media type without its parameters, in lower case. */
 export function mediaOf(field: string | undefined): string {
   return (field ?? '').split(';', 1)[0]!.trim().toLowerCase()
 }
 
 /**
- * Seconds for which `answer`, which this server encoded, may be cached: the smallest TTL of the answer section, or the
- * negative TTL of the SOA record (RFC 8484 §5.1, RFC 2308 §5); 0 for errors and truncated answers.
+ * Returns how long `answer`, which this server encoded, may be cached: the smallest TTL of the answer section, or the
+ * negative TTL of the SOA record (RFC 8484 §5.1, RFC 2308 §5). Errors and truncated answers get 0.
  */
 export function freshnessS(answer: Uint8Array): number {
   const view = new DataView(answer.buffer, answer.byteOffset, answer.byteLength)

@@ -17,7 +17,7 @@ import type { Rejection } from './doh-message.ts'
 
 export const jsonMedia = 'application/dns-json'
 
-/** The query for `name`, `type` (a mnemonic or a number; A without it), `do` and `cd` (`1` or `true`). */
+/** Returns the query for `name`, `type` (a mnemonic or a number; A without it), `do` and `cd` (`1` or `true`). */
 export function queryFromWords(parameters: URLSearchParams): Uint8Array | Rejection {
   const name = parameters.get('name')
   if (name === null)
@@ -53,7 +53,7 @@ function typeOf(text: string): number | undefined {
   return Number(text) <= 0xffff ? Number(text) : undefined
 }
 
-/** `answer` as one JSON object and a line feed. */
+/** Returns `answer` as one JSON object and a line feed. */
 export function jsonView(answer: Uint8Array): string {
   const message = decodeMessage(answer)
   const has = (bit: number): boolean => (message.flags & bit) !== 0

@@ -13,11 +13,11 @@ import type { ServeOptions } from './serve-options.ts'
 const slots = 64
 const slotBytes = 4096 + 64
 const peerBytes = 72
-/** `sin_port`, `sin_addr` and `sin6_addr`. */
+/** These are the offsets of `sin_port`, `sin_addr` and `sin6_addr`. */
 const portAt = 2
 const addressAt = { ipv4: 4, ipv6: 8 }
 
-/** The client of a slot. Its octets are only valid until the answer is returned. */
+/** The octets of a slot's client are only valid until the answer is returned. */
 class SlotClient implements ClientAddress {
   readonly octets: Uint8Array
   private readonly peer: Uint8Array

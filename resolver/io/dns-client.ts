@@ -16,12 +16,12 @@ import { foldCase, nameText, parseName } from '../wire/name.ts'
 import { createFramer, frame } from '../wire/stream-frame.ts'
 
 export interface DnsQuery {
-  /** An IP address. */
+  /** The server is an IP address. */
   readonly server: string
   readonly port: number
-  /** In presentation format: `welcome.inxt`. */
+  /** The name is in presentation format: `welcome.inxt`. */
   readonly name: string
-  /** A number of `types`. */
+  /** The type is a number of `types`. */
   readonly type: number
   readonly timeoutMs: number
 }
@@ -49,7 +49,7 @@ function queryFor({ name, type }: DnsQuery): Message {
   }
 }
 
-/** The message in `packet` if it answers `query`; otherwise undefined. */
+/** Returns the message in `packet` if it answers `query`; otherwise undefined. */
 export function answerTo(query: Message, packet: Uint8Array): Message | undefined {
   let message: Message
   try {
@@ -74,10 +74,10 @@ export function answerTo(query: Message, packet: Uint8Array): Message | undefine
 function unreachable(options: DnsQuery, reason: string, cause?: unknown): Fault {
   const { server, port, name, type, timeoutMs } = options
   const what = `${nameText(parseName(name))} ${typeText(type)}`
-  const place = `${isIPv6(server) ? `[${server}]` : server}:${port}`
+  const endpoint = `${isIPv6(server) ? `[${server}]` : server}:${port}`
   return new Fault(
     'net/unreachable',
-    `The DNS server ${place} did not answer the query for ${what} (${reason}, ${timeoutMs} ms).`,
+    `The DNS server ${endpoint} did not answer the query for ${what} (${reason}, ${timeoutMs} ms).`,
     {
       cause,
     },

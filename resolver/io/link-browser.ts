@@ -11,11 +11,11 @@ import { encodeMessage } from '../wire/message.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface LinkBrowserOptions {
-  /** IPv4 addresses of this machine in the networks to browse; by default all but loopback. */
+  /** The networks of these IPv4 addresses are browsed. The default is all of this machine but loopback. */
   readonly addresses?: readonly string[]
-  /** 5353, except in tests. */
+  /** The port is 5353, except in tests. */
   readonly port?: number
-  /** Called about once a second. */
+  /** It is called about once a second. */
   readonly onServices: (services: readonly LinkService[]) => void
 }
 

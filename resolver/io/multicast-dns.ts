@@ -15,13 +15,13 @@ import { dataOctets } from '../wire/rdata.ts'
 import { readMaster } from '../zone/parse-zone-file.ts'
 
 export interface DiscoveryOptions {
-  /** Such as `_inxt._tcp`. */
+  /** A service has the form `_inxt._tcp`. */
   readonly service: string
-  /** IPv4 address of this machine in the network. */
+  /** This is the IPv4 address of this machine in the network. */
   readonly address: string
-  /** Port of the announced service. */
+  /** The announced service has this port. */
   readonly port: number
-  /** 5353, except in tests. */
+  /** The port is 5353, except in tests. */
   readonly multicastPort?: number
 }
 

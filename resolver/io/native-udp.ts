@@ -7,15 +7,14 @@ import type { Log } from '../../base/io/log.ts'
 import { loadAddOn } from '../../base/io/native-addon.ts'
 
 declare const socket: unique symbol
-/** A socket of the add-on. */
 export type NativeSocket = { readonly [socket]: true }
 
 declare const table: unique symbol
-/** Answers that the add-on sends by itself. */
+/** The add-on sends the answers of a table by itself. */
 export type NativeTable = { readonly [table]: true }
 
 declare const upstream: unique symbol
-/** The queries to other servers. */
+/** An upstream holds the queries to other servers. */
 export type NativeUpstream = { readonly [upstream]: true }
 
 export interface NativeUdp {
@@ -67,7 +66,7 @@ export interface NativeUdp {
 let loaded: NativeUdp | undefined | 'untried' = 'untried'
 let isLogged = false
 
-/** Undefined if this machine has no add-on, which is logged once. */
+/** Returns undefined if this machine has no add-on, which is logged once. */
 export function nativeUdp(log?: Log): NativeUdp | undefined {
   const wanted = process.env.INXT_NATIVE
   if (wanted === 'off') return undefined

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { suite, type TestContext, test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { createHotAnswers } from '../recursive/encoded-answer-cache.ts'
+import { createEncodedAnswers } from '../recursive/encoded-answer-cache.ts'
 import { encodeMessage } from '../wire/message.ts'
 import { parseName } from '../wire/name.ts'
 import { nativeUdp } from './native-udp.ts'
@@ -40,11 +40,11 @@ async function open(t: TestContext) {
 suite('repeated answers', { skip: nativeUdp(silentLog) === undefined }, () => {
   test('are nearly all that clients ask for again, and each is counted', async t => {
     const { repeated, counts, ask } = await open(t)
-    const hot = createHotAnswers(1024, repeated)
+    const encoded = createEncodedAnswers(1024, repeated)
     const packets = Array.from({ length: 600 }, (_, i) => query(`n${i}.example`))
     const life = { now: 1000, ttlS: 600, transport: 'udp' } as const
     for (const packet of [...packets, ...packets])
-      hot.add(packet, packet, packet, { dnssecOk: false, rcode: 0, options: [] }, life)
+      encoded.add(packet, packet, packet, { dnssecOk: false, rcode: 0, options: [] }, life)
     let found = 0
     for (const packet of packets) if ((await ask(packet)).equals(packet)) found++
     assert.ok(found >= 595, `${found} of 600`)

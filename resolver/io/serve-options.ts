@@ -6,7 +6,7 @@ import type { Meter } from '../../base/meter.ts'
 import type { Respond } from '../authoritative/responder.ts'
 import type { RepeatedTable } from './repeated-answers.ts'
 
-/** As `Respond`, for a server that may have to ask others first. */
+/** This is `Respond` for a server that may have to ask others first. */
 export type RespondLater = (
   ...query: Parameters<Respond>
 ) => Uint8Array | undefined | Promise<Uint8Array | undefined>

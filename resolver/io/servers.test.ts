@@ -88,7 +88,7 @@ function closed(socket: Socket): Promise<void> {
   })
 }
 
-/** The next `count` messages that come over `socket`. */
+/** Returns the next `count` messages that come over `socket`. */
 function receive(socket: Socket, count: number): Promise<Message[]> {
   const framer = createFramer()
   const messages: Message[] = []

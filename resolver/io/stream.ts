@@ -15,7 +15,7 @@ import type { RespondLater } from './serve-options.ts'
 export interface StreamLimits {
   /** RFC 7766 §6.2.3 recommends "a few seconds"; resolvers reconnect without harm. */
   readonly idleTimeoutMs: number
-  /** From the first byte to the last, however busy the connection is. */
+  /** A connection ends after this time, however busy it is. */
   readonly lifetimeMs: number
   readonly queriesPerConnectionMax: number
 }
@@ -36,10 +36,10 @@ export interface StreamOptions extends StreamLimits {
   readonly client: ClientAddress
   readonly transport: Transport
   readonly respond: RespondLater
-  /** Called first for each query; undefined if the answer is the single message of `respond`. */
+  /** Each query is offered to it first. It returns undefined if the answer is the single message of `respond`. */
   readonly transfer?: Transfer
   readonly meter: Meter
-  /** Called for every whole query. */
+  /** It is called for every whole query. */
   readonly onQuery: () => void
 }
 
@@ -111,7 +111,7 @@ const waitingMax = 100
 interface Current {
   /** The answer of several messages that is being sent, if there is one. */
   transfer: Iterator<Uint8Array, void, void> | undefined
-  /** Number of answers that are not ready yet. */
+  /** This many answers are not ready yet. */
   waiting: number
 }
 

@@ -10,11 +10,11 @@ import { defaultStreamLimits, type StreamLimits, serveStream, type Transfer } fr
 
 export interface ServeTcpOptions extends ServeOptions, Partial<StreamLimits> {
   readonly connectionsMax?: number
-  /** Connections from one /24 or /56; a quarter of all by default. */
+  /** One /24 or /56 may have this many connections. The default is a quarter of all. */
   readonly connectionsPerNetworkMax?: number
   /** Bytes of unsent answers on a connection before its next queries have to wait. */
   readonly pendingBytesMax?: number
-  /** Answers of several messages. Not available over TLS. */
+  /** Transfers are answers of several messages. They are not available over TLS. */
   readonly transfer?: Transfer
 }
 

@@ -66,12 +66,12 @@ async function exchangeAll(workers: number): Promise<void> {
   const hasIpv6 = Object.values(networkInterfaces()).some(own =>
     own?.some(({ address }) => address === '::1'),
   )
-  const places: readonly [string, ...string[]][] = [
+  const rows: readonly [string, ...string[]][] = [
     ['127.0.0.1', '127.0.0.1'],
     ['0.0.0.0', '127.0.0.1', '127.0.0.77'],
     ...(hasIpv6 ? [['::', '::1'] satisfies [string, string]] : []),
   ]
-  for (const [address, ...servers] of places) {
+  for (const [address, ...servers] of rows) {
     const listener = serve(address, 0, workers)
     assert.throws(
       () => serve(address, listener.port, workers),

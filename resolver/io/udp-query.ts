@@ -24,7 +24,7 @@ type SendQuery = (
   onDatagram: OnDatagram,
 ) => UdpQuery | undefined
 
-/** Undefined if the system refused to send. */
+/** Returns undefined if the system refused to send. */
 export const sendQuery: SendQuery = (...args) => {
   send ??= chooseSender()
   return send(...args)

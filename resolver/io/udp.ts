@@ -28,7 +28,7 @@ export async function serveUdp(options: ServeOptions): Promise<Listener> {
   }
 }
 
-/** By `node:dgram`. */
+/** Serves by `node:dgram`. */
 async function serveDatagrams(options: ServeOptions): Promise<Listener> {
   const { address, port, meter, log } = options
   const socket = createSocket({

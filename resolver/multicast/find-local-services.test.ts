@@ -24,7 +24,7 @@ function message(text: string): Message {
   return { id: 0, flags: 0x8400, questions: [], answers, authorities: [], additionals: [] }
 }
 
-/** The questions at `now` as `type name`. */
+/** Returns the questions at `now` as `type name`. */
 function asked(browser: LinkBrowser, now: number): string[] {
   return browser.questions(now).map(({ name, type }) => `${typeText(type)} ${nameText(name)}`)
 }

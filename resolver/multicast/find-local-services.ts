@@ -14,20 +14,20 @@ import type { ResourceRecord } from '../wire/record.ts'
 import { usedTypes } from './decode-mdns-message.ts'
 
 export interface LinkService {
-  /** UTF-8. */
+  /** The name is in UTF-8. */
   readonly name: string
-  /** Such as `_http._tcp`. */
+  /** A type has the form `_http._tcp`. */
   readonly type: string
   readonly subtypes: readonly string[]
   readonly port: number
   readonly text: readonly Uint8Array[]
-  /** Without link-local ones, which nobody else can use (RFC 8766 §5.5.2). */
+  /** Link-local addresses are left out, because nobody else can use them (RFC 8766 §5.5.2). */
   readonly addresses: readonly string[]
 }
 
 interface Kept {
   readonly record: ResourceRecord
-  /** The data in hexadecimal digits. */
+  /** The text is the data in hexadecimal digits. */
   readonly text: string
   readonly receivedAt: number
   readonly expiresAt: number
@@ -40,7 +40,7 @@ interface Schedule {
 
 const local = parseName('local')
 const allTypes = parseName('_services._dns-sd._udp.local')
-/** The highest bit of the class: the record replaces all others of its name and type (RFC 6762 §10.2). */
+/** With the highest bit of its class, a record replaces all others of its name and type (RFC 6762 §10.2). */
 const flushBit = 0x8000
 const recordsMax = 5000
 const typesMax = 200
@@ -51,7 +51,7 @@ const intervalMsMax = 60_000
 const typePattern = /^_[a-z0-9-]{1,30}\._(tcp|udp)$/
 
 export class LinkBrowser {
-  /** By name and type, then by data. */
+  /** The keys are name and type, then the data. */
   readonly #records = new Map<string, Map<string, Kept>>()
   readonly #schedules = new Map<string, Schedule>()
   #count = 0
@@ -122,7 +122,7 @@ export class LinkBrowser {
     return due
   }
 
-  /** Known answers to a question, which other machines then need not send (RFC 6762 §7.1). */
+  /** Returns the known answers to a question, which other machines then need not send (RFC 6762 §7.1). */
   knownAnswers({ name, type }: Question, now: number): ResourceRecord[] {
     const fresh = this.#of(name, type).filter(
       ({ expiresAt, receivedAt }) => expiresAt - now > (expiresAt - receivedAt) / 2,
@@ -132,7 +132,7 @@ export class LinkBrowser {
     })
   }
 
-  /** Complete services with an address, in the order of their names. */
+  /** Returns the complete services with an address, in the order of their names. */
   services(now: number): LinkService[] {
     this.#expire(now)
     const found: LinkService[] = []
@@ -167,7 +167,7 @@ export class LinkBrowser {
     return !all.some(({ expiresAt, receivedAt }) => expiresAt - now > (expiresAt - receivedAt) / 5)
   }
 
-  /** Names of PTR records, in the case in which they were announced. */
+  /** Returns the names of PTR records, in the case in which they were announced. */
   #targets(name: Name): Name[] {
     return this.#of(name, types.PTR).flatMap(({ record: { data } }) =>
       data.kind === 'host' && isWithin(foldCase(data.host), local) ? [data.host] : [],
@@ -206,7 +206,7 @@ export class LinkBrowser {
     return texts.map(addressText).filter(text => !/^(169\.254\.|127\.|fe[89ab]|::1$)/i.test(text))
   }
 
-  /** The announced subtypes, by instance: nobody can query them without their names. */
+  /** Returns the announced subtypes, by instance: nobody can query them without their names. */
   #subtypes(): ReadonlyMap<Name, readonly string[]> {
     const found = new Map<Name, string[]>()
     for (const kept of this.#records.values()) {

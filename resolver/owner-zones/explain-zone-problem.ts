@@ -7,7 +7,7 @@ import type { Refusal } from '../dnssec/validate-publication.ts'
 import type { ZoneStatus } from './zone-entry.ts'
 import type { ZoneFreshness } from './zone-freshness.ts'
 
-/** Undefined if there is no problem. */
+/** Returns undefined if there is no problem. */
 export function zoneProblem({ label, serial, endsAt, freshness, refused }: ZoneStatus): string | undefined {
   if (refused !== undefined) {
     const instead = serial === undefined ? 'no zone is served' : `serial ${serial} stays in use`

@@ -28,35 +28,35 @@ import {
 import { freshnessOf, freshnessTexts } from './zone-freshness.ts'
 
 export interface OwnerZonesOptions {
-  /** The current entry on chain; undefined for a name that expired or has no zone. */
+  /** Returns the current entry on chain; undefined for a name that expired or has no zone. */
   claimOf(label: string): ZoneClaim | undefined
-  /** All names with a zone. Called when there is room again for zones that were left out. */
+  /** Returns all names with a zone. It is called when there is room again for zones that were left out. */
   labels(): Iterable<string>
   /** Faults: content/*, bytes/*. */
   read(root: string): Promise<PublishedFiles>
   readonly validate: ValidateZone
-  /** Whether the owner of `label` may publish the zone `apex` (lower case). */
+  /** Returns whether the owner of `label` may publish the zone `apex` (lower case). */
   serves(apex: Name, label: string): boolean
   /** Adds the addresses of the site to an unsigned zone. */
   withSite(zone: Zone, label: string): Zone
   /** Keeps the content of a served zone in the store. */
   retain(root: string): void
-  /** Called when the result of `saved` has changed. */
+  /** It is called when the result of `saved` has changed. */
   save(): void
-  /** Called when a name has another zone of the same owner; `before` is undefined if it had none. */
+  /** It is called when a name has another zone of the same owner; `before` is undefined if it had none. */
   replaced?(label: string, before: Zone | undefined): void
   readonly clock: Clock
   /** The system's clock in ms, which may jump, unlike `clock`. */
   readonly wallNow: () => number
   readonly zonesMax: number
-  /** Total size of all zones as published. */
+  /** All zones together may have this size as published. */
   readonly bytesMax: number
   readonly log: Log
   readonly meter: Meter
 }
 
 /**
- * Zones that are read and validated concurrently, without those in the slow queue. Content that nobody has takes a
+ * This many zones are read and validated at once, beside those in the slow queue. Content that nobody has takes a
  * minute, so one owner cannot have all of them.
  */
 const loadsMax = 4
@@ -70,7 +70,7 @@ export const packedPerByte = 4
 export class OwnerZones {
   readonly #options: OwnerZonesOptions
   readonly #entries = new Map<string, ZoneEntry>()
-  /** The versions served last, in this run or an earlier one. */
+  /** These versions were served last, in this run or an earlier one. */
   readonly #saved: Map<string, SavedZone>
   readonly #loads = new Map<string, Promise<void>>()
   /** The owners of the names in `#loads` whose zones are not in the slow queue. */
@@ -78,7 +78,7 @@ export class OwnerZones {
   #hasLeftOut = false
   #isClosed = false
   #zones: readonly Zone[] = []
-  /** Difference between the system's clock and the monotonic one. */
+  /** The system clock differs from the monotonic one by this much. */
   #drift: number
 
   constructor(options: OwnerZonesOptions, saved: readonly SavedZone[]) {
@@ -87,12 +87,12 @@ export class OwnerZones {
     this.#drift = options.wallNow() - options.clock.now()
   }
 
-  /** All served zones. It is the same array until a zone is replaced. */
+  /** Returns all served zones. It is the same array until a zone is replaced. */
   zones(): readonly Zone[] {
     return this.#zones
   }
 
-  /** Content of served versions and of versions that the chain names. Somebody must store it. */
+  /** Returns the content of served versions and of versions that the chain names. Somebody must store it. */
   roots(): ReadonlySet<string> {
     const roots = new Set<string>()
     for (const { claim, saved, served } of this.#entries.values()) {
@@ -141,7 +141,7 @@ export class OwnerZones {
     return true
   }
 
-  /** Whether the chain names a zone for `label` of which no version is served. */
+  /** Returns whether the chain names a zone for `label` of which no version is served. */
   isPending(label: string): boolean {
     return this.#entries.get(label)?.served === undefined && this.#options.claimOf(label) !== undefined
   }
@@ -307,7 +307,7 @@ export class OwnerZones {
     this.#advance()
   }
 
-  /** The zones that make room for a version of `entry`; undefined if it must not displace any. */
+  /** Returns the zones that make room for a version of `entry`; undefined if it must not displace any. */
   #evictions(entry: ZoneEntry, owner: string, bytes: number): readonly ZoneEntry[] | undefined {
     const held = [...this.#entries.values()].flatMap(other =>
       other === entry || other.served === undefined

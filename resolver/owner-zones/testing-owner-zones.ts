@@ -20,7 +20,7 @@ import type { SavedZone, ZoneClaim } from './zone-entry.ts'
 export const day = 86_400
 export const startS = 1_800_000_000
 
-/** A version of a zone, signed at `atS` for `days`. */
+/** Returns a version of a zone, signed at `atS` for `days`. */
 export function version(
   serial: number,
   more: { zone?: string; days?: number; atS?: number } = {},
@@ -64,12 +64,12 @@ export class World {
   steadyMs = 0
   bytesMax = 100_000
   reads = 0
-  /** Number of requests to the chain. */
+  /** This counts the requests to the chain. */
   queries = 0
   /** Reads wait for this promise, if it is set. */
   gate: Promise<void> | undefined
   readonly order: string[] = []
-  /** Names with another zone, and the serial of the one before. */
+  /** Each entry is a name with another zone, and the serial of the one before. */
   readonly replaced: [label: string, before: number | undefined][] = []
   validate: ValidateZone = async (files, nowS) => validatePublication(files, nowS)
   onKept = (): void => {}

@@ -9,9 +9,9 @@ import { withPresignedAddresses } from '../zone/presigned-zone.ts'
 import type { Zone } from '../zone/zone.ts'
 import { freshnessOf, type ZoneFreshness } from './zone-freshness.ts'
 
-/** The chain's entry for a name with a zone. */
+/** A claim is the chain's entry for a name with a zone. */
 export interface ZoneClaim {
-  /** CID of the published content. */
+  /** The root is the CID of the published content. */
   readonly root: string
   readonly sequence: number
   readonly owner: string
@@ -23,15 +23,15 @@ export interface SavedZone extends ZoneClaim {
 }
 
 export interface ZoneStatus {
-  /** Undefined until a version is served. */
+  /** The zone is undefined until a version is served. */
   readonly zone: string | undefined
   readonly label: string
   readonly serial: number | undefined
   readonly records: number
-  /** In ms since the epoch; undefined for an unsigned zone. */
+  /** The time is in ms since the epoch. An unsigned zone has none. */
   readonly endsAt: number | undefined
   readonly freshness: ZoneFreshness
-  /** Why the version that the chain names is not served. */
+  /** This says why the version that the chain names is not served. */
   readonly refused: { readonly root: string; readonly refusal: Refusal; readonly why: string } | undefined
 }
 
@@ -57,14 +57,10 @@ export interface ZoneEntry {
 }
 
 /** The cost does not depend on the size of the zone, only on the number of presigned sets. */
-export function openValidated(
-  { packed }: ValidatedZone,
-  { addresses: places }: PublishedFiles,
-  label: string,
-): Zone {
+export function openValidated({ packed }: ValidatedZone, { addresses }: PublishedFiles, label: string): Zone {
   const zone = openZone(packed)
-  if (places === undefined) return zone
-  const sets = viewPresignedAddresses(places)
+  if (addresses === undefined) return zone
+  const sets = viewPresignedAddresses(addresses)
   return withPresignedAddresses(zone, { site: label, owners: sets.owners, sets })
 }
 

@@ -13,7 +13,7 @@ export const freshnessTexts: Record<Exclude<ZoneFreshness, 'fresh'>, string> = {
   early: 'signatures of a zone begin in the future; check the clock',
 }
 
-/** `fresh` for an unsigned zone, with `endsAt` undefined. `endsAt` is in ms since the epoch. */
+/** An unsigned zone is `fresh` and has no `endsAt`, which is in ms since the epoch. */
 export function freshnessOf(
   spans: readonly Validity[],
   nowS: number,

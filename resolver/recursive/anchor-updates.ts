@@ -13,22 +13,22 @@ import type { Rrset } from '../zone/rrset.ts'
 import type { TrustAnchor } from './trust-chain.ts'
 import { checkSet, newEffort } from './verify-signatures.ts'
 
-/** RFC 5011 §2.4.1 */
+/** This is the hold-down time of RFC 5011 §2.4.1. */
 const holdMs = 30 * 24 * 60 * 60 * 1000
-/** RFC 5011 §7 */
+/** RFC 5011 §7 defines this flag. */
 const revokedBit = 0x80
 const keysMax = 32
 
 interface FollowedKey {
   readonly zone: string
-  /** RDATA of its DS in hexadecimal. */
+  /** The DS is its RDATA in hexadecimal digits. */
   readonly ds: string
   readonly state: 'new' | 'trusted' | 'revoked'
-  /** Milliseconds since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly since: number
 }
 
-/** For a file. It belongs to the anchors that were configured: others start anew. */
+/** The saved state belongs to the anchors that were configured. Other anchors start anew. */
 export interface AnchorState {
   readonly version: 1
   readonly configured: readonly string[]
@@ -36,7 +36,7 @@ export interface AnchorState {
 }
 
 export interface AnchorUpdates {
-  /** The trusted keys. The array stays, and its entries change. */
+  /** The array of trusted keys stays, and its entries change. */
   readonly anchors: readonly TrustAnchor[]
   /** Takes the DNSKEY set of a zone that was validated just now. Returns the state if it has changed. */
   observe(zone: Name, set: Rrset, now: number): AnchorState | undefined

@@ -4,24 +4,24 @@ import { matchesParts } from '../../base/text/wildcard.ts'
 import { labelsOf, type Name, parentOf } from '../wire/name.ts'
 
 export interface BlockedNames {
-  /** Names in lower case, each with the list that it comes from. */
+  /** Each name is in lower case, and maps to the list that it comes from. */
   readonly blocked: Map<Name, string>
-  /** Blocked with all names below. */
+  /** These are blocked with all names below them. */
   readonly blockedBelow: Map<Name, string>
-  /** Names that stay blocked even if a list allows them. */
+  /** These names stay blocked even if a list allows them. */
   readonly blockedAlways: Map<Name, string>
-  /** Rules such as `ad*.example`. */
+  /** A pattern is a rule such as `ad*.example`. */
   readonly patterns: Pattern[]
   readonly allowed: Set<Name>
   readonly allowedBelow: Set<Name>
-  /** Addresses of hosts files, 4 or 16 octets. */
+  /** The addresses come from hosts files, and have 4 or 16 octets. */
   readonly hosts: Map<Name, Uint8Array[]>
 }
 
 export interface Pattern {
-  /** What is between the asterisks, which stand for any text. */
+  /** The parts lie between the asterisks, which stand for any text. */
   readonly parts: readonly string[]
-  /** Whether the names below match too. */
+  /** The names below match too. */
   readonly isBelow: boolean
   readonly isAllowed: boolean
   readonly list: string
@@ -44,7 +44,7 @@ export function nameCountOf(rules: BlockedNames): number {
   return blocked.size + blockedBelow.size + blockedAlways.size + allowed.size + allowedBelow.size + hosts.size
 }
 
-/** Why `name` (lower case) is blocked: the list and its rule. */
+/** Returns the list that blocks `name` (lower case), if there is one. */
 export function blockOf(rules: BlockedNames, name: Name): string | undefined {
   const { blockedBelow, blockedAlways, allowedBelow, patterns } = rules
   if (blockedAlways.size > 0) {

@@ -9,14 +9,14 @@ import type { Recursor, Resolution } from './recursor.ts'
 
 export interface CaptivePortalState {
   readonly servers: readonly string[]
-  /** Ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly until: number
 }
 
 export interface CaptivePortal extends Disposable {
-  /** Queries the servers of the network in this mode, otherwise the usual ones. */
+  /** The recursor queries the servers of the network in this mode, and otherwise the usual ones. */
   readonly recursor: Recursor
-  /** Null outside of this mode. */
+  /** Returns null outside of this mode. */
   read(): CaptivePortalState | null
   /** Begins or extends the mode for this time. Fault net/unreachable if the network names no server. */
   start(minutes: number): Promise<CaptivePortalState>
@@ -29,7 +29,7 @@ export interface CaptivePortalOptions {
   readonly open: (servers: readonly string[]) => { readonly recursor: Recursor; close(): void }
   readonly clock: Clock
   readonly wallNow: () => number
-  /** Called when the mode begins and ends, because earlier answers are wrong then. */
+  /** It is called when the mode begins and ends, because earlier answers are wrong then. */
   readonly onChange: (state: CaptivePortalState | null) => void
 }
 

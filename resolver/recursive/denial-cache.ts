@@ -12,9 +12,9 @@ import { wildcardAt } from './read-zone-answer.ts'
 import type { StoredAnswer } from './validated-answer-cache.ts'
 
 export interface DenialCache {
-  /** `authorities`: validated SOA and NSEC sets of one zone. */
+  /** `authorities` are the validated SOA and NSEC sets of one zone. */
   add(authorities: readonly Rrset[], endsAt: number): void
-  /** A negative answer for `name` (lower case) if earlier proofs allow one. */
+  /** Returns a negative answer for `name` (lower case) if earlier proofs allow one. */
   find(name: Name, type: number, now: number): StoredAnswer | undefined
   clear(): void
 }
@@ -28,7 +28,7 @@ interface Link extends NsecLink {
 interface Zone {
   soa: Rrset
   endsAt: number
-  /** In canonical order. */
+  /** The links are in canonical order. */
   readonly links: Link[]
 }
 

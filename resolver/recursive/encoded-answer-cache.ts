@@ -1,4 +1,4 @@
-// Answers that are ready to send: a repeated question costs one look-up and one copy.
+// A cache of encoded answers: a repeated question costs one look-up and one copy.
 //
 // An entry is a complete message. Its TTLs count down, and AD is only sent to clients that understand it (RFC 6840
 // §5.7). Near its end, a popular entry is looked up again before a client has to wait.
@@ -11,7 +11,7 @@ import { flagBits, headerBytes } from '../wire/header.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 import { QuestionCache, questionEnd } from './question-cache.ts'
 
-/** A table from which the sockets answer by themselves (resolver/io/repeated-answers.ts). */
+/** The sockets answer from this table by themselves (resolver/io/repeated-answers.ts). */
 export interface RepeatedAnswers {
   /** Repeats `answer` to packets that equal `packet` in everything but the id. */
   set(packet: Uint8Array, answer: Uint8Array, aging: Aging): void
@@ -27,11 +27,11 @@ export interface Aging {
   readonly lifeMs: number
 }
 
-interface HotAnswer {
+interface EncodedAnswer {
   readonly body: Uint8Array
   readonly dnssecOk: boolean
   readonly rcode: number
-  /** Offsets of the TTLs in `body`. */
+  /** These are offsets in `body`. */
   readonly ttlsAt: readonly number[]
   readonly options: readonly EdnsOption[]
   readonly storedAt: number
@@ -39,8 +39,8 @@ interface HotAnswer {
   isRefreshed: boolean
 }
 
-export interface HotAnswers {
-  /** `isEnding`: returned once for each entry, which should be looked up again. */
+export interface EncodedAnswers {
+  /** `isEnding` is true once for each entry, which should then be looked up again. */
   find(
     packet: Uint8Array,
     client: ClientAddress,
@@ -52,7 +52,7 @@ export interface HotAnswers {
     packet: Uint8Array,
     answer: Uint8Array,
     body: Uint8Array,
-    details: Pick<HotAnswer, 'dnssecOk' | 'rcode' | 'options'>,
+    details: Pick<EncodedAnswer, 'dnssecOk' | 'rcode' | 'options'>,
     life: Life,
   ): void
   clear(): void
@@ -66,12 +66,15 @@ interface Life {
 
 export const udpBytesMax = 1232
 const optOptions = { udpBytesMax }
-/** As in unbound: a tenth of the time is left. */
+/** An entry is renewed when a tenth of its time is left, as in unbound. */
 const endingShare = 0.1
 const bodyBytesMax = 4096
 
-export function createHotAnswers(entriesMax: number, repeated: RepeatedAnswers | undefined): HotAnswers {
-  const cache = new QuestionCache<HotAnswer>(entriesMax)
+export function createEncodedAnswers(
+  entriesMax: number,
+  repeated: RepeatedAnswers | undefined,
+): EncodedAnswers {
+  const cache = new QuestionCache<EncodedAnswer>(entriesMax)
   return {
     find(packet, client, transport, now) {
       const found = cache.find(packet, client, transport)
@@ -115,12 +118,12 @@ export function createHotAnswers(entriesMax: number, repeated: RepeatedAnswers |
   }
 }
 
-/** Whether the client understands AD: it sets DO or AD itself. */
+/** Returns whether the client understands AD: it sets DO or AD itself. */
 export function wantsAd(query: Query): boolean {
   return (query.flags & flagBits.AD) !== 0 || asksDnssec(query)
 }
 
-/** The OPT of an answer, with `more` options. */
+/** Returns the OPT of an answer, with `more` options. */
 export function replyOpt(query: Query, rcode: number, more: readonly EdnsOption[]): EdnsReply | undefined {
   const values = { cookie: undefined, scopeBits: undefined, isCompact: false }
   const opt = optFor(query, rcode, undefined, values, optOptions)
@@ -139,12 +142,12 @@ function copyQuestion(bytes: Uint8Array, packet: Uint8Array): void {
   }
 }
 
-function countDown(bytes: Buffer, { ttlsAt }: HotAnswer, ageS: number): void {
+function countDown(bytes: Buffer, { ttlsAt }: EncodedAnswer, ageS: number): void {
   if (ageS <= 0) return
   for (const at of ttlsAt) bytes.writeUInt32BE(Math.max(0, bytes.readUInt32BE(at) - ageS), at)
 }
 
-/** Undefined for a message that was truncated. */
+/** Returns undefined for a message that was truncated. */
 function ttlOffsets(body: Uint8Array): number[] | undefined {
   if ((body[2]! & (flagBits.TC >>> 8)) !== 0) return undefined
   const offsets: number[] = []

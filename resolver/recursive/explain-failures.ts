@@ -7,14 +7,14 @@ import type { Resolution } from './recursor.ts'
 
 export interface FailureTextOptions {
   readonly hasNetwork: () => boolean
-  /** Called when a problem begins, and with null when it is over. */
+  /** Receives a problem when it begins, and null when it is over. */
   readonly onChange: (problem: string | null) => void
 }
 
 export interface FailureTexts {
   /** Returns the resolution with a reason that helps. Its argument is an answer from elsewhere. */
   explain(resolution: Resolution): Resolution
-  /** The problem that stops look-ups at the moment. */
+  /** Returns the problem that stops look-ups at the moment. */
   read(): string | null
 }
 

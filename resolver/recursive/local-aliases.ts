@@ -43,7 +43,7 @@ export function followAliases(
   }
 }
 
-/** The name, in lower case, that the answer leaves to look up. */
+/** Returns the name, in lower case, that the answer leaves to look up. */
 function aliasIn({ answers }: Resolution, type: number): Name | undefined {
   const last = answers.at(-1)
   if (last?.type !== types.CNAME || type === types.CNAME || type === types.ANY) return undefined

@@ -18,9 +18,9 @@ import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
 
 export interface LocalAnswersOptions {
-  /** Called for each query, so that changed lists take effect. */
+  /** Each query calls it, so that changed lists take effect. */
   readonly rules: () => BlockedNames
-  /** Records of the user's own, by name in lower case. */
+  /** Returns the user's own records, by name in lower case. */
   readonly records: () => ReadonlyMap<Name, readonly Rrset[]>
   /** Domains that a forwarder or the user answers for: they may have private addresses, and may be special names. */
   readonly privateDomains: readonly Name[]
@@ -130,7 +130,7 @@ function ownRecords(
   return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source: 'local records' })
 }
 
-/** RFC 4592: the records of `*` below the closest name that exists. */
+/** Returns the records of `*` below the closest name that exists (RFC 4592). */
 function wildcardFor(name: Name, records: ReadonlyMap<Name, readonly Rrset[]>): readonly Rrset[] | undefined {
   for (let at = parentOf(name); at !== ''; at = parentOf(at)) {
     const sets = records.get(`\x01*${at}` as Name)
@@ -140,13 +140,13 @@ function wildcardFor(name: Name, records: ReadonlyMap<Name, readonly Rrset[]>): 
   return undefined
 }
 
-/** The first name of a hosts file with the address that a reverse name stands for. */
+/** Returns the first name of a hosts file with the address that a reverse name stands for. */
 function hostAt(name: Name, hosts: BlockedNames['hosts']): Name | undefined {
   for (const [host, addresses] of hosts) if (addresses.some(bytes => reverseName(bytes) === name)) return host
   return undefined
 }
 
-/** RFC 1035 §3.5, RFC 3596 §2.5. */
+/** The form is that of RFC 1035 §3.5 and RFC 3596 §2.5. */
 function reverseName(bytes: Uint8Array): Name {
   const labels = bytes.length === 4 ? Array.from(bytes, String) : [...Buffer.from(bytes).toString('hex')]
   return labels.reduce<Name>((name, label) => childOf(label, name), reverseZones[bytes.length as 4 | 16])
@@ -171,7 +171,7 @@ function specialName(name: Name, type: number): Resolution | undefined {
   return localResolution(rcodes.NXDOMAIN, [], { ttlS: localTtlS, source })
 }
 
-/** RFC 1918, 3927, 4193 and 4291: private, link-local and loopback addresses. */
+/** Private, link-local and loopback addresses count (RFC 1918, 3927, 4193 and 4291). */
 function isPrivateAddress(bytes: Uint8Array): boolean {
   const isMapped =
     bytes.length === 16 && bytes.subarray(0, 10).every(byte => byte === 0) && bytes[10] === 0xff

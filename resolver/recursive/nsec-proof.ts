@@ -22,12 +22,12 @@ export function nsecLink({ name, data }: Pick<Rrset, 'name' | 'data'>): NsecLink
   return { owner: foldCase(name), next, types: new Set(bitmapTypes(octets.subarray(end + 1))) }
 }
 
-/** Whether the record is of the parent's side of a delegation, or of a DNAME: it says nothing about names below. */
+/** A record on the parent's side of a delegation, or of a DNAME, says nothing about the names below. */
 export function hidesNamesBelow(present: ReadonlySet<number>): boolean {
   return (present.has(types.NS) && !present.has(types.SOA)) || present.has(types.DNAME)
 }
 
-/** Whether a record at the name itself shows that it lacks `type`. */
+/** Returns whether a record at the name itself shows that it lacks `type`. */
 export function lacksType(present: ReadonlySet<number>, type: number, name: Name): boolean {
   if (present.has(type) || present.has(types.CNAME)) return false
   // DS belongs to the parent, everything else to the child (RFC 6840 §4.4).
@@ -42,14 +42,14 @@ function covers({ owner, next, types: present }: NsecLink, name: Name, zone: Nam
   return next === zone || key < canonicalKey(next)
 }
 
-/** The closest ancestor of `name` that a covering record shows to exist. */
+/** Returns the closest ancestor of `name` that a covering record shows to exist. */
 function encloserOf({ owner, next }: NsecLink, name: Name): Name {
   let at = name
   while (!isWithin(owner, at) && !isWithin(next, at)) at = parentOf(at)
   return at
 }
 
-/** Whether `name` does not exist and a wildcard at `encloser` was right to answer for it. */
+/** Returns whether `name` does not exist and a wildcard at `encloser` was right to answer for it. */
 export function nsecProvesWildcard(
   links: readonly NsecLink[],
   name: Name,

@@ -13,7 +13,7 @@ import { hidesNamesBelow, lacksType } from './nsec-proof.ts'
 import { wildcardAt } from './read-zone-answer.ts'
 
 export interface Nsec3Link {
-  /** Hash of the owner and of the next name, in base32. */
+  /** The hashes of the owner and of the next name are in base32. */
   readonly hash: string
   readonly next: string
   readonly types: ReadonlySet<number>
@@ -27,11 +27,11 @@ export type Proof = 'proved' | 'insecure' | 'missing'
 
 /** unbound 1.17 and BIND 9.18 allow 150, Knot Resolver 5.7 and PowerDNS Recursor 5 allow 50. */
 export const iterationsMax = 50
-/** Names that one proof may hash. Those of in-addr.arpa and ip6.arpa need up to 36. */
+/** One proof may hash this many names. Those of in-addr.arpa and ip6.arpa need up to 36. */
 const hashesMax = 40
 const sha1 = 1
 
-/** Undefined for an unknown hash algorithm (RFC 5155 §8.1). Throws Fault `bytes/malformed`. */
+/** Returns undefined for an unknown hash algorithm (RFC 5155 §8.1). Throws Fault `bytes/malformed`. */
 export function nsec3Link({ name, data }: Pick<Rrset, 'name' | 'data'>): Nsec3Link | undefined {
   const octets = dataOctets(data[0]!)
   const [algorithm, flags, high, low, saltBytes] = octets as unknown as [
@@ -93,7 +93,7 @@ function chainOf(links: readonly Nsec3Link[]): Chain | undefined {
 
 interface Enclosure {
   readonly encloser: Name
-  /** Covers the name one label longer than the encloser. */
+  /** This record covers the name one label longer than the encloser. */
   readonly cover: Nsec3Link
 }
 
@@ -139,7 +139,7 @@ export function nsec3ProvesNodata(links: readonly Nsec3Link[], name: Name, type:
   return matched !== undefined && lacksType(matched.types, type, name) ? 'proved' : 'missing'
 }
 
-/** Whether `name` does not exist, so that the wildcard at `encloser` was right to answer for it (§8.8). */
+/** Returns whether `name` does not exist, so that the wildcard at `encloser` was right to answer for it (§8.8). */
 export function nsec3ProvesWildcard(links: readonly Nsec3Link[], name: Name, encloser: Name): Proof {
   let next = name
   while (parentOf(next) !== encloser && next !== '') next = parentOf(next)
@@ -147,7 +147,7 @@ export function nsec3ProvesWildcard(links: readonly Nsec3Link[], name: Name, enc
   return cover === undefined ? 'missing' : provedBy(cover)
 }
 
-/** The types at `name`, if a record matches it. */
+/** Returns the types at `name`, if a record matches it. */
 export function nsec3TypesOf(links: readonly Nsec3Link[], name: Name): ReadonlySet<number> | undefined {
   return chainOf(links)?.match(name)?.types
 }

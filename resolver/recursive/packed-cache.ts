@@ -22,11 +22,11 @@ export class PackedCache {
   readonly #buffersMax: number
   readonly #hashKey: HashKey
   #buffers: Buffer[] = []
-  /** Number of bytes with entries in each buffer. */
+  /** Each buffer has this many bytes of entries. */
   #filled: number[] = []
-  /** Indexes of the buffers, the oldest first. */
+  /** The indexes of the buffers begin with the oldest. */
   #order: number[] = []
-  /** Places of the entries plus one, by hash (linear probing); 0 is free. A place is an offset in all buffers. */
+  /** Each slot has 0, or one more than an entry's offset in all buffers. Collisions use linear probing. */
   #table = new Uint32Array(slotsMin)
   #count = 0
   #liveBytes = 0
@@ -38,10 +38,10 @@ export class PackedCache {
 
   /** The value may be overwritten by the next `set`. `key` has one character for each octet. */
   get(key: string): Buffer | undefined {
-    const place = this.#table[this.#slotOf(key, halfSipHash(this.#hashKey, key))]!
-    if (place === 0) return undefined
-    const buffer = this.#bufferAt(place - 1)
-    const at = (place - 1) % bufferBytes
+    const offset = this.#table[this.#slotOf(key, halfSipHash(this.#hashKey, key))]!
+    if (offset === 0) return undefined
+    const buffer = this.#bufferAt(offset - 1)
+    const at = (offset - 1) % bufferBytes
     buffer[at + usedAt] = 1
     return valueAt(buffer, at)
   }
@@ -97,53 +97,53 @@ export class PackedCache {
       const buffer = Buffer.from(this.#buffers[index]?.subarray(0, this.#filled[index]) ?? [])
       const live: number[] = []
       for (let at = 0; at < buffer.length; at += bytesAt(buffer, at))
-        if (this.#slotOfPlace(index * bufferBytes + at) !== undefined) live.push(at)
+        if (this.#slotOfOffset(index * bufferBytes + at) !== undefined) live.push(at)
       for (const at of live) yield [keyAt(buffer, at), valueAt(buffer, at)]
     }
   }
 
-  #bufferAt(place: number): Buffer {
-    return this.#buffers[Math.floor(place / bufferBytes)]!
+  #bufferAt(offset: number): Buffer {
+    return this.#buffers[Math.floor(offset / bufferBytes)]!
   }
 
-  #hashAt(place: number): number {
-    return this.#bufferAt(place).readUInt32LE(place % bufferBytes)
+  #hashAt(offset: number): number {
+    return this.#bufferAt(offset).readUInt32LE(offset % bufferBytes)
   }
 
-  /** The slot of the key, or the free one where it would be. */
+  /** Returns the slot of the key, or the free one where it would be. */
   #slotOf(key: string, hash: number): number {
     const mask = this.#table.length - 1
     let slot = hash & mask
     for (; this.#table[slot] !== 0; slot = (slot + 1) & mask) {
-      const place = this.#table[slot]! - 1
-      if (this.#hashAt(place) === hash && isKeyAt(this.#bufferAt(place), place % bufferBytes, key)) break
+      const offset = this.#table[slot]! - 1
+      if (this.#hashAt(offset) === hash && isKeyAt(this.#bufferAt(offset), offset % bufferBytes, key)) break
     }
     return slot
   }
 
-  /** Undefined for an entry that was replaced or deleted. */
-  #slotOfPlace(place: number): number | undefined {
+  /** Returns undefined for an entry that was replaced or deleted. */
+  #slotOfOffset(offset: number): number | undefined {
     const mask = this.#table.length - 1
-    for (let slot = this.#hashAt(place) & mask; this.#table[slot] !== 0; slot = (slot + 1) & mask)
-      if (this.#table[slot] === place + 1) return slot
+    for (let slot = this.#hashAt(offset) & mask; this.#table[slot] !== 0; slot = (slot + 1) & mask)
+      if (this.#table[slot] === offset + 1) return slot
     return undefined
   }
 
   #grow(): void {
-    const places = this.#table.filter(place => place !== 0)
+    const offsets = this.#table.filter(offset => offset !== 0)
     this.#table = new Uint32Array(2 * this.#table.length)
     const mask = this.#table.length - 1
-    for (const place of places) {
-      let slot = this.#hashAt(place - 1) & mask
+    for (const offset of offsets) {
+      let slot = this.#hashAt(offset - 1) & mask
       while (this.#table[slot] !== 0) slot = (slot + 1) & mask
-      this.#table[slot] = place
+      this.#table[slot] = offset
     }
   }
 
   #remove(slot: number): void {
     const table = this.#table
-    const place = table[slot]! - 1
-    this.#liveBytes -= bytesAt(this.#bufferAt(place), place % bufferBytes)
+    const offset = table[slot]! - 1
+    this.#liveBytes -= bytesAt(this.#bufferAt(offset), offset % bufferBytes)
     this.#count--
     const mask = table.length - 1
     // Later entries move up, so that none is behind a free slot.
@@ -173,7 +173,7 @@ export class PackedCache {
     }
   }
 
-  /** `keepsAll`: only the space of replaced and deleted entries becomes free. */
+  /** With `keepsAll`, only the space of replaced and deleted entries becomes free. */
   #compactOldest(keepsAll: boolean): void {
     const index = this.#order.shift()!
     this.#order.push(index)
@@ -181,7 +181,7 @@ export class PackedCache {
     let end = 0
     for (let at = 0, bytes = 0; at < this.#filled[index]!; at += bytes) {
       bytes = bytesAt(buffer, at)
-      const slot = this.#slotOfPlace(index * bufferBytes + at)
+      const slot = this.#slotOfOffset(index * bufferBytes + at)
       if (slot === undefined) continue
       if (!keepsAll && buffer[at + usedAt] === 0) {
         this.#remove(slot)

@@ -31,12 +31,10 @@ export const listLimits = {
   addressesPerNameMax: 1000,
 } as const
 
-/** What was read of a file. */
 export interface ListCounts {
   readonly names: number
-  /** Lines without a rule that this resolver understands, such as rules for parts of a page. */
+  /** This many lines have no rule that this resolver understands, such as rules for parts of a page. */
   readonly ignored: number
-  /** The first of them. */
   readonly firstIgnored: { readonly line: number; readonly text: string } | undefined
   /** The first ignored line that exceeds one of `listLimits`. */
   readonly firstOverLimit?: { readonly line: number; readonly what: string }
@@ -45,7 +43,7 @@ export interface ListCounts {
 /** A line results in its number of names, in undefined if it is not understood, or in the limit that it exceeds. */
 type LineResult = number | undefined | { readonly overLimit: string }
 
-/** One line: the names that it blocks or allows. */
+/** A rule has the names that one line blocks or allows. */
 interface Rule {
   readonly names: readonly string[]
   readonly isBelow?: boolean
@@ -127,7 +125,7 @@ const isNoRule = /^(\[.*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
 /** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
 const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
-/** The names that every hosts file gives to the machine itself, and lines such as `0.0.0.0 0.0.0.0`. */
+/** Every hosts file gives these names to the machine itself. Some lists have the line `0.0.0.0 0.0.0.0`. */
 const ownName = /^(localhost(\.localdomain|[46])?|local|broadcasthost|ip6-\w+|0\.0\.0\.0)$/i
 const isNoHostName = (name: string): boolean => !ownName.test(name)
 
@@ -168,7 +166,7 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, list: string, rules: B
   return true
 }
 
-/** Letters of all scripts, as in `asciiName`. */
+/** Letters of all scripts are allowed, as in `asciiName`. */
 const namePattern = /^[\w*.\-\u0080-\uffff]+$/
 
 function addHost(address: string, names: readonly string[], rules: BlockedNames): LineResult {
@@ -189,7 +187,7 @@ function addHost(address: string, names: readonly string[], rules: BlockedNames)
   return count
 }
 
-/** Undefined for a line in none of the formats. */
+/** Returns undefined for a line in none of the formats. */
 function ruleIn(line: string): Rule | undefined {
   const words = line.split(/\s+/)
   if (words.length > 1 && blockingAddress.test(words[0]!))

@@ -12,11 +12,11 @@ import { readAnswers } from './read-zone-answer.ts'
 import type { ServerTimes } from './server-response-times.ts'
 
 export interface Forwarder {
-  /** As the user wrote it: `tls://9.9.9.9`. */
+  /** The label is what the user wrote: `tls://9.9.9.9`. */
   readonly label: string
-  /** Undefined if no answer came in time. */
+  /** Returns undefined if no answer came in time. */
   ask(name: Name, type: number, limitMs: number): Promise<Message | undefined>
-  /** Why it cannot be queried at the moment. */
+  /** Returns why the forwarder cannot be queried at the moment. */
   problem?(): string | undefined
 }
 

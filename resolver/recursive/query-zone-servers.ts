@@ -14,10 +14,10 @@ import { readAnswers, type ZoneAnswer } from './read-zone-answer.ts'
 import type { ServerTimes } from './server-response-times.ts'
 import type { UnvalidatedAnswer } from './unvalidated-records.ts'
 
-/** What an upstream found: the name's own answer, and further steps of its chain of aliases. */
+/** An upstream finds the name's own answer, and further steps of its chain of aliases. */
 export interface Found {
   readonly answers: ReadonlyMap<Name, ZoneAnswer>
-  /** The server that gave the answer. */
+  /** This server gave the answer. */
   readonly server: string
 }
 
@@ -32,9 +32,9 @@ export interface RecursionOptions {
   readonly cache: DelegationCache
   readonly random: Random
   readonly times: ServerTimes
-  /** Ms, steady. */
+  /** Returns the time of a steady clock in ms. */
   readonly now: () => number
-  /** Called with the DS answers of referrals. */
+  /** Receives the DS answers of referrals. */
   readonly onDs: (zone: Name, hint: UnvalidatedAnswer) => void
 }
 

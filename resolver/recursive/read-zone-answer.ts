@@ -14,20 +14,20 @@ export interface ZoneAnswer {
   readonly kind: 'answer' | 'alias' | 'nodata' | 'nxdomain'
   /** The requested RRset; for an alias the CNAME, after the DNAME that it was computed from. */
   readonly sets: readonly Rrset[]
-  /** SOA and proofs of a negative answer, proofs for a wildcard. */
+  /** The authorities are the SOA and proofs of a negative answer, or the proofs for a wildcard. */
   readonly authorities: readonly Rrset[]
-  /** The closest known zone: the owner of the SOA, else the zone of the server; for a forwarder the name. */
+  /** This is the owner of the SOA, else the zone of the server. For a forwarder it is the name. */
   readonly zone: Name
 }
 
 /** More proofs than any zone needs: three NSEC3 records and those of a DNAME's target. */
 const proofsMax = 8
-/** Records of one message that are read; larger sets exist only in attacks and tests. */
+/** This many records of one message are read. Larger sets exist only in attacks and tests. */
 const recordsMax = 2000
 const stepsMax = 12
 const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
 
-/** The name to which an alias leads. */
+/** Returns the name to which an alias leads. */
 export function targetOf({ sets }: Pick<ZoneAnswer, 'sets'>): Name | undefined {
   const data = sets.at(-1)?.data[0]
   return data?.kind === 'host' ? data.host : undefined
@@ -120,7 +120,7 @@ function positive(
   return cname?.data.length === 1 ? answer('alias', [cname]) : undefined
 }
 
-/** RFC 6672 §3.1. */
+/** Returns the CNAME that a DNAME implies (RFC 6672 §3.1). */
 function computedAlias(name: Name, owner: Name, dname: Rrset): Rrset | undefined {
   const target = dataOctets(dname.data[0]!)
   const host = (name.slice(0, name.length - owner.length) +
@@ -129,7 +129,7 @@ function computedAlias(name: Name, owner: Name, dname: Rrset): Rrset | undefined
   return { name, type: types.CNAME, ttlS: dname.ttlS, data: [{ kind: 'host', host }], signatures: [] }
 }
 
-/** Whether the set comes from a wildcard: its signature covers fewer labels than the name has (RFC 4035 §5.3.2). */
+/** The signature of a set from a wildcard covers fewer labels than the name has (RFC 4035 §5.3.2). */
 export function isExpanded({ name, signatures }: Rrset): boolean {
   if (signatures.length === 0) return false
   const labels = labelsOf(name)
@@ -137,7 +137,7 @@ export function isExpanded({ name, signatures }: Rrset): boolean {
   return signatures.some(data => dataOctets(data)[3]! < count)
 }
 
-/** The ancestor of `name` with `count` labels. */
+/** Returns the ancestor of `name` with `count` labels. */
 export function ancestorOf(name: Name, count: number): Name {
   let at = name
   for (let left = labelsOf(name).length; left > count; left--) at = parentOf(at)

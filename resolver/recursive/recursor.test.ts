@@ -21,7 +21,7 @@ function setUp(options: Partial<RecursorOptions> = {}) {
   return { world, clock, recursor, ask }
 }
 
-/** `secure NOERROR 192.0.2.80` */
+/** Returns a line such as `secure NOERROR 192.0.2.80`. */
 function shown({ security, rcode, answers, reason }: Resolution): string {
   const data = answers.flatMap(set => set.data.map(one => dataText(one, set.type)))
   const why = rcode === 2 ? [`(${reason?.code})`] : []

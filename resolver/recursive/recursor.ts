@@ -25,9 +25,9 @@ export interface Resolution {
   readonly authorities: readonly Rrset[]
   readonly security: 'secure' | 'insecure' | 'bogus'
   readonly reason?: Reason | undefined
-  /** For how long the whole answer may be used. */
+  /** The whole answer may be used for this long. */
   readonly ttlS: number
-  /** Where the last step came from. */
+  /** The last step came from here. */
   readonly source: string
   readonly isCached: boolean
   readonly isStale: boolean
@@ -43,20 +43,20 @@ export interface ResolveOptions {
 }
 
 export interface Recursor {
-  /** Never rejects for an error of others. Resolves within `answerMs`. */
+  /** Resolves within `answerMs`, and never rejects for an error of others. */
   resolve(name: Name, type: number, options?: ResolveOptions): Promise<Resolution>
-  /** At once: what a question gets while too many others of its domain are looked up. Undefined for all others. */
+  /** Returns what a question gets at once while too many others of its domain are looked up, or else undefined. */
   refusal(name: Name, type: number): Resolution | undefined
   /** Looks up the keys of `zone`, whose DS records are known, while its servers are asked for something else. */
   expectKeys(zone: Name): void
-  /** Number of look-ups that are running. */
+  /** Returns the number of look-ups that are running. */
   running(): number
   flush(matches: (name: Name) => boolean): number
 }
 
 export interface RecursorOptions {
   readonly store: ValidatedAnswers
-  /** Proofs of earlier negative answers. */
+  /** The cache has the proofs of earlier negative answers. */
   readonly denials: DenialCache
   readonly upstreamFor: (name: Name) => Upstream
   readonly hints: UnvalidatedRecords
@@ -64,26 +64,26 @@ export interface RecursorOptions {
   readonly onKeys?: TrustOptions['onKeys']
   readonly negativeAnchors: readonly Name[]
   readonly clock: Clock
-  /** The system clock in ms, because signatures contain dates. */
+  /** Returns the system clock in ms, because signatures contain dates. */
   readonly wallNow: () => number
-  /** How long expired answers are used when no server answers; 0 for never. */
+  /** Expired answers are used for this long when no server answers. 0 disables that. */
   readonly staleMaxS: number
   /** Runs what clients need not wait for. */
   readonly later: (work: () => void) => void
 }
 
-/** Steps of a chain of aliases, as in unbound. */
+/** A chain of aliases may have as many steps as in unbound. */
 const aliasesMax = 11
 /** Clients of the C library give up after 5 s. */
 const answerMs = 4500
 const lookUpMs = 8000
 const positiveMaxS = 86_400
-/** RFC 2308 §5. */
+/** RFC 2308 §5 recommends this maximum. */
 const negativeMaxS = 3 * 3600
 /** RFC 9520 §3.2 requires 1 s at least; people retry after a few. */
 const failureS = 5
 const failuresMax = 10_000
-/** Look-ups at the same time. Each takes some 20 kB with its sockets. */
+/** This many look-ups may run at once. Each takes some 20 kB with its sockets. */
 const flightsMax = 2000
 
 interface Step {

@@ -1,4 +1,4 @@
-// The order of a query at the local resolver: the client's permission, ready answers, local answers, and then the
+// The order of a query at the local resolver: the client's permission, encoded answers, local answers, and then the
 // look-up.
 //
 // Only this machine and the networks that its user names are answered: an open resolver is a tool for attacks on others
@@ -25,7 +25,7 @@ import { foldCase, type Name } from '../wire/name.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import {
-  createHotAnswers,
+  createEncodedAnswers,
   type RepeatedAnswers,
   replyOpt,
   udpBytesMax,
@@ -34,7 +34,7 @@ import {
 import { type Reason, reasonOption, reasons } from './extended-dns-error.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
-/** What happened to a query, for counters and the log. */
+/** An event tells counters and the log what happened to a query. */
 export interface QueryEvent {
   readonly name: Name
   readonly type: number
@@ -47,19 +47,19 @@ export interface QueryEvent {
 
 export interface LocalResponderOptions {
   readonly recursor: Pick<Recursor, 'resolve' | 'refusal'>
-  /** Whether the client with this address may use the resolver. */
+  /** Returns whether the client with this address may use the resolver. */
   readonly isAllowed: (address: string) => boolean
-  /** Answers of this machine itself: blocked and local names, and those of the registry. */
+  /** Returns the answers of this machine itself: blocked and local names, and those of the registry. */
   readonly local: (name: Name, type: number) => Resolution | Promise<Resolution> | undefined
   /** The answer that a client may have in place of one from elsewhere. */
   readonly inspect: (name: Name, resolution: Resolution) => Resolution
-  /** Ms, steady. */
+  /** Returns the time of a steady clock in ms. */
   readonly now: () => number
-  readonly readyMax: number
+  readonly encodedMax: number
   readonly onAnswer: (event: QueryEvent) => void
-  /** Called for answers that were ready, with their number. */
-  readonly onReady: (count: number) => void
-  /** If given, the sockets repeat answers by themselves. */
+  /** Receives the number of answers that came from the cache of encoded answers. */
+  readonly onEncoded: (count: number) => void
+  /** The sockets repeat answers by themselves if this is given. */
   readonly repeated?: RepeatedAnswers | undefined
   readonly onBug: (error: unknown) => void
   /** Runs what the client need not wait for. */
@@ -68,14 +68,14 @@ export interface LocalResponderOptions {
 
 export interface LocalResponder {
   readonly respond: RespondLater
-  /** What a client would be answered now, with the reasons. */
+  /** Returns what a client would get now, with the reasons. */
   resolve(name: Name, type: number, options?: ResolveOptions): Promise<Resolution>
   clear(): void
 }
 
 export function createLocalResponder(options: LocalResponderOptions): LocalResponder {
-  const { now, isAllowed, onReady, onBug } = options
-  const ready = createHotAnswers(options.readyMax, options.repeated)
+  const { now, isAllowed, onEncoded, onBug } = options
+  const encoded = createEncodedAnswers(options.encodedMax, options.repeated)
 
   const resolve = (
     name: Name,
@@ -97,13 +97,13 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
       const resolution = await resolve(name, type, { checksDisabled, isRefresh })
       const { bytes, body, extra } = encode(query, resolution)
       const { rcode, ttlS, security } = resolution
-      const isReady = security !== 'bogus' && !resolution.isStale && rcode !== rcodes.SERVFAIL
+      const isLasting = security !== 'bogus' && !resolution.isStale && rcode !== rcodes.SERVFAIL
       const answeredAt = now()
       options.later(() => {
         // Blocked names are counted, so each query takes the long way.
-        if (isReady && options.readyMax > 0 && resolution.reason?.code !== reasons.blocked) {
+        if (isLasting && options.encodedMax > 0 && resolution.reason?.code !== reasons.blocked) {
           const details = { dnssecOk: asksDnssec(query), rcode, options: extra }
-          ready.add(packet, bytes, body, details, { now: answeredAt, ttlS, transport: query.transport })
+          encoded.add(packet, bytes, body, details, { now: answeredAt, ttlS, transport: query.transport })
         }
         const { question, client, transport } = query
         const event = { ...question, client: client.address, transport, rcode, resolution }
@@ -120,9 +120,9 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     if (result === 'silence') return undefined
     if (result !== rcodes.NOERROR) return bareReply(packet, result)
     if (!isAllowed(client.address)) return bareReply(packet, rcodes.REFUSED)
-    const found = ready.find(packet, client, transport, now())
+    const found = encoded.find(packet, client, transport, now())
     if (found !== undefined) {
-      onReady(1)
+      onEncoded(1)
       if (found.isEnding) {
         const kept = Buffer.from(packet)
         void answer(kept, readQuery(kept, keptClient(client), transport), true)
@@ -147,7 +147,7 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
       }
     },
     resolve: async (name, type, wanted) => resolve(name, type, wanted),
-    clear: ready.clear,
+    clear: encoded.clear,
   }
 }
 
@@ -185,7 +185,7 @@ const nothing: Resolution = {
   isStale: false,
 }
 
-/** A resolution that this machine decides by itself. */
+/** Returns a resolution that this machine decides by itself. */
 export function localResolution(
   rcode: number,
   answers: readonly Rrset[],

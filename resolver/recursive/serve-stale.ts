@@ -7,13 +7,13 @@ import type { Clock } from '../../base/io/clock.ts'
 import type { Reason } from './extended-dns-error.ts'
 import type { StoredAnswer } from './validated-answer-cache.ts'
 
-/** RFC 8767 §5: the client response timer. */
+/** This is the client response timer of RFC 8767 §5. */
 const staleAfterMs = 1800
-/** The TTL of an expired answer (RFC 8767 §4). */
+/** An expired answer gets this TTL (RFC 8767 §4). */
 export const staleTtlS = 30
 
 export interface ServeStale {
-  /** Whether `kept` may be served if no server answers. */
+  /** Returns whether `kept` may be served if no server answers. */
   isUsable(kept: StoredAnswer, now: number): boolean
   /** The result of `lookup`, or `kept` if there is no valid answer in time. */
   newOr(kept: StoredAnswer, lookup: Promise<StoredAnswer | Reason>): Promise<StoredAnswer>

@@ -6,16 +6,16 @@
 export interface ServerTimes {
   /** Lower values are better. Servers that differ by less than a band are equal. */
   rank(server: string): number
-  /** Ms to wait for an answer. */
+  /** Returns how long to wait for an answer. */
   timeoutMs(server: string): number
   /** `tookMs` is undefined if no answer came. */
   report(server: string, tookMs: number | undefined): void
-  /** The servers that were queried last, for display. */
+  /** Returns the servers that were queried last, for display. */
   read(): readonly {
     readonly server: string
     readonly ms: number
     readonly hasAnswered: boolean
-    /** Time-outs since the last answer. */
+    /** This counts the time-outs since the last answer. */
     readonly failures: number
   }[]
 }

@@ -8,11 +8,11 @@ import type { Resolution } from './recursor.ts'
 import type { QueryEvent } from './responder.ts'
 
 export interface LoggedQuery {
-  /** Ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly at: number
   readonly name: string
   readonly type: string
-  /** Empty if clients are not logged. */
+  /** The client is empty if clients are not logged. */
   readonly client: string
   readonly rcode: string
   readonly security: string
@@ -22,13 +22,13 @@ export interface LoggedQuery {
 
 export interface StatisticsReport {
   readonly queries: number
-  /** Answered without asking anybody. */
+  /** This many queries were answered without asking anybody. */
   readonly cached: number
   readonly blocked: number
   readonly failed: number
   readonly stale: number
   readonly secure: number
-  /** One number for each of the last seconds, the newest last. */
+  /** Each of the last seconds has one number, and the newest is the last. */
   readonly perSecond: readonly number[]
   /** The names that were blocked most often. */
   readonly topBlocked: readonly { readonly name: string; readonly list: string; readonly count: number }[]
@@ -36,16 +36,16 @@ export interface StatisticsReport {
   readonly log: readonly LoggedQuery[]
 }
 
-/** `names`: without clients. */
+/** `names` leaves out the clients. */
 export type LogLevel = 'off' | 'names' | 'clients'
 
 export interface Statistics {
   onAnswer(event: QueryEvent): void
-  onReady(count: number): void
+  onEncoded(count: number): void
   read(): StatisticsReport
 }
 
-/** For people: how far an answer can be trusted, or why there is none. */
+/** Says in a word how far an answer can be trusted, or why there is none. */
 export function verdictOf({ reason, isProved, security }: Resolution): string {
   if (reason?.code === reasons.blocked) return 'blocked'
   if (reason?.code === reasons.noReachableAuthority) return 'indeterminate'
@@ -86,7 +86,7 @@ export function createStatistics(level: LogLevel, now: () => number): Statistics
     if (blocked.size > blockedMax) blocked.delete(blocked.keys().next().value!)
   }
   return {
-    onReady(count) {
+    onEncoded(count) {
       countQueries(count)
       counts.cached += count
     },

@@ -14,7 +14,7 @@ import { createServerTimes } from './server-response-times.ts'
 import { createUnvalidatedRecords } from './unvalidated-records.ts'
 import { createValidatedAnswers } from './validated-answer-cache.ts'
 
-/** A clock that only moves when the test says so. */
+/** The clock moves only when the test says so. */
 export interface TestClock extends Clock {
   advance(ms: number): void
 }

@@ -63,7 +63,7 @@ const children: Readonly<Record<string, ZonePlan>> = {
 export interface SignedWorld {
   readonly anchors: readonly TrustAnchor[]
   answer: (question: Question) => Message | undefined
-  /** All questions so far, as `name type`. */
+  /** Each question is logged as `name type`. */
   readonly log: string[]
   /** Servers that do not answer. */
   readonly silent: Set<string>

@@ -17,7 +17,7 @@ import { checkSet, newEffort, signerOf } from './verify-signatures.ts'
 
 export interface TrustAnchor {
   readonly zone: Name
-  /** RDATA of a DS record. */
+  /** The DS is given as RDATA. */
   readonly ds: Uint8Array
 }
 
@@ -25,7 +25,7 @@ export type Trust =
   | { readonly kind: 'secure'; readonly zone: Name; readonly keys: readonly PublicKey[] }
   | { readonly kind: 'insecure' | 'bogus'; readonly reason?: Reason | undefined }
 
-/** Zones that one answer may make the resolver look up. Names of ip6.arpa have 34 labels. */
+/** One answer may make the resolver look up only so many zones. Names of ip6.arpa have 34 labels. */
 export interface Steps {
   left: number
 }
@@ -37,11 +37,11 @@ export interface TrustOptions {
   /** Entries may change, but not the zones. */
   readonly anchors: readonly TrustAnchor[]
   readonly negativeAnchors: readonly Name[]
-  /** Called with the keys of each zone that were validated. */
+  /** Receives the keys of each zone once they are validated. */
   readonly onKeys?: ((zone: Name, set: Rrset) => void) | undefined
   /** Returns an answer that is not validated; undefined if no server gave one. */
   readonly lookUp: (name: Name, type: number) => Promise<ZoneAnswer | undefined>
-  /** Milliseconds since the epoch; the system clock, because signatures contain dates. */
+  /** Returns the system clock in ms since the epoch, because signatures contain dates. */
   readonly now: () => number
 }
 
@@ -64,7 +64,7 @@ export function createTrustChain(options: TrustOptions): TrustChain {
   const kept = new Map<Name, { trust: Trust | Promise<Trust>; endsAt: number; isInsecure: boolean }>()
   const anchorZones = [...new Set(anchors.map(({ zone }) => zone))]
 
-  /** Names that need no question. They would fill the cache. */
+  /** Some names need no question, and would fill the cache. */
   const isUnchecked = (name: Name): boolean =>
     negativeAnchors.some(zone => isWithin(name, zone)) || !anchorZones.some(zone => isWithin(name, zone))
 
@@ -184,7 +184,7 @@ async function keysFor(
   return { kind: 'secure', zone, keys, ttlS: Math.min(ttlS, checked.ttlS) }
 }
 
-/** RFC 5011 §7. */
+/** RFC 5011 §7 defines this flag. */
 const revokedBit = 0x80
 
 function isDigestOf(ds: Uint8Array, key: PublicKey): boolean {
@@ -196,7 +196,7 @@ function broken(code: number, text: string): Trust & { readonly ttlS: number } {
   return { kind: 'bogus', reason: { code, text }, ttlS: brokenS }
 }
 
-/** The root's keys of 2017 and 2024 (IANA, root-anchors.xml), as DS records. */
+/** These are the DS records of the root's keys of 2017 and 2024 (IANA, root-anchors.xml). */
 export const rootAnchors: readonly TrustAnchor[] = [
   ['4f66', 'e06d44b80b8f1d39a95c0b0d7c65d08458e880409bbc683457104237c7f8ec8d'],
   ['9728', '683d2d0acb8c9b712a1948b27f741219298d0a450d612c483af444a4c0fb2b16'],

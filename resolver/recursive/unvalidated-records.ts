@@ -6,7 +6,7 @@ import type { ZoneAnswer } from './read-zone-answer.ts'
 
 export interface UnvalidatedAnswer {
   readonly answer: ZoneAnswer
-  /** The server that gave it. */
+  /** This server gave the answer. */
   readonly source: string
 }
 

@@ -14,9 +14,9 @@ import { checkSet, newEffort, signerOf } from './verify-signatures.ts'
 export interface Verdict {
   readonly security: 'secure' | 'insecure' | 'bogus'
   readonly reason?: Reason | undefined
-  /** The longest time for which signatures and proofs allow to use the answer. */
+  /** Signatures and proofs allow the answer to be used for this long. */
   readonly ttlS: number
-  /** The valid proofs of a secure answer. */
+  /** A secure answer keeps its valid proofs. */
   readonly authorities?: readonly Rrset[]
 }
 

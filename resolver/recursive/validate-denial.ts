@@ -48,7 +48,7 @@ interface Links {
   readonly sets: readonly Rrset[]
 }
 
-/** Whether `zone` proves that `name` does not exist or lacks `type`, as `answer` says. */
+/** Returns whether `zone` proves that `name` does not exist or lacks `type`, as `answer` says. */
 export function checkDenial(
   answer: ZoneAnswer,
   name: Name,
@@ -69,7 +69,7 @@ export function checkDenial(
   })
 }
 
-/** Whether `zone` proves that `name` does not exist, so that the wildcard at `encloser` applied. */
+/** Returns whether `zone` proves that `name` does not exist, so that the wildcard at `encloser` applied. */
 export function checkWildcard(
   answer: ZoneAnswer,
   name: Name,

@@ -17,16 +17,16 @@ import type { ZoneAnswer } from './read-zone-answer.ts'
 interface Facts {
   readonly security: 'secure' | 'insecure' | 'bogus'
   readonly reason?: Reason | undefined
-  /** Ms, of a steady clock. */
+  /** The time is that of a steady clock. */
   readonly storedAt: number
   readonly endsAt: number
-  /** The server or forwarder that gave the answer. */
+  /** This server or forwarder gave the answer. */
   readonly source: string
 }
 
 export interface StoredAnswer extends ZoneAnswer, Facts {}
 
-/** As it is kept and saved. */
+/** An answer is kept and saved in this form. */
 export interface StoredEntry extends Facts {
   /** May be overwritten when the next answer is stored. */
   readonly message: Buffer
@@ -38,7 +38,7 @@ export interface ValidatedAnswers {
   /** Removes the entries of the names that `matches`. Returns their number. */
   flush(matches: (name: Name) => boolean): number
   usage(): { entries: number; bytes: number }
-  /** About the oldest first. */
+  /** The entries come roughly in the order of their age, the oldest first. */
   list(): IterableIterator<readonly [key: string, entry: StoredEntry]>
   restore(key: string, entry: StoredEntry): void
 }
@@ -124,7 +124,7 @@ function unpack(value: Buffer): StoredEntry {
   }
 }
 
-/** Undefined for an answer that is larger than a message. */
+/** Returns undefined for an answer that is larger than a message. */
 function encodeAnswer({ kind, sets, authorities, zone }: ZoneAnswer): Uint8Array | undefined {
   const records = (sets: ZoneAnswer['sets']) => sets.flatMap(set => recordsOf(set, classes.IN))
   try {

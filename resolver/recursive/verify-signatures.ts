@@ -7,17 +7,17 @@ import { foldCase, isWithin, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 
-/** What one answer may cost. Passed along, and counted down. */
+/** One answer may cost this much. The object is passed along and counted down. */
 export interface Effort {
-  /** Signature checks; 0.1 ms each for elliptic curves. */
+  /** A signature check takes 0.1 ms for elliptic curves. */
   checksLeft: number
 }
 
 /** A negative answer has at most nine sets, with two signatures during a change of algorithm. */
 export const newEffort = (): Effort => ({ checksLeft: 32 })
-/** Signatures of one RRset: two algorithms, each during a change of its key, make four. */
+/** An RRset has four signatures if two algorithms each change their key. */
 const signaturesMax = 8
-/** Keys with the same tag. More than two do not occur by accident. */
+/** More than two keys do not have the same tag by accident. */
 const sameTagMax = 4
 
 /** The zone that claims to have signed the set; the closest if signatures name several. */

@@ -12,7 +12,7 @@
 import { type EdgePrice, type Price, priceAt, trafficAt } from './load-price.ts'
 
 export interface ClientGroup {
-  /** Traffic in any unit, the same for all groups and limits. */
+  /** The demand is traffic in any unit, which must be the same for all groups and limits. */
   readonly demand: number
   /** Cost of each edge in ms; Infinity for an edge that must not be used. At least one is finite. */
   readonly costs: readonly number[]
@@ -20,16 +20,16 @@ export interface ClientGroup {
 
 /** Changes of one group affect the next one, so a response goes over all groups this often. */
 const passes = 4
-/** Halves the range of water levels to a billionth. */
+/** The range of water levels shrinks to a billionth. */
 const halvings = 30
 
 export class SelectionNode {
   #groups: readonly ClientGroup[]
   readonly #edges: number
   readonly #countMin: number
-  /** By group, then by edge. */
+  /** The traffic is stored by group, then by edge. */
   readonly #split: Float64Array
-  /** The traffic that this node sends to each edge: all that other nodes need. */
+  /** This node sends this traffic to each edge. Other nodes need nothing else. */
   readonly traffic: Float64Array
 
   /** Begins with the cheapest edge for each group. After a response, each group uses `countMin` edges at least. */
@@ -57,7 +57,7 @@ export class SelectionNode {
     this.#sum()
   }
 
-  /** The traffic of a group to each edge. */
+  /** Returns the traffic of a group to each edge. */
   splitOf(group: number): Float64Array {
     return this.#split.subarray(group * this.#edges, (group + 1) * this.#edges)
   }
@@ -116,7 +116,7 @@ function fill(
   }
 }
 
-/** One round: each node responds once to the traffic of the others. Returns the traffic of each edge. */
+/** Lets each node respond once to the traffic of the others. Returns the traffic of each edge. */
 export function runRound(nodes: readonly SelectionNode[], prices: readonly EdgePrice[]): Float64Array {
   const total = trafficOf(nodes)
   for (const node of nodes) {
@@ -136,10 +136,10 @@ export function trafficOf(nodes: readonly SelectionNode[]): Float64Array {
   return total
 }
 
-/** If all traffic is outside the limits of one edge: the penalty, in multiples of the distance to an average edge. */
+/** If all traffic is outside the limits of one edge, its penalty is this many distances to an average edge. */
 const firstPenalty = 6
 
-/** The penalty to begin with: small enough for low costs, large enough for ten rounds. */
+/** The first penalty is small enough for low costs, and large enough for ten rounds. */
 export function firstPenaltyMs(groups: readonly ClientGroup[]): number {
   let [sum, demand] = [0, 0]
   for (const group of groups) {

@@ -10,7 +10,7 @@ import { type ClientPrefix, networkOf } from './client-subnet.ts'
 import { PrefixMap } from './prefix-map.ts'
 
 export interface ClientLocationOptions {
-  /** Maximum number of known networks. Twice as many requested ones are remembered. */
+  /** This many networks can be known. Twice as many requested ones are remembered. */
   readonly prefixesMax: number
   readonly waitingMax: number
   /** Older entries are looked up again; they are used until then. */
@@ -27,9 +27,9 @@ interface Entry<Location> {
 export class ClientLocationCache<Location> {
   readonly #options: ClientLocationOptions
   readonly #map = new PrefixMap<Entry<Location>>()
-  /** In order of eviction. */
+  /** The entries are in the order of eviction. */
   readonly #known = new Map<number, Entry<Location>>()
-  /** Time of the request, in that order. */
+  /** The values are the times of the requests, in ascending order. */
   readonly #requested = new Map<number, number>()
   readonly #waiting = new Map<number, ClientPrefix>()
 
@@ -104,7 +104,7 @@ export class ClientLocationCache<Location> {
   }
 }
 
-/** A number for each network: 24 bits of IPv4 or 48 bits of IPv6, which a double represents exactly. */
+/** Returns 24 bits of IPv4 or 48 bits of IPv6 as a number, which a double represents exactly. */
 function keyOf({ octets }: { octets: Uint8Array }): number {
   const high = (octets[0]! << 16) | (octets[1]! << 8) | octets[2]!
   if (octets.length === 4) return high

@@ -14,7 +14,7 @@ import { parsePrefix, prefixText } from './client-subnet.ts'
 import { PrefixMap } from './prefix-map.ts'
 
 export interface MappedEdge {
-  /** In the format of `addressText`. */
+  /** The address has the format of `addressText`. */
   readonly address: string
   readonly weight: number
 }
@@ -22,7 +22,7 @@ export interface MappedEdge {
 export const linesMax = 100_000
 const edgesPerLineMax = 64
 const weightMax = 1000
-/** Maximum number of reported errors. */
+/** At most this many errors are reported. */
 const errorsMax = 20
 
 /** Throws Fault `config/invalid` with a line `<file>:<line>: <error>` for each error. */
@@ -47,7 +47,7 @@ export function parseClientMap(text: string, file: string): PrefixMap<readonly M
   throw new Fault('config/invalid', [...errors.slice(0, errorsMax), ...more].join('\n'))
 }
 
-/** Undefined for an empty line; a string is an error message. */
+/** Returns undefined for an empty line, and a message for an error. */
 function entryOf(line: string) {
   if (line === '') return undefined
   const [prefixWord = '', edgeWords, ...rest] = line.split('=').map(part => part.trim())
@@ -75,7 +75,7 @@ function edgeOf(word: string): MappedEdge | undefined {
   return octets && weight >= 1 && weight <= weightMax ? { address: addressText(octets), weight } : undefined
 }
 
-/** Foreign text, cut to fit a line. */
+/** Cuts foreign text to fit a line. */
 function shortened(text: string): string {
   return text.length > 60 ? `${text.slice(0, 60)}…` : text
 }

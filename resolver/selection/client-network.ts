@@ -34,7 +34,8 @@ export function networkBitsOf(octets: Uint8Array): 24 | 48 {
 }
 
 /**
- * The network of a public address in the notation of sockets, including IPv4 mapped into IPv6; undefined otherwise.
+ * Returns the network of a public address in the notation of sockets, including IPv4 mapped into IPv6; undefined
+ * otherwise.
  */
 export function publicNetwork(address: string): ClientPrefix | undefined {
   const text = /^::ffff:(?=\d+\.)/i.test(address) ? address.slice(7) : address

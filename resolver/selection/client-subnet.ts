@@ -8,9 +8,9 @@ import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { optionCodes } from '../wire/edns.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 
-/** The fields of the option (RFC 7871 §6). */
+/** These are the fields of the option (RFC 7871 §6). */
 export interface Subnet {
-  /** 1 for IPv4, 2 for IPv6; 0 only with 0 bits, from resolvers that send no network. */
+  /** The family is 1 for IPv4 and 2 for IPv6. Resolvers that send no network may use 0. */
   readonly family: number
   readonly sourceBits: number
   /** The address has the full size of its family, and the bits after the prefix are 0. */
@@ -45,7 +45,7 @@ export function readSubnet(bytes: Uint8Array): Subnet | undefined {
   return { family, sourceBits, octets }
 }
 
-/** The option of an answer that depended on `scopeBits` of the subnet. */
+/** Returns the option of an answer that depended on `scopeBits` of the subnet. */
 export function subnetOption({ family, sourceBits, octets }: Subnet, scopeBits: number): EdnsOption {
   const bytes = new Uint8Array(4 + ((sourceBits + 7) >>> 3))
   bytes[1] = family
@@ -56,7 +56,8 @@ export function subnetOption({ family, sourceBits, octets }: Subnet, scopeBits: 
 }
 
 /**
- * The network to choose edges for: the subnet, or `resolver` (4 or 16 octets) if it has no bits (RFC 7871 §7.1.2).
+ * Returns the network to choose edges for: the subnet, or `resolver` (4 or 16 octets) if it has no bits (RFC 7871
+ * §7.1.2).
  */
 export function clientPrefix(subnet: Subnet | undefined, resolver: Uint8Array): ClientPrefix {
   if (subnet === undefined || subnet.sourceBits === 0) return { octets: resolver, bits: 8 * resolver.length }
@@ -76,7 +77,7 @@ export function parsePrefix(text: string): ClientPrefix | undefined {
   return octets.every((octet, i) => octet === maskedOctet(octet, bits - 8 * i)) ? { octets, bits } : undefined
 }
 
-/** The network with `bits` bits that contains the address. */
+/** Returns the network with `bits` bits that contains the address. */
 export function networkOf(octets: Uint8Array, bits: number): ClientPrefix {
   return { octets: octets.map((octet, i) => maskedOctet(octet, bits - 8 * i)), bits }
 }

@@ -57,7 +57,7 @@ export function bandMsOf(rttMs: number): number {
   return sameMs * bandRatio ** bandOf(rttMs)
 }
 
-/** 0 below 5 ms, 1 below 7.5 ms, 2 below 11.3 ms … */
+/** Returns 0 below 5 ms, 1 below 7.5 ms, 2 below 11.3 ms, and so on. */
 function bandOf(rttMs: number | undefined): number {
   if (rttMs === undefined) return Number.POSITIVE_INFINITY
   return rttMs < sameMs ? 0 : 1 + Math.floor(Math.log(rttMs / sameMs) / Math.log(bandRatio))

@@ -5,13 +5,13 @@
 
 import { EdgePrice, type Price } from './load-price.ts'
 
-/** What an edge tells others about itself. */
+/** An edge tells others this about itself. */
 export interface EdgeLoad {
   /** 1 if the edge cannot do more. */
   readonly load: number
-  /** From all edges, with the answers of this one. */
+  /** The traffic comes from all edges, including the answers of this one. */
   readonly traffic: number
-  /** Undefined if the edge has no limit at present. */
+  /** The price is undefined if the edge has no limit at present. */
   readonly price: Price | undefined
 }
 
@@ -21,7 +21,7 @@ const targetLoad = 0.8
 const measurableLoad = 0.3
 /** The price, if all traffic is outside the limits: as much as the distance to another continent. */
 const firstPriceMs = 150
-/** Share of the newest measurement. Short peaks must not move clients. */
+/** The newest measurement has this share, because short peaks must not move clients. */
 const smoothing = 0.4
 const reportersMax = 4096
 
@@ -34,7 +34,7 @@ export class Capacity {
   readonly #reportLifeMs: number
   readonly #reports = new Map<string, { readonly traffic: number; readonly at: number }>()
   #load = 0
-  /** Estimated traffic at the target load; 0 before the first estimate. */
+  /** This is the estimated traffic at the target load, or 0 before the first estimate. */
   #max = 0
   #price: EdgePrice | undefined
 
@@ -43,7 +43,7 @@ export class Capacity {
     this.#reportLifeMs = reportLifeMs
   }
 
-  /** An edge sends this traffic here, and knows edges with this penalty. */
+  /** Notes that an edge sends this traffic here, and knows edges with this penalty. */
   report(from: string, traffic: number, penaltyMs: number, now: number): void {
     if (!(traffic >= 0) || !Number.isFinite(traffic)) return
     this.#reports.delete(from)

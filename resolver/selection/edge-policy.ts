@@ -10,11 +10,11 @@ import { parseAmount } from '../../base/text/token-amount.ts'
 export const policyFile = '_edges'
 export const policyBytesMax = 4096
 
-/** INXT wei by name, such as `gb`. */
+/** Prices are INXT wei by name, such as `gb`. */
 type Prices = Readonly<Record<string, bigint>>
 
 export interface EdgePolicy {
-  /** Two-letter codes of ISO 3166-1. An empty set makes no difference. */
+  /** Countries are two-letter codes of ISO 3166-1. An empty set makes no difference. */
   readonly allow: ReadonlySet<string>
   readonly prefer: ReadonlySet<string>
   /** What is absent has no limit. */
@@ -47,7 +47,7 @@ export function parseEdgePolicy(text: string): EdgePolicy {
   throw new Fault('config/invalid', errors.slice(0, 20).join('\n'))
 }
 
-/** `gb=0.02`; undefined for anything else, and for none. */
+/** Parses texts such as `gb=0.02`. Returns undefined for anything else, and for none. */
 function parsePrices(texts: readonly string[]): Prices | undefined {
   const prices: [string, bigint][] = []
   for (const text of texts) {
@@ -59,7 +59,10 @@ function parsePrices(texts: readonly string[]): Prices | undefined {
   return prices.length === 0 ? undefined : Object.fromEntries(prices)
 }
 
-/** The edges that a policy admits; of these the preferred ones, if there are any. An edge without prices is free. */
+/**
+ * Returns the edges that a policy admits; of these the preferred ones, if there are any. An edge without prices is
+ * free.
+ */
 export function admittedEdges<Edge>(
   { allow, prefer, priceMax }: EdgePolicy,
   edges: readonly Edge[],

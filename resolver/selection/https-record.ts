@@ -10,7 +10,7 @@ import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 
-/** §14.3.2; the record lists them in this order. */
+/** The record lists the keys in this order (§14.3.2). */
 const keys = { alpn: 1, port: 3, ipv4hint: 4, ipv6hint: 6 }
 const usualPort = 443
 
@@ -48,7 +48,7 @@ function octetsOf(
   return sorted.filter((one, i) => i === 0 || Buffer.compare(sorted[i - 1]!, one) !== 0)
 }
 
-/** Empty for a parameter without values. */
+/** Returns no octets for a parameter without values. */
 function parameter(key: number, values: readonly Uint8Array[]): Uint8Array {
   const value = concatBytes(values)
   if (value.length === 0) return value

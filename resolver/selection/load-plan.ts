@@ -18,10 +18,10 @@ export interface Share<Edge> {
   readonly share: number
 }
 
-/** Clients with a demand of their own. All others count as `rest`. */
+/** This many clients have a demand of their own. All others count as `rest`. */
 const clientsMax = 256
 const addresses = 2
-/** Also for a name server that does not use the edge yet. */
+/** Even a name server that does not use the edge yet gets this part. */
 const partMin = 0.02
 const unknownMs = 1000
 const free: Price = { min: 0, max: Number.POSITIVE_INFINITY, multiplierMs: 0, penaltyMs: 1 }
@@ -48,17 +48,17 @@ export class LoadPlan<Edge, Client> {
     for (let i = 0; i < edges.length; i++) counterIn(this.#named, edges[i]!).value += 1 / edges.length
   }
 
-  /** The edges named in this round, most often first. */
+  /** Returns the edges named in this round, most often first. */
   named(): Edge[] {
     return [...this.#named].sort(([, a], [, b]) => b.value - a.value).map(([edge]) => edge)
   }
 
-  /** The traffic per second that this name server sends to an edge. */
+  /** Returns the traffic per second that this name server sends to an edge. */
   trafficTo(edge: Edge): number {
     return this.#traffic.get(edge) ?? 0
   }
 
-  /** The edges for a client, undefined without a plan for it. */
+  /** Returns undefined if there is no plan for the client. */
   sharesOf(client: Client): readonly Share<Edge>[] | undefined {
     return this.#shares.get(client)
   }
@@ -108,8 +108,8 @@ function counterIn<Key>(counters: Map<Key, Counter>, key: Key): Counter {
 }
 
 /**
- * The price for this name server alone: it may use the same part of the limit as of the present traffic. All respond at
- * the same time, so a response to the traffic of the others would repeat theirs, and loads would oscillate.
+ * Returns the price for this name server alone: it may use the same part of the limit as of the present traffic. All
+ * respond at the same time, so a response to the traffic of the others would repeat theirs, and loads would oscillate.
  */
 function ownPart({ price, traffic }: EdgeLoad, own: number): Price {
   if (price === undefined) return free

@@ -12,10 +12,10 @@ export interface TrafficLimits {
   readonly max: number
 }
 
-/** All that other nodes need to compute the price at any traffic. */
+/** Other nodes need nothing else to compute the price at any traffic. */
 export interface Price extends TrafficLimits {
   readonly multiplierMs: number
-  /** For each unit of traffic outside the limits. */
+  /** The penalty applies to each unit of traffic outside the limits. */
   readonly penaltyMs: number
 }
 
@@ -30,7 +30,7 @@ const wantedProgress = 0.25
 const toleratedShare = 0.003
 /** Multipliers are moved farther than the excess says while they go the same way, which saves rounds. */
 const overRelaxation = 1.9
-/** Part of the excess that changes a delayed price. */
+/** This part of the excess changes a delayed price. */
 const delayedStep = 0.5
 /** No edge is farther than this. A higher price would only take longer to fall. */
 const delayedMsMax = 500
@@ -41,7 +41,7 @@ const relaxation = 4
 /** Bounds the price if all edges are overloaded. */
 const penaltyRatioMax = 1000
 
-/** Ms if the edge has this traffic; negative below its minimum. */
+/** Returns the ms that are added if the edge has this traffic. They are negative below its minimum. */
 export function priceAt({ min, max, multiplierMs, penaltyMs }: Price, traffic: number): number {
   const shifted = traffic + multiplierMs / penaltyMs
   if (shifted > max) return multiplierMs + penaltyMs * (traffic - max)
@@ -53,7 +53,7 @@ export function trafficAt({ min, max, multiplierMs, penaltyMs }: Price, priceMs:
   return (priceMs > 0 ? max : min) + (priceMs - multiplierMs) / penaltyMs
 }
 
-/** How far the traffic is outside the limits. */
+/** Returns how far the traffic is outside the limits. */
 export function excessOf({ min, max }: TrafficLimits, traffic: number): number {
   return Math.max(0, traffic - max, min - traffic)
 }
@@ -66,12 +66,11 @@ export class EdgePrice implements Price {
   readonly #penaltyMsMax: number
   readonly #isDelayed: boolean
   readonly #firstMs: number
-  /** Rounds since the beginning. */
   #round = 0
-  /** The penalty before the last change of the limits. */
+  /** The penalty had this value before the last change of the limits. */
   #usualMs = Number.POSITIVE_INFINITY
   #excess = Number.POSITIVE_INFINITY
-  /** The last change of the multiplier. */
+  /** The multiplier last changed by this much. */
   #change = 0
 
   /** `isDelayed`: traffic follows a price by a round or more, so the price must change slowly. */
@@ -113,7 +112,9 @@ export class EdgePrice implements Price {
       this.penaltyMs = Math.max(this.#usualMs, this.penaltyMs / relaxation)
   }
 
-  /** All edges use the highest penalty, which nodes pass on. Otherwise traffic moves to those with lower ones. */
+  /**
+   * All edges use the highest penalty, which nodes pass on. Otherwise traffic moves to those with lower ones.
+   */
   adopt(penaltyMs: number): void {
     this.penaltyMs = Math.max(this.penaltyMs, Math.min(this.#penaltyMsMax, penaltyMs))
   }

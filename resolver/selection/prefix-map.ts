@@ -9,13 +9,13 @@
 import type { ClientPrefix } from './client-subnet.ts'
 
 export interface Found<Value> {
-  /** Undefined if no prefix covers the address. */
+  /** The value is undefined if no prefix covers the address. */
   readonly value: Value | undefined
-  /** Number of bits that decided; 0 in an empty map. */
+  /** This many bits decided. In an empty map, none does. */
   readonly scopeBits: number
 }
 
-/** Marks a missing node. Root nodes are never children, so their numbers are free for this. */
+/** This marks a missing node. Root nodes are never children, so their numbers are free for it. */
 const none = 0
 const ipv4Root = 0
 const ipv6Root = 1
@@ -29,7 +29,7 @@ export class PrefixMap<Value> {
   #nodes = 2
   #free = none
   readonly #values: (Value | undefined)[] = [undefined, undefined]
-  /** In a large map, the node of each /16 of IPv4, which saves most memory accesses of a search. */
+  /** A large map keeps the node of each /16 of IPv4, which saves most memory accesses of a search. */
   #shortcuts: Int32Array | undefined
 
   set({ octets, bits }: ClientPrefix, value: Value): void {

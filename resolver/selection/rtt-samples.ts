@@ -10,7 +10,7 @@ import { type ClientPrefix, prefixText } from './client-subnet.ts'
 export interface PrefixRtt {
   readonly prefix: ClientPrefix
   readonly rttMs: number
-  /** Number of measurements in this generation and the previous one. */
+  /** The count covers this generation and the previous one. */
   readonly count: number
 }
 
@@ -26,7 +26,7 @@ export class RttSamples {
     this.#prefixesMax = prefixesMax
   }
 
-  /** `address` in the notation of sockets. If the generation is full, the network seen longest ago is removed. */
+  /** `address` is in the notation of sockets. If the generation is full, the network seen longest ago is removed. */
   add(address: string, rttMs: number): void {
     const prefix = publicNetwork(address)
     if (prefix === undefined || !(rttMs > 0)) return

@@ -41,17 +41,17 @@ import {
 
 export interface TransferHandlerOptions {
   readonly keys: readonly TsigKey[]
-  /** Addresses that may transfer a zone, by its apex in lower case. */
+  /** These addresses may transfer a zone. The key is its apex in lower case. */
   readonly peers: ReadonlyMap<Name, readonly string[]>
   readonly zones: () => readonly Zone[]
-  /** If absent, every transfer sends the complete zone. */
+  /** Without a journal, every transfer sends the complete zone. */
   readonly journal?: Pick<Journal, 'since'>
   /** Answers all other queries. */
   readonly respond: Respond
-  /** Milliseconds since 1970. */
+  /** Returns milliseconds since 1970. */
   readonly now: () => number
   readonly meter: Meter
-  /** Rate limit for refusals over UDP. */
+  /** The limit applies to refusals over UDP. */
   readonly limit?: LimitOptions
 }
 
@@ -62,13 +62,13 @@ interface TransferState extends TransferHandlerOptions {
   readonly took: (ms: number) => void
 }
 
-/** Messages, built on demand. Callers must read to the end or call `return`. */
+/** Messages are built on demand. Callers must read to the end or call `return`. */
 export type Messages = Iterator<Uint8Array, void, void>
 
 export interface TransferHandler {
-  /** For every transport. Answers a transfer with a refusal or a single message. */
+  /** Serves every transport, and answers a transfer with a refusal or a single message. */
   readonly respond: Respond
-  /** For TCP: returns the messages that answer `packet`, or undefined if `respond` answers it. */
+  /** Returns the messages that answer `packet` over TCP, or undefined if `respond` answers it. */
   readonly transfer: (packet: Uint8Array, client: ClientAddress) => Messages | undefined
 }
 
@@ -119,7 +119,7 @@ export function createTransferHandler(options: TransferHandlerOptions): Transfer
   }
 }
 
-/** Quick test on the octets: a query with additional records, or a transfer request. */
+/** Tests the octets quickly for a query with additional records, or a transfer request. */
 function mayBeSigned(packet: Uint8Array): boolean {
   if (packet.length < 12) return false
   const flags = (packet[2]! << 8) | packet[3]!
@@ -232,9 +232,9 @@ function serialKnown({ authorities }: Message): number | undefined {
 
 interface ActiveTransfer extends TransferState {
   readonly key: TsigKey
-  /** MAC of the request. */
+  /** This is the MAC of the request. */
   readonly mac: Uint8Array
-  /** Entry in `busy`. */
+  /** This is the key in `busy`. */
   readonly transferId: string
 }
 

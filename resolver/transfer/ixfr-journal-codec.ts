@@ -16,7 +16,7 @@ import { type ResourceRecord, readRecord } from '../wire/record.ts'
 import { type Difference, recordsMaxUsual, type StoredChanges } from './ixfr-journal.ts'
 
 export interface StoredJournal extends StoredChanges {
-  /** Digest of the zone file that the differences lead to. */
+  /** The differences lead to the zone file with this digest. */
   readonly digest: string
 }
 

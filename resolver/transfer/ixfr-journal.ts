@@ -14,7 +14,7 @@ import { isLaterSerial } from '../zone/serial.ts'
 import type { Zone } from '../zone/zone.ts'
 import { membersOf, serialOf, soaOf } from './axfr-messages.ts'
 
-/** Changes without the SOA records. */
+/** The changes do not include the SOA records. */
 export interface Difference {
   readonly from: ResourceRecord
   readonly to: ResourceRecord
@@ -22,11 +22,10 @@ export interface Difference {
   readonly added: readonly ResourceRecord[]
 }
 
-/** The stored changes that lead to a zone. */
 export interface StoredChanges {
-  /** Records of the zone itself; a chain must be shorter. */
+  /** The zone itself has this many records, and a chain must be shorter. */
   readonly zoneRecords: number
-  /** Oldest first; at least one. */
+  /** There is at least one difference, and the oldest comes first. */
   readonly differences: readonly Difference[]
 }
 
@@ -44,18 +43,18 @@ export interface Journal {
 }
 
 export interface JournalOptions {
-  /** Previous versions per zone. */
+  /** This many previous versions are kept for each zone. */
   readonly versionsMax?: number
-  /** Records in all differences of a zone. */
+  /** All differences of a zone may have this many records. */
   readonly recordsMax?: number
 }
 
 interface Chain extends StoredChanges {
-  /** The result of the last difference. */
+  /** The last difference leads to this zone. */
   readonly zone: Zone
 }
 
-/** Default of `recordsMax`. */
+/** This is the default of `recordsMax`. */
 export const recordsMaxUsual = 100_000
 
 export function createJournal({
@@ -106,7 +105,7 @@ function weightOf(differences: readonly Difference[]): number {
   return differences.reduce((sum, { removed, added }) => sum + removed.length + added.length + 2, 0)
 }
 
-/** The records of an IXFR answer (RFC 1995 §4): removed and added records, each after the SOA of its version. */
+/** An IXFR answer has removed and added records, each after the SOA of its version (RFC 1995 §4). */
 export function* changesOf(differences: readonly Difference[]): Generator<ResourceRecord, void> {
   const last = differences.at(-1)!.to
   yield last

@@ -208,7 +208,7 @@ describe('TSIG', () => {
   })
 })
 
-/** `new 192.0.2.8`, `SOA 9`. */
+/** Returns a text such as `new 192.0.2.8` or `SOA 9`. */
 function shortText(record: ResourceRecord): string {
   const words = recordText(record).split(/\s+/)
   return record.type === types.SOA ? `SOA ${words[6]}` : `${words[0]!.split('.')[0]} ${words.at(-1)}`

@@ -13,7 +13,7 @@ import { readQuestion } from '../wire/question.ts'
 import { malformed, Reader } from '../wire/reader.ts'
 import { octets16 } from '../wire/writer.ts'
 
-/** HMACs by their name on the wire (RFC 8945 §6). */
+/** The key of an HMAC is its name on the wire (RFC 8945 §6). */
 export const tsigAlgorithms: ReadonlyMap<Name, { readonly digest: string; readonly macBytes: number }> =
   new Map([
     [parseName('hmac-sha256'), { digest: 'sha256', macBytes: 32 }],
@@ -25,18 +25,18 @@ export const tsigAlgorithms: ReadonlyMap<Name, { readonly digest: string; readon
 export const tsigErrors = { BADSIG: 16, BADKEY: 17, BADTIME: 18, BADTRUNC: 22 } as const
 
 export interface TsigKey {
-  /** In lower case. */
+  /** The name is in lower case. */
   readonly name: Name
-  /** A key of `tsigAlgorithms`. */
+  /** The algorithm is a key of `tsigAlgorithms`. */
   readonly algorithm: Name
   readonly secret: Uint8Array
 }
 
-/** The record as received, names in lower case. */
+/** The record is kept as received, with its names in lower case. */
 export interface Tsig {
   readonly keyName: Name
   readonly algorithm: Name
-  /** Seconds since 1970, 48 bits. */
+  /** The time has 48 bits of seconds since 1970. */
   readonly timeS: number
   readonly fudgeS: number
   readonly mac: Uint8Array
@@ -47,7 +47,7 @@ export interface Tsig {
 
 export interface Signed {
   readonly tsig: Tsig
-  /** The message without its TSIG. */
+  /** The body is the message without its TSIG. */
   readonly body: Uint8Array
 }
 
@@ -56,7 +56,7 @@ export type TsigResult =
   /** `key` is set if the MAC is valid; then the error response is signed too (RFC 8945 §5.3.2). */
   | { readonly kind: 'bad'; readonly error: number; readonly key?: TsigKey }
 
-/** Allowed clock difference in seconds, as RFC 8945 §10 recommends. */
+/** Clocks may differ by this much, as RFC 8945 §10 recommends. */
 const fudgeUsualS = 300
 const timeSpan = 0x1_0000_0000
 
@@ -107,11 +107,11 @@ function readTsigData(reader: Reader): Omit<Tsig, 'keyName'> {
 }
 
 export interface SigningOptions {
-  /** Seconds since 1970. */
+  /** The time is in seconds since 1970. */
   readonly timeS: number
-  /** The MAC of the request or of the previous message, which the new MAC covers (RFC 8945 §5.3, §5.3.1). */
+  /** The new MAC covers that of the request or of the previous message (RFC 8945 §5.3, §5.3.1). */
   readonly prior?: Uint8Array
-  /** True for all messages of an answer except the first. */
+  /** This is true for all messages of an answer except the first. */
   readonly continues?: boolean
   readonly error?: number
   readonly other?: Uint8Array
@@ -143,7 +143,7 @@ export function appendError(message: Uint8Array, tsig: Tsig, error: number): Uin
   return append(message, { ...tsig, mac: new Uint8Array(), error, other: new Uint8Array() })
 }
 
-/** Size of the TSIG that `signMessage` appends, without other data. */
+/** Returns the size of the TSIG that `signMessage` appends, without other data. */
 export function tsigBytes(key: TsigKey): number {
   return key.name.length + key.algorithm.length + tsigAlgorithms.get(key.algorithm)!.macBytes + 28
 }
@@ -193,7 +193,7 @@ function timers({ timeS, fudgeS }: Variables): Uint8Array {
   return bytes
 }
 
-/** RFC 8945 §4.3.3. */
+/** Returns the TSIG variables of RFC 8945 §4.3.3. */
 function variables(tsig: Variables): Uint8Array {
   return concatBytes([
     nameOctets(tsig.keyName),

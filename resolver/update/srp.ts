@@ -17,9 +17,9 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface SrpService {
-  /** UTF-8. */
+  /** The name is in UTF-8. */
   readonly name: string
-  /** Such as `_http._tcp`. */
+  /** A type has the form `_http._tcp`. */
   readonly type: string
   readonly subtypes: readonly string[]
   readonly port: number
@@ -27,27 +27,27 @@ export interface SrpService {
 }
 
 export interface SrpUpdate {
-  /** In lower case, as all names. */
+  /** All names are in lower case. */
   readonly zone: Name
   readonly host: Name
-  /** The device's key in hexadecimal digits. */
+  /** The device's key is in hexadecimal digits. */
   readonly key: string
-  /** None if the device leaves. */
+  /** A device that leaves has no address. */
   readonly addresses: readonly string[]
   readonly services: readonly SrpService[]
-  /** Instances that the device removes, as `name` and `type`. */
+  /** The device removes these instances. */
   readonly removed: readonly Pick<SrpService, 'name' | 'type'>[]
   /** Lease of addresses and services, in seconds; that of names is separate (RFC 9664). */
   readonly leaseS: number
   readonly keyLeaseS: number
 }
 
-/** EDNS option of RFC 9664: the lease, then that of the key. */
+/** This EDNS option has the lease, then that of the key (RFC 9664). */
 export const updateLeaseOption = 2
 const anyClass = 255
 const anyType = 255
 const signatureFixedBytes = 18
-/** The root as owner, then type, class, TTL and length. */
+/** The record begins with the root as its owner, then type, class, TTL and length. */
 const recordHeadBytes = 11
 const clockToleranceS = 300
 /** A device has a few services, and each takes a signed registration. */
@@ -169,7 +169,7 @@ function isSigned(packet: Uint8Array, { additionals }: Message, key: string, now
   return verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signature)
 }
 
-/** KEY data: flags (2), protocol = 3 (1), algorithm (1), key. */
+/** KEY data has flags (2), protocol = 3 (1), algorithm (1), and the key. */
 function publicKeyOf(rdata: Uint8Array) {
   const isP256 = rdata[2] === 3 && rdata[3] === algorithms.ECDSAP256SHA256
   return isP256 ? parsePublicKey(algorithms.ECDSAP256SHA256, rdata.subarray(4)) : undefined

@@ -10,9 +10,9 @@ import { readMaster } from '../zone/parse-zone-file.ts'
 
 export interface SrpClientOptions {
   readonly zone: string
-  /** Lines of a zone file. */
+  /** The records are lines of a zone file. */
   readonly records: string
-  /** Names whose records are deleted first, relative to the zone. */
+  /** The records of these names, relative to the zone, are deleted first. */
   readonly clears: readonly string[]
   readonly leaseS?: number
 }
@@ -21,7 +21,7 @@ export function createSrpClient() {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const key = Buffer.concat([Buffer.of(2, 0, 3, 13), publicKeyBytes(privateKey)])
   return {
-    /** Presentation format of the KEY record's data. */
+    /** The KEY record's data is in presentation format. */
     key: `512 3 13 ${key.subarray(4).toString('base64')}`,
     update({ zone, records, clears, leaseS = 7200 }: SrpClientOptions): Uint8Array {
       const origin = parseName(zone)

@@ -3,7 +3,7 @@
 
 import { base32hex } from 'multiformats/bases/base32'
 
-/** In lower case, as look-ups of names require. */
+/** The text is in lower case, as look-ups of names require. */
 export function base32Text(octets: Uint8Array): string {
   return base32hex.baseEncode(octets)
 }

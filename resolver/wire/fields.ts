@@ -25,7 +25,7 @@ export interface Field {
   text(octets: Uint8Array): string
   /** Parses the zone file format. Throws Fault `config/invalid` or `name/invalid`. */
   parse(words: Words): Uint8Array
-  /** True for names that the canonical form converts to lower case (RFC 4034 §6.2, RFC 6840 §5.1). */
+  /** The canonical form converts such a name to lower case (RFC 4034 §6.2, RFC 6840 §5.1). */
   readonly foldsCase?: boolean
 }
 
@@ -119,7 +119,7 @@ export const digestType = coded('a digest type', 1, {
   SM3: 6,
 })
 
-/** Certificate types of CERT (RFC 4398 §2.1). */
+/** RFC 4398 §2.1 lists the certificate types of CERT. */
 export const certificateType = coded('a certificate type', 2, {
   PKIX: 1,
   SPKI: 2,
@@ -166,7 +166,7 @@ export const period = (what: string): Field => ({
   },
 })
 
-/** A time in RRSIG: `YYYYMMDDHHmmSS` in UTC, or seconds since 1970 (RFC 4034 §3.2). */
+/** A time in RRSIG is `YYYYMMDDHHmmSS` in UTC, or seconds since 1970 (RFC 4034 §3.2). */
 export const instant: Field = {
   read: reader => reader.take(4),
   text: octets => new Date(numberIn(octets) * 1000).toISOString().replace(/[-:T]|\.000Z$/g, ''),
@@ -196,7 +196,7 @@ const anyName: Field = {
   text: octets => nameText(Buffer.from(octets).toString('latin1', 0, octets.length - 1) as Name),
   parse: words => nameOctets(words.name('a name')),
 }
-/** A name whose case the canonical form keeps. */
+/** The canonical form keeps the case of this name. */
 export const nameAsIs = anyName
 export const name: Field = { ...anyName, foldsCase: true }
 
@@ -215,7 +215,7 @@ export const string: Field = {
   parse: words => lengthBefore(stringOctets(words.next('a string'))),
 }
 
-/** One or more strings, up to the end of the data. */
+/** One or more strings reach to the end of the data. */
 export const strings: Field = {
   read(reader, end) {
     const parts: Uint8Array[] = []
@@ -238,14 +238,14 @@ export const strings: Field = {
   },
 }
 
-/** The rest of the data as one string without a length octet: the value of CAA. */
+/** The value of CAA is the rest of the data, as one string without a length octet. */
 export const longString: Field = {
   read: rest,
   text: quoted,
   parse: words => stringOctets(words.next('a string')),
 }
 
-/** The target of URI: like `longString`, but not empty (RFC 7553 §4.4). */
+/** The target of URI is like `longString`, but not empty (RFC 7553 §4.4). */
 export const target: Field = {
   read(reader, end) {
     const octets = rest(reader, end)
@@ -260,7 +260,7 @@ export const target: Field = {
   },
 }
 
-/** The property tag of CAA: letters and digits (RFC 8659 §4.1). */
+/** The property tag of CAA has letters and digits (RFC 8659 §4.1). */
 export const tag: Field = {
   read(reader) {
     const octets = takeString(reader)
@@ -302,7 +302,7 @@ export const base64: Field = {
   },
 }
 
-/** The salt of NSEC3; `-` stands for an empty one (RFC 5155 §3.3). */
+/** An empty salt of NSEC3 is written as `-` (RFC 5155 §3.3). */
 export const salt: Field = {
   read: takeString,
   text: octets => (octets.length === 1 ? '-' : toHex(octets.subarray(1)).toUpperCase()),
@@ -357,7 +357,7 @@ function address(count: number, what: string, parse: (text: string) => Uint8Arra
 export const ipv4 = address(4, 'an IPv4 address', parseIpv4)
 export const ipv6 = address(16, 'an IPv6 address', parseIpv6)
 
-/** `00-00-5e-00-53-2a` (RFC 7043). */
+/** The text has the form `00-00-5e-00-53-2a` (RFC 7043). */
 export const eui = (count: number): Field => ({
   read: reader => reader.take(count),
   text: octets => [...octets].map(octet => octet.toString(16).padStart(2, '0')).join('-'),

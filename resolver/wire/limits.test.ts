@@ -16,7 +16,7 @@ type Word = keyof typeof types
 const fill = (count: number, octet = '61'): string => octet.repeat(count)
 const u8 = (value: number): string => value.toString(16).padStart(2, '0')
 const u16 = (value: number): string => value.toString(16).padStart(4, '0')
-/** A character-string or label. */
+/** Returns a character-string or a label. */
 const string = (count: number): string => u8(count) + fill(count)
 /** Labels that make a name of `count` octets in all. */
 function name(count: number): string {

@@ -13,7 +13,7 @@ import { messageBytesMax, Writer } from './writer.ts'
 
 export interface Message {
   readonly id: number
-  /** The flags of the header, with opcode and the low four bits of the rcode. */
+  /** The flags include the opcode and the low four bits of the rcode. */
   readonly flags: number
   readonly questions: readonly Question[]
   readonly answers: readonly ResourceRecord[]
@@ -78,7 +78,7 @@ export function encodeMessage(message: Message): Uint8Array {
   throw new Fault('bytes/too-large', `a DNS message of more than ${messageBytesMax} octets`)
 }
 
-/** The full response code of 12 bits: four from the header, eight from EDNS. */
+/** Returns the full response code of 12 bits: four from the header, eight from EDNS. */
 export function rcodeOf(message: Message): number {
   const edns = ednsOf(message.additionals)
   const high = edns === undefined || edns === 'faulty' ? 0 : edns.rcodeHigh

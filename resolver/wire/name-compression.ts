@@ -6,7 +6,7 @@
 // is lost.
 
 export const pointerOffsetMax = 0x3fff
-/** The offset of the parent of a top-level label. */
+/** A top-level label has this offset as its parent. */
 const root = -1
 
 /** Pointers reach the first 16 kB of a message, which rarely hold a quarter as many different labels. */
@@ -25,7 +25,7 @@ export class NameCompression {
   #count = 0
   #firstStart = 0
   #firstEnd = 0
-  /** The offset of the longest suffix that `add` found. */
+  /** `add` sets this to the offset of the longest suffix that it found. */
   suffixAt = root
 
   constructor(message: Uint8Array) {
@@ -105,7 +105,7 @@ export class NameCompression {
     return parentAt === (next < 0xc0 ? nextAt : ((next & 0x3f) << 8) | message[nextAt + 1]!)
   }
 
-  /** FNV-1a. */
+  /** The hash is FNV-1a. */
   #hashOf(labelAt: number, parentAt: number): number {
     const message = this.#message
     let hash = parentAt

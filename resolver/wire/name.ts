@@ -19,7 +19,7 @@ export type Name = string & { readonly [brand]: 'name' }
 export const rootName = '' as Name
 
 const labelBytesMax = 63
-/** 255 octets on the wire (RFC 1035 §2.3.4), without the closing zero. */
+/** A name has up to 255 octets on the wire (RFC 1035 §2.3.4), one of which is the closing zero. */
 export const nameBytesMax = 255 - 1
 /** An escape takes four characters for one octet. */
 const nameTextMax = 4 * 256
@@ -82,7 +82,7 @@ export function childOf(label: string, name: Name): Name {
   return child as Name
 }
 
-/** The uncompressed wire form, with the closing zero. */
+/** Returns the uncompressed wire form, with the closing zero. */
 export function nameOctets(name: Name): Uint8Array {
   return Uint8Array.from(Buffer.from(`${name}\0`, 'latin1'))
 }
@@ -102,7 +102,7 @@ export function foldCase(name: Name): Name {
   return name.replace(/[A-Z]+/g, letters => letters.toLowerCase()) as Name
 }
 
-/** Quicker than a regular expression, for names of usual length. */
+/** The loop is quicker than a regular expression for names of usual length. */
 function hasCapital(name: Name): boolean {
   for (let at = 0; at < name.length; at++) {
     const code = name.charCodeAt(at)

@@ -11,7 +11,7 @@ import type { ResourceRecord } from './record.ts'
 import { octetsText } from './record-layouts.ts'
 import { quoted } from './zone-file-words.ts'
 
-/** `welcome.inxt. 5 IN A 127.0.1.1` */
+/** Returns a line such as `welcome.inxt. 5 IN A 127.0.1.1`. */
 export function recordText(record: ResourceRecord): string {
   const { name, ttlS, type } = record
   return `${nameText(name)} ${ttlS} ${classText(record.class)} ${typeText(type)} ${dataText(record.data, type)}`

@@ -37,7 +37,7 @@ export const plainHex: Field = {
   parse: words => required('hexadecimal', words.joined('hexadecimal'), fromHex),
 }
 
-/** The address of ISDN and its optional subaddress (RFC 1183 §3.2). */
+/** An ISDN address may have a subaddress (RFC 1183 §3.2). */
 export const isdnAddress: Field = {
   read: (reader, end) =>
     reader.at + reader.bytes[reader.at]! + 1 < end
@@ -61,7 +61,7 @@ export const nsap: Field = {
   },
 }
 
-/** An ATM address: `+` and digits (E.164), or hexadecimal with optional dots (AESA). */
+/** An ATM address is `+` and digits (E.164), or hexadecimal with optional dots (AESA). */
 export const atmAddress: Field = {
   read(reader, end) {
     const octets = restOf(reader, end)
@@ -80,7 +80,7 @@ export const atmAddress: Field = {
   },
 }
 
-/** The types of NXT, the predecessor of NSEC: one bit for each type below 128 (RFC 2535 §5.2). */
+/** NXT, the predecessor of NSEC, has one bit for each type below 128 (RFC 2535 §5.2). */
 export const oldBitmap: Field = {
   read: restOf,
   text(octets) {
@@ -133,7 +133,7 @@ const services: Readonly<Record<string, number>> = {
   https: 443,
 }
 
-/** The protocol and ports of WKS (RFC 1035 §3.4.2). */
+/** WKS has a protocol and ports (RFC 1035 §3.4.2). */
 export const wellKnownServices: Field = {
   read: restOf,
   text(octets) {
@@ -156,7 +156,7 @@ export const wellKnownServices: Field = {
   },
 }
 
-/** An IPv6 suffix and the name of its prefix (RFC 2874 §3.1). */
+/** A6 has an IPv6 suffix and the name of its prefix (RFC 2874 §3.1). */
 export const prefixedAddress: Field = {
   read(reader) {
     const length = reader.u8()
@@ -179,7 +179,7 @@ export const prefixedAddress: Field = {
   },
 }
 
-/** Address prefixes (RFC 3123): `1:192.0.2.0/24 !2:2001:db8::/32`. */
+/** Address prefixes have the form `1:192.0.2.0/24 !2:2001:db8::/32` (RFC 3123). */
 export const addressPrefixes: Field = {
   read(reader, end) {
     const start = reader.at
@@ -216,7 +216,7 @@ function parsePrefix(raw: string): Uint8Array | undefined {
   return concatBytes([head, address.subarray(0, length)])
 }
 
-/** The gateway of IPSECKEY and AMTRELAY: nothing, an address or a name, depending on `type`. */
+/** The gateway of IPSECKEY and AMTRELAY is nothing, an address or a name, depending on `type`. */
 const gateway = {
   read(reader: Reader, type: number): Uint8Array {
     if (type === 0) return none
@@ -234,7 +234,7 @@ const gateway = {
   },
 }
 
-/** RFC 4025 §2: precedence, gateway type, algorithm, gateway, key. */
+/** The fields are precedence, gateway type, algorithm, gateway and key (RFC 4025 §2). */
 export const ipsecKey: Field = {
   read(reader, end) {
     const head = reader.take(3)
@@ -254,7 +254,7 @@ export const ipsecKey: Field = {
   },
 }
 
-/** RFC 8777 §4: precedence, discovery bit and relay type, relay. */
+/** The fields are precedence, discovery bit with relay type, and relay (RFC 8777 §4). */
 export const amtRelay: Field = {
   read(reader) {
     const head = reader.take(2)
@@ -272,7 +272,7 @@ export const amtRelay: Field = {
   },
 }
 
-/** RFC 8005 §5: algorithm, host identity tag, public key, rendezvous servers. */
+/** The fields are algorithm, host identity tag, public key and rendezvous servers (RFC 8005 §5). */
 export const hostIdentity: Field = {
   read(reader, end) {
     const head = reader.take(4)
@@ -302,7 +302,7 @@ export const hostIdentity: Field = {
   },
 }
 
-/** A 64-bit locator or node identifier of ILNP (RFC 6742): four groups of hexadecimal digits. */
+/** A locator or node identifier of ILNP has four groups of hexadecimal digits (RFC 6742). */
 export const locator: Field = {
   read: reader => reader.take(8),
   text: octets => [0, 2, 4, 6].map(i => ((octets[i]! << 8) | octets[i + 1]!).toString(16)).join(':'),
@@ -314,7 +314,7 @@ export const locator: Field = {
     }),
 }
 
-/** The data of DOA; `-` stands for none. */
+/** DOA without data is written as `-`. */
 export const dashedBase64: Field = {
   read: restOf,
   text: octets => (octets.length === 0 ? '-' : base64.text(octets)),
@@ -325,7 +325,7 @@ export const dashedBase64: Field = {
   },
 }
 
-/** The scheme of DSYNC (RFC 9859 §2.1). */
+/** RFC 9859 §2.1 defines the schemes of DSYNC. */
 export const syncScheme: Field = {
   ...u8('a scheme'),
   parse(words) {

@@ -18,7 +18,7 @@ export interface EdnsOption {
   readonly bytes: Uint8Array
 }
 
-/** SOA (RFC 1035 §3.3.13). */
+/** This is the data of an SOA (RFC 1035 §3.3.13). */
 export interface Authority {
   readonly kind: 'authority'
   readonly primary: Name
@@ -27,7 +27,7 @@ export interface Authority {
   readonly refreshS: number
   readonly retryS: number
   readonly expireS: number
-  /** How long a resolver may cache a negative answer (RFC 2308 §4). */
+  /** A resolver may cache a negative answer for this long (RFC 2308 §4). */
   readonly negativeS: number
 }
 
@@ -106,7 +106,7 @@ function readOption(reader: Reader): EdnsOption {
   return { code: reader.u16(), bytes: reader.take(reader.u16()) }
 }
 
-/** The uncompressed wire form, with the case of names kept. */
+/** Returns the uncompressed wire form, with the case of names kept. */
 export function dataOctets(data: RecordData): Uint8Array {
   switch (data.kind) {
     case 'address':
@@ -138,7 +138,7 @@ export function canonicalData(data: RecordData, type: number): Uint8Array {
   return canonicalOctets(dataOctets(data), type)
 }
 
-/** Types whose data is structured in class IN. */
+/** The data of these types is structured in class IN. */
 const structured = new Set<number>([
   types.A,
   types.AAAA,

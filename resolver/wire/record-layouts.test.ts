@@ -23,7 +23,7 @@ function parse(type: keyof typeof types, text: string): RecordData {
   return parseData(new Words(words, parseName('example.com')), types[type])
 }
 
-/** In the format of our output; names and hexadecimal as dig prints them. */
+/** The rows have the format of our output, with names and hexadecimal as dig prints them. */
 const rows: [type: keyof typeof types, text: string][] = [
   ['A', '192.0.2.1'],
   ['NS', 'ns.example.com.'],
@@ -74,7 +74,7 @@ const rows: [type: keyof typeof types, text: string][] = [
   ['TSIG', '\\# 3 010203'],
 ]
 
-/** The sorted text of a bitmap or of parameters. */
+/** Bitmaps and parameters are printed in sorted order. */
 const sorted: Record<string, string> = {
   'MX DNSKEY NS SOA NSEC3PARAM RRSIG': 'NS SOA MX RRSIG DNSKEY NSEC3PARAM',
   'mandatory=ipv4hint,alpn': 'mandatory=alpn,ipv4hint',

@@ -46,7 +46,7 @@ function chunks(octets: Uint8Array, length: number): Uint8Array[] {
   )
 }
 
-/** A key without a value. */
+/** A flag is a key without a value. */
 function flag(word: string): Form {
   return {
     word,
@@ -129,7 +129,7 @@ const forms = new Map<number, Form>([
 ])
 const keyByWord = new Map([...forms].map(([key, { word }]) => [word, key]))
 
-/** The invalid key (RFC 9460 §14.3.2). */
+/** RFC 9460 §14.3.2 reserves this key as invalid. */
 const reservedKey = 65_535
 
 function keyText(key: number): string {

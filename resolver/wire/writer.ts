@@ -5,7 +5,7 @@
 
 import { NameCompression, pointerOffsetMax } from './name-compression.ts'
 
-/** The largest message that the length field of TCP allows (RFC 1035 §4.2.2). */
+/** The length field of TCP allows no larger message (RFC 1035 §4.2.2). */
 export const messageBytesMax = 0xffff
 /** A name is written in full before it is compressed, even at the end of the largest message. */
 const spareBytes = 256

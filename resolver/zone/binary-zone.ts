@@ -23,7 +23,7 @@ import { firstAt } from './zone-buffer.ts'
 
 /** Can be sent to another thread, which shares its memory. */
 export interface PackedZone {
-  /** In lower case. */
+  /** The apex is in lower case. */
   readonly apex: Name
   readonly octets: Uint8Array
   readonly entriesEnd: number
@@ -33,15 +33,15 @@ export interface PackedZone {
    */
   readonly slots: Uint32Array
   readonly seed: number
-  /** Empty in an unsigned zone. */
+  /** An unsigned zone has no links. */
   readonly links: Uint32Array
-  /** Parameters of NSEC3; undefined for NSEC. */
+  /** Only NSEC3 has these parameters. */
   readonly hashing: { readonly iterations: number; readonly salt: Uint8Array } | undefined
 }
 
 /**
- * Maximum number of consecutive full slots, which a look-up of a missing name has to walk. The table is at most two
- * thirds full; a million random names then form runs of up to 120.
+ * A look-up of a missing name walks at most this many full slots. The table is at most two thirds full; a million
+ * random names then form runs of up to 120.
  */
 const runMax = 1024
 /**
@@ -229,7 +229,7 @@ const headBytes = 10
 class Node implements Cut {
   readonly name: Name
   private readonly store: Store
-  /** Offset after the name. */
+  /** This is the offset after the name. */
   private readonly at: number
 
   constructor(store: Store, name: Name, at: number) {
@@ -267,7 +267,7 @@ class Node implements Cut {
     return sets
   }
 
-  /** Offset of the next entry. */
+  /** The next entry begins here. */
   get endAt(): number {
     let at = this.at + 3
     for (let left = this.count; left > 0; left--) at = this.after(at)
@@ -306,7 +306,7 @@ class Node implements Cut {
   }
 }
 
-/** Types with structured data (rdata.ts). The data of all others is raw octets. */
+/** These types have structured data (rdata.ts). The data of all others is raw octets. */
 const structured: ReadonlySet<number> = new Set([
   types.NS,
   types.CNAME,

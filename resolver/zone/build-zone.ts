@@ -30,7 +30,7 @@ export function createZone(records: Iterable<ResourceRecord>, apex: Name): Zone 
   return openZone(packZone(records, apex))
 }
 
-/** Like `createZone`, but returns the binary form. */
+/** Does what `createZone` does, but returns the binary form. */
 export function packZone(records: Iterable<ResourceRecord>, apex: Name): PackedZone {
   const root = foldCase(apex)
   const owners = new Map<Name, readonly Rrset[]>()
@@ -70,7 +70,7 @@ export function packZone(records: Iterable<ResourceRecord>, apex: Name): PackedZ
   return { apex: root, entriesEnd, links, hashing, ...slotsOf(offsets), octets: buffer.sealed() }
 }
 
-/** A link of the NSEC or NSEC3 chain: its key, and the offset of its entry. */
+/** A link of the NSEC or NSEC3 chain has a key and the offset of its entry. */
 interface Chained {
   readonly key: string
   readonly at: number

@@ -10,14 +10,13 @@ import type { ResourceRecord } from '../wire/record.ts'
 import { wildcardOf } from './denial-proofs.ts'
 import { type Diagnostic, diagnostic, type Position } from './zone-file-entries.ts'
 
-/** A record with its position. */
-export interface Placed {
+export interface Located {
   readonly record: ResourceRecord
   readonly position: Position
 }
 
-/** Records by owner in lower case. */
-export type Owners = ReadonlyMap<Name, readonly Placed[]>
+/** The keys are the owners in lower case. */
+export type Owners = ReadonlyMap<Name, readonly Located[]>
 
 const roles = new Map<number, string>([
   [types.NS, 'name server'],
@@ -25,7 +24,7 @@ const roles = new Map<number, string>([
   [types.SRV, 'server'],
 ])
 
-/** The host that a record names, in lower case. */
+/** Returns the host that a record names, in lower case. */
 function targetOf({ type, data }: ResourceRecord): Name | undefined {
   if (!roles.has(type)) return undefined
   if (data.kind === 'host' || data.kind === 'exchange') return foldCase(data.host)
@@ -39,15 +38,15 @@ export function* checkHosts(
   cuts: ReadonlySet<Name>,
 ): Generator<Diagnostic, void> {
   // Many records may name one host, which may have many records itself.
-  const known = new Map<readonly Placed[], ReadonlySet<number>>()
+  const known = new Map<readonly Located[], ReadonlySet<number>>()
   const typesAt = (host: Name): ReadonlySet<number> | undefined => {
     const node = owners.get(host) ?? wildcardFor(host, owners, apex)
     if (node !== undefined && !known.has(node))
       known.set(node, new Set(node.map(({ record }) => record.type)))
     return node && known.get(node)
   }
-  for (const [owner, placed] of owners) {
-    for (const { record, position } of placed) {
+  for (const [owner, located] of owners) {
+    for (const { record, position } of located) {
       const target = targetOf(record)
       const problem =
         target === undefined ? undefined : targetProblem(target, record.type, typesAt, apex, cuts)
@@ -55,10 +54,10 @@ export function* checkHosts(
       const ownerProblem = record.type === types.SOA ? mailboxProblem(record) : undefined
       if (ownerProblem !== undefined) yield diagnostic(position, ownerProblem)
     }
-    const { record, position } = placed[0]!
+    const { record, position } = located[0]!
     const problem = nameProblem(
       owner,
-      placed.map(({ record }) => record.type),
+      located.map(({ record }) => record.type),
       apex,
     )
     if (problem !== undefined) yield diagnostic(position, `${nameText(record.name)} ${problem}`)
@@ -87,7 +86,7 @@ function targetProblem(
 
 const dotHint = '; is the closing dot missing?'
 
-/** Whether the name contains the name of the zone twice, as after a forgotten closing dot. */
+/** Returns whether the name contains the name of the zone twice, as after a forgotten closing dot. */
 function isDoubled(name: Name, apex: Name): boolean {
   return apex !== '' && isWithin(name.slice(0, name.length - apex.length) as Name, apex)
 }

@@ -12,33 +12,33 @@ import { types, typeText } from '../wire/codes.ts'
 import { foldCase, isWithin, type Name, nameText, parentOf, rootName } from '../wire/name.ts'
 import { canonicalData, dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
-import { checkHosts, type Owners, type Placed } from './check-hosts.ts'
+import { checkHosts, type Located, type Owners } from './check-hosts.ts'
 import { type Diagnostic, diagnostic, type Position } from './zone-file-entries.ts'
 import { zoneLimits } from './zone-limits.ts'
 
 interface Input {
   readonly records: readonly ResourceRecord[]
-  /** Where each record begins. */
+  /** Each record begins at its position. */
   readonly positions: readonly Position[]
-  /** False if a part of the file was not read; then a missing record is not an error. */
+  /** If a part of the file was not read, a missing record is not an error. */
   readonly isWhole: boolean
 }
 
 export interface ZoneProblems {
   readonly errors: Diagnostic[]
   readonly warnings: Diagnostic[]
-  /** Records that do not belong to the zone: those outside, a repeated alias, and the final SOA of a transfer. */
+  /** These records do not belong to the zone: those outside, a repeated alias, and the final SOA of a transfer. */
   readonly ignored: Set<ResourceRecord>
 }
 
-/** Types that may stand beside a CNAME: those of DNSSEC (RFC 4034 §2.5) and KEY (RFC 3007). */
+/** The types of DNSSEC (RFC 4034 §2.5) and KEY (RFC 3007) may stand beside a CNAME. */
 const besideAlias = new Set<number>([types.CNAME, types.RRSIG, types.NSEC, types.KEY])
 
 /** Returns all errors and warnings of the zone `apex`, in the order of the checks. */
 export function checkZone({ records, positions, isWhole }: Input, apex: Name): ZoneProblems {
   const problems: ZoneProblems = { errors: [], warnings: [], ignored: new Set() }
   const root = foldCase(apex)
-  const owners = new Map<Name, Placed[]>()
+  const owners = new Map<Name, Located[]>()
   let otherApex: Name | undefined
   for (const [i, record] of records.entries()) {
     const owner = foldCase(record.name)
@@ -50,17 +50,17 @@ export function checkZone({ records, positions, isWhole }: Input, apex: Name): Z
       problems.warnings.push(diagnostic(position, message))
       continue
     }
-    const placed = owners.get(owner)
-    if (placed === undefined) owners.set(owner, [{ record, position }])
-    else placed.push({ record, position })
+    const located = owners.get(owner)
+    if (located === undefined) owners.set(owner, [{ record, position }])
+    else located.push({ record, position })
   }
   checkApex(owners, root, { isWhole, otherApex }, problems)
   const cuts = new Set<Name>()
   const dnames = new Set<Name>() // owners of DNAME
-  for (const [owner, placed] of owners) {
-    if (owner !== root && placed.some(({ record }) => record.type === types.NS)) cuts.add(owner)
-    if (placed.some(({ record }) => record.type === types.DNAME)) dnames.add(owner)
-    if (placed.length > 1) checkOwner(owner === root, placed, problems)
+  for (const [owner, located] of owners) {
+    if (owner !== root && located.some(({ record }) => record.type === types.NS)) cuts.add(owner)
+    if (located.some(({ record }) => record.type === types.DNAME)) dnames.add(owner)
+    if (located.length > 1) checkOwner(owner === root, located, problems)
   }
   if (cuts.size > 0 || dnames.size > 0) checkBelow(owners, root, cuts, dnames, problems)
   for (const warning of checkHosts(owners, root, cuts)) problems.warnings.push(warning)
@@ -89,18 +89,18 @@ function checkApex(
   if (isWhole && first !== undefined && !here.some(({ record }) => record.type === types.NS)) {
     errors.push(diagnostic(first.position, `there is no NS at ${text}: add the name servers of the zone`))
   }
-  for (const [owner, placed] of owners) {
+  for (const [owner, located] of owners) {
     if (owner === apex) continue
-    const soa = placed.find(({ record }) => record.type === types.SOA)
+    const soa = located.find(({ record }) => record.type === types.SOA)
     if (soa !== undefined) errors.push(diagnostic(soa.position, `an SOA that is not at ${text}`))
   }
 }
 
 /** Checks the records of one owner. */
-function checkOwner(isApex: boolean, placed: readonly Placed[], problems: ZoneProblems): void {
+function checkOwner(isApex: boolean, located: readonly Located[], problems: ZoneProblems): void {
   const { errors } = problems
-  const sets = Map.groupBy(placed, ({ record }) => record.type)
-  const ofType = (type: number): Placed[] => sets.get(type) ?? []
+  const sets = Map.groupBy(located, ({ record }) => record.type)
+  const ofType = (type: number): Located[] => sets.get(type) ?? []
   /** A record that is written twice is one record (RFC 2181 §5). */
   const checkSingle = (type: number): void => {
     const [first, ...others] = ofType(type)
@@ -110,9 +110,9 @@ function checkOwner(isApex: boolean, placed: readonly Placed[], problems: ZonePr
     }
   }
   const alias = ofType(types.CNAME)[0]
-  const name = nameText(placed[0]!.record.name)
+  const name = nameText(located[0]!.record.name)
   if (alias !== undefined) {
-    const beside = placed.find(({ record }) => !besideAlias.has(record.type))
+    const beside = located.find(({ record }) => !besideAlias.has(record.type))
     if (beside !== undefined) {
       const other = typeText(beside.record.type)
       // Providers that resolve such a CNAME themselves export it, as Cloudflare does.
@@ -131,7 +131,7 @@ function checkOwner(isApex: boolean, placed: readonly Placed[], problems: ZonePr
   }
   if (sets.size > zoneLimits.typesPerNameMax) {
     const message = `${name} has ${sets.size} types; the limit is ${zoneLimits.typesPerNameMax}`
-    errors.push(diagnostic(placed[0]!.position, message))
+    errors.push(diagnostic(located[0]!.position, message))
   }
   // The final SOA of a transfer repeats the first.
   for (const [type, set] of sets) if (set.length > 1 && type !== types.SOA) checkSet(set, name, problems)
@@ -140,7 +140,7 @@ function checkOwner(isApex: boolean, placed: readonly Placed[], problems: ZonePr
 /** In a message, a record has a pointer to its owner, type, class, TTL and length before its data. */
 const recordHeadBytes = 12
 
-function checkSet(set: readonly Placed[], name: string, { errors, warnings }: ZoneProblems): void {
+function checkSet(set: readonly Located[], name: string, { errors, warnings }: ZoneProblems): void {
   const { type, ttlS } = set[0]!.record
   const what = `${name} ${typeText(type)}`
   const seen = new Set<string>()
@@ -174,11 +174,11 @@ function checkBelow(
   dnames: ReadonlySet<Name>,
   { errors, warnings }: ZoneProblems,
 ): void {
-  for (const [owner, placed] of owners) {
-    const { position, record } = placed[0]!
+  for (const [owner, located] of owners) {
+    const { position, record } = located[0]!
     // Owners of NSEC3 are hashes, so RFC 5155 §7.1 allows them in a zone with a DNAME at its apex.
-    const isHashed = placed.every(({ record: { type } }) => type === types.NSEC3 || type === types.RRSIG)
-    const isGlue = placed.every(({ record: { type } }) => glueTypes.has(type))
+    const isHashed = located.every(({ record: { type } }) => type === types.NSEC3 || type === types.RRSIG)
+    const isGlue = located.every(({ record: { type } }) => glueTypes.has(type))
     for (let above = owner; above !== apex && above !== rootName; ) {
       above = parentOf(above)
       if (dnames.has(above) && !isHashed) {

@@ -33,25 +33,25 @@ export function wildcardOf(encloser: Name): Name {
   return `\x01*${encloser}` as Name
 }
 
-/** RRsets sorted by key; at least one. */
+/** A chain has at least one RRset, and is sorted by key. */
 export interface Chain {
   match(key: string): Rrset | undefined
   /** Returns the RRset with the last key that is not after `key`, or the very last one if all are. */
   at(key: string): Rrset
 }
 
-/** The key of `name` in the NSEC chain of the zone `apex`: its position in canonical order. */
+/** Returns the key of `name` in the NSEC chain of the zone `apex`: its position in canonical order. */
 export function nsecKey(name: Name, apex: Name): string {
   return canonicalKey(name).slice(canonicalKey(apex).length)
 }
 
-/** The key of an NSEC3 record: the hash in its owner name. */
+/** Returns the key of an NSEC3 record: the hash in its owner name. */
 export function nsec3Key(owner: Name): string {
   return labelsOf(owner)[0]!.toLowerCase()
 }
 
 /**
- * Number of enclosers whose part of a proof is cached. Random names share few enclosers, because these are names of
+ * A part of the proof is cached for this many enclosers. Random names share few enclosers, because these are names of
  * the zone.
  */
 const enclosersMax = 1024
@@ -101,7 +101,7 @@ export function nsec3Denial(chain: Chain, apex: Name, hash: (name: Name) => Uint
     const wildcard = wildcardOf(proved)
     return { encloser: proved, matched, wildcard: { match: match(wildcard), cover: cover(wildcard) } }
   })
-  /** The closest encloser proof (RFC 5155 §7.2.1). */
+  /** Returns the closest encloser proof (RFC 5155 §7.2.1). */
   const enclosed = (name: Name, encloser: Name): Rrset[] => {
     const proved = provedFrom(encloser)
     return distinct(proved.matched, cover(nextCloser(name, proved.encloser)))
@@ -121,7 +121,7 @@ export function nsec3Denial(chain: Chain, apex: Name, hash: (name: Name) => Uint
   }
 }
 
-/** The name one label longer than `encloser` towards `name` (RFC 5155 §1.3). */
+/** Returns the name one label longer than `encloser` towards `name` (RFC 5155 §1.3). */
 function nextCloser(name: Name, encloser: Name): Name {
   const labels = labelsOf(name.slice(0, name.length - encloser.length) as Name)
   return childOf(labels.at(-1)!, encloser)

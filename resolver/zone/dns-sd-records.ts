@@ -20,15 +20,15 @@ import { addressData, emptyNode } from './suffix-zone.ts'
 import type { HostChoice, NodeSet, ZoneNode } from './zone.ts'
 
 export interface ServiceInstance {
-  /** Hexadecimal digits; differs between machines with the same name. */
+  /** The id has hexadecimal digits, and differs between machines with the same name. */
   readonly id: string
-  /** Labels between the site and the service, from the left; none for the site itself. */
+  /** These labels lie between the site and the service, from the left. The site itself has none. */
   readonly labels: readonly string[]
-  /** Such as `_http._tcp`. */
+  /** A type has the form `_http._tcp`. */
   readonly type: string
   readonly name: string
   readonly subtypes: readonly string[]
-  /** Lower values first (RFC 2782). */
+  /** Lower values come first (RFC 2782). */
   readonly priority: number
   readonly weight: number
   readonly port: number
@@ -37,7 +37,7 @@ export interface ServiceInstance {
 }
 
 export interface ServiceNodes {
-  /** `name` in lower case. Undefined if there is nothing. */
+  /** `name` must be in lower case. */
   node(name: Name): ZoneNode | undefined
 }
 
@@ -112,7 +112,7 @@ export function createServiceNodes(
   return { node: name => nodes.get(name) ?? (isType(name, isDomain) ? emptyNode : undefined) }
 }
 
-/** Whether all names of the instance have at most 255 octets. A longer one is left out, and others are not affected. */
+/** An instance with a name of more than 255 octets is left out, and others are not affected. */
 function isShort({ labels, type, name, subtypes }: ServiceInstance, site: Name): boolean {
   const domainBytes = site.length + labels.reduce((sum, { length }) => sum + 1 + length, 0)
   const longest = Math.max(
@@ -148,7 +148,7 @@ function under(labels: readonly string[], domain: Name): Name {
   return labels.reduceRight<Name>((name, label) => childOf(label, name), domain)
 }
 
-/** One character for each octet, as in `Name`. */
+/** Returns one character for each octet, as in `Name`. */
 function latin1(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
 }
@@ -162,7 +162,7 @@ function serverData({ priority, weight, port }: ServiceInstance, host: Name): Re
   return { kind: 'raw', bytes: Uint8Array.from([...numbers, ...Buffer.from(`${host}\0`, 'latin1')]) }
 }
 
-/** The first of `data`. Names in PTR records are compressed, all but the first label. */
+/** Returns the first items of `data`. Names in PTR records are compressed, all but the first label. */
 function firstOf(data: readonly RecordData[]): RecordData[] {
   let size = 0
   const sizeOf = (one: RecordData): number =>

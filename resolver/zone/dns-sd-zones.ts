@@ -12,7 +12,7 @@ import type { Rrset } from './rrset.ts'
 import { serverSet, soaData, type Ttls } from './suffix-zone.ts'
 import type { Zone } from './zone.ts'
 
-/** As `withUnsignedServices`, but a signed zone is returned unchanged, because its proofs would deny the services. */
+/** Adds the services unless the zone is signed, because its proofs would deny them. */
 export function withServices(zone: Zone, label: string, names: Pick<Names, 'service'>): Zone {
   return zone.denial === undefined ? withUnsignedServices(zone, label, names) : zone
 }
@@ -24,20 +24,20 @@ export function withUnsignedServices(zone: Zone, label: string, names: Pick<Name
 }
 
 export interface ServiceZoneOptions {
-  /** Name of the site, in lower case. */
+  /** The name of the site is in lower case. */
   readonly site: Name
-  /** The registered name. */
+  /** The label is the registered name. */
   readonly label: string
   /** The first label of the new zone, which is below `site`. */
   readonly domain: string
-  /** Apex of the zone with the names of the edges. */
+  /** The zone with this apex has the names of the edges. */
   readonly suffix: Name
   readonly names: Names
   readonly servers: Servers
   readonly ttls: Pick<Ttls, 'negativeS' | 'serversS'>
 }
 
-/** An unsigned zone with the services below one label of a site. */
+/** Creates an unsigned zone with the services below one label of a site. */
 export function createServiceZone(options: ServiceZoneOptions): Zone {
   const { site, label, domain, suffix, names, servers, ttls } = options
   const apex = childOf(domain, site)

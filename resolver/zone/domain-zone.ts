@@ -29,21 +29,21 @@ import { createSuffixZone, emptyNode, linkSet, soaTimes, type Ttls } from './suf
 import { encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
 
 export interface DomainZoneOptions {
-  /** As text, without a closing dot. */
+  /** The domain is text without a closing dot. */
   readonly domain: string
-  /** The label of the site. */
+  /** The site is given by its label. */
   readonly site: string
   readonly names: Names
-  /** The NS set at the parent, and the glue addresses of hosts below the domain. */
+  /** The hosts are the NS set at the parent. Those below the domain have their glue addresses. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]
-  /** The TTL of that NS set. */
+  /** The NS set has this TTL. */
   readonly ttlS: number
   readonly ttls: Ttls
 }
 
 const none: readonly RecordData[] = []
 const linkLabel = '_dnslink'
-/** An internal suffix for look-ups of the site. Clients never see it. */
+/** The site is looked up below this internal suffix. Clients never see it. */
 const inner = parseName('site')
 const siteNames = ['', 'www', '_dnslink', '_dnslink.www']
 
@@ -129,12 +129,12 @@ function addressSet(type: number, octets: readonly Uint8Array[], ttlS: number): 
 const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
 
 export interface ShownSite {
-  /** The label of the site. */
+  /** The site is given by its label. */
   readonly site: string
-  /** In lower case. */
+  /** The owners are in lower case. */
   readonly owners: readonly Name[]
   readonly names: Pick<Names, 'site'>
-  /** TTL of the records that name the content. */
+  /** The records that name the content have this TTL. */
   readonly contentTtlS: number
 }
 
@@ -165,8 +165,8 @@ export function withSite(zone: Zone, { site, owners, names, contentTtlS }: Shown
 }
 
 /**
- * The name where DNSLink looks for the content of `owner`. Undefined if the zone file already defines it (by TXT,
- * CNAME, a wildcard, DNAME or a delegation) or if the name would be too long.
+ * Returns the name where DNSLink looks for the content of `owner`. Undefined if the zone file already defines it (by
+ * TXT, CNAME, a wildcard, DNAME or a delegation) or if the name would be too long.
  */
 export function linkName(zone: Zone, owner: Name): Name | undefined {
   if (owner.length + linkLabel.length + 1 > nameBytesMax) return undefined

@@ -1,7 +1,7 @@
 // The live authoritative servers of a suffix, which form its NS set.
 
 export interface EdgeAddress {
-  /** Dotted decimal. Invalid addresses are left out of answers. */
+  /** The address is dotted decimal. Invalid addresses are left out of answers. */
   readonly ipv4?: string | undefined
   readonly ipv6?: string | undefined
   /** HTTPS port; absent or 0 if the edge has none. */
@@ -9,12 +9,12 @@ export interface EdgeAddress {
 }
 
 export interface Server {
-  /** One label that never changes for an edge, such as `e-1f2e3d4c`. */
+  /** The name is one label that never changes for an edge, such as `e-1f2e3d4c`. */
   readonly name: string
   readonly address: EdgeAddress
 }
 
-/** The name of an edge below `ns.<suffix>`, from its public key in hexadecimal digits with 0x. */
+/** Returns the name of an edge below `ns.<suffix>`, from its public key in hexadecimal digits with 0x. */
 export function serverName(peerKey: string): string {
   return `e-${peerKey.slice(2, 10)}`
 }

@@ -72,7 +72,7 @@ for (const one of labels) {
 
 type Expected = { kind: 'answer' | 'alias' | 'referral' | 'nodata' | 'nxdomain'; encloser?: Name; cut?: Name }
 
-/** The oracle: searches all records for each step. */
+/** The oracle searches all records for each step. */
 function oracle(records: readonly ResourceRecord[], name: Name, type: number): Expected {
   const has = (at: Name, wanted: number): boolean =>
     records.some(one => one.name === at && one.type === wanted)
@@ -93,9 +93,9 @@ function oracle(records: readonly ResourceRecord[], name: Name, type: number): E
   return { kind: 'nxdomain', encloser }
 }
 
-/** What a chain of NSEC or NSEC3 records proves about a name. */
+/** A chain of NSEC or NSEC3 records proves this about a name. */
 interface Shown {
-  /** Types of an existing name; undefined if no record matches it. */
+  /** Returns the types of an existing name, or undefined if no record matches it. */
   matched(name: Name): number[] | undefined
   covers(name: Name): boolean
 }

@@ -9,7 +9,7 @@ import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import type { HostChoice } from './zone.ts'
 
-/** Extended DNS errors of RFC 8914 §4 and RFC 9824 §9. */
+/** RFC 8914 §4 and RFC 9824 §9 define these errors. */
 export const extendedErrors = {
   notReady: 14,
   notAuthoritative: 20,
@@ -24,12 +24,12 @@ export type ZoneResult =
   | {
       readonly kind: 'answer'
       readonly records: Records
-      /** Proof that a wildcard applied, or the delegation at which a chain of aliases leaves the zone. */
+      /** These records prove that a wildcard applied, or are the delegation at which aliases leave the zone. */
       readonly authorities?: Records
       readonly glue: Records
       /** YXDOMAIN if a DNAME produces a name that is too long (RFC 6672 §2.2); otherwise NOERROR. */
       readonly rcode?: number
-      /** The wildcard or DNAME that produced the answer, in lower case. Any number of names can have this answer. */
+      /** This wildcard or DNAME, in lower case, produced the answer. Any number of names can have the same one. */
       readonly through?: Name
     }
   /** A delegation: NS, then DS or the proof that there is none. */
@@ -50,12 +50,12 @@ export type ZoneResult =
   | {
       readonly kind: 'nodata' | 'nxdomain'
       readonly soa: ResourceRecord
-      /** The chain of aliases that ends at the missing name. */
+      /** This chain of aliases ends at the missing name. */
       readonly aliases?: Records
-      /** Signatures of the SOA, then NSEC or NSEC3 with their signatures. */
+      /** The signatures of the SOA are followed by NSEC or NSEC3 with their signatures. */
       readonly proof?: Records
       /**
-       * For `nxdomain`: the proof has the form of NODATA, so only clients that set CO receive NXDOMAIN (RFC 9824
+       * The proof of such an `nxdomain` has the form of NODATA, so only clients that set CO receive NXDOMAIN (RFC 9824
        * §5.1).
        */
       readonly compact?: boolean

@@ -30,33 +30,32 @@ import { zoneLimits } from './zone-limits.ts'
 
 export interface MasterFile {
   readonly records: readonly ResourceRecord[]
-  /** Where each record begins. */
+  /** Each record begins at its position. */
   readonly positions: readonly Position[]
-  /** In file order; empty if the file is valid. */
+  /** The errors are in file order. A valid file has none. */
   readonly errors: readonly Diagnostic[]
-  /** What was changed or ignored. */
+  /** The notes say what was changed or ignored. */
   readonly notes: readonly Diagnostic[]
 }
 
-/** A file that `$INCLUDE` names. */
 export interface IncludedText {
   readonly file: string
-  /** One character per octet. */
+  /** The text has one character per octet. */
   readonly text: string
 }
 
 export interface MasterOptions {
-  /** The origin of relative names until `$ORIGIN` changes it. */
+  /** Relative names have this origin until `$ORIGIN` changes it. */
   readonly origin: Name
-  /** The name of the file, for messages. */
+  /** Messages name this file. */
   readonly file?: string | undefined
-  /** The TTL of records without one, until `$TTL` changes it. */
+  /** Records without a TTL get this one until `$TTL` changes it. */
   readonly defaultTtlS?: number
   /** Reads the file `path` that `from` includes. Without it, `$INCLUDE` is an error. May throw a Fault. */
   readonly include?: (path: string, from: string | undefined) => IncludedText
-  /** Maximum number of records; two million by default. */
+  /** The default is two million. */
   readonly recordsMax?: number
-  /** Errors before parsing stops; 100 by default. */
+  /** Parsing stops after this many errors, by default 100. */
   readonly errorsMax?: number
 }
 
@@ -83,7 +82,7 @@ const foreign: Readonly<Record<string, string>> = {
   ANAME: addressesInstead,
   LUA: 'only PowerDNS has it',
 }
-/** Written by Windows DNS before the TTL of a record that a client registered. */
+/** Windows DNS writes this before the TTL of a record that a client registered. */
 const agePattern = /^\[(AGE|AGING):[0-9]+\]$/i
 
 class MasterReader implements MasterFile {
@@ -97,13 +96,13 @@ class MasterReader implements MasterFile {
   private file: string | undefined
   private origin: Name
   private owner: Name | undefined
-  /** Value of `$TTL`. */
+  /** `$TTL` sets this. */
   private defaultTtlS: number | undefined
-  /** TTL of the previous record that had one (RFC 1035 §5.1). */
+  /** This is the TTL of the previous record that had one (RFC 1035 §5.1). */
   private lastTtlS: number | undefined
   /** The file writes names of the zone without their closing dot. */
   private omitsDots = false
-  /** In lower case, without the closing dot. */
+  /** The text is in lower case, without the closing dot. */
   private readonly apexText: string
   /** This much of `zoneLimits` is used. */
   private readonly used = { textBytes: 0, includes: 0, generated: 0, generatedBytes: 0 }
@@ -257,7 +256,7 @@ class MasterReader implements MasterFile {
     )
   }
 
-  /** Whether `raw` is the name of the zone without its closing dot, which other parsers would repeat. */
+  /** Returns whether `raw` is the name of the zone without its closing dot, which other parsers would repeat. */
   private isApexWithoutDot(raw: string): boolean {
     const apex = this.options.origin
     if (apex === rootName || this.origin === rootName || raw.endsWith('.')) return false
@@ -342,7 +341,7 @@ function inFileOrder(diagnostics: readonly Diagnostic[]): Diagnostic[] {
   return diagnostics.toSorted((a, b) => rank(a) - rank(b) || a.line - b.line || a.column - b.column)
 }
 
-/** `example.zone:12:7: not a type: "AAA"` */
+/** Returns a line such as `example.zone:12:7: not a type: "AAA"`. */
 export function diagnosticText({ file, line, column, message }: Diagnostic): string {
   return `${file === undefined ? '' : `${file}:`}${line}:${column}: ${message}`
 }

@@ -29,7 +29,7 @@ const bundle = presignAddresses({
   key,
   validity: { inceptionAtS: nowS - 3600, expirationAtS: nowS + 86_400 },
 })
-/** A zone with an NSEC record, which marks it as signed. */
+/** An NSEC record marks the zone as signed. */
 const file = `@ 300 IN SOA ns hostmaster 1 7200 3600 1209600 300
 @ 300 IN NS ns
 @ 30 IN A 192.0.2.1

@@ -10,7 +10,7 @@ import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { Rrset } from './rrset.ts'
 import type { NodeSet, Zone, ZoneNode } from './zone.ts'
 
-/** Created by resolver/dnssec/presigned-addresses.ts. */
+/** resolver/dnssec/presigned-addresses.ts creates the sets. */
 export interface SignedSets {
   /** Returns the RRset of `owner` with the best address of `ranked` (octets, best first), or undefined. */
   choose(

@@ -5,9 +5,9 @@ import type { Name } from '../wire/name.ts'
 import type { ZoneNode } from './zone.ts'
 
 export interface Site {
-  /** CID of the content as text; undefined until the owner sets one. */
+  /** The CID is undefined until the owner sets one. */
   readonly contentCid: string | undefined
-  /** Grows with every change. */
+  /** The sequence grows with every change. */
   readonly sequence: number
 }
 

@@ -23,7 +23,7 @@ const table: readonly (readonly [asked: string, owner: string, target: string, r
   ['shortloop.x.', 'x.', '.', 'shortloop.'],
 ]
 
-/** The names that the CNAMEs of the answer lead to, in order. */
+/** Returns the names that the CNAMEs of the answer lead to, in order. */
 function ledTo(requests: string, owner: string, target: string): string[] {
   const apex = parseName(owner)
   const text = `$TTL 5\n@ SOA ns.test. h.test. 1 2 3 4 5\n@ NS ns.test.\n@ DNAME ${target}\n`

@@ -10,13 +10,13 @@ import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface Rrset {
-  /** The owner as written in its first record. */
+  /** The owner is spelled as in its first record. */
   readonly name: Name
   readonly type: number
-  /** The lowest TTL of the records, which should be equal (RFC 2181 §5.2), in seconds. */
+  /** This is the lowest TTL of the records, which should be equal (RFC 2181 §5.2). */
   readonly ttlS: number
   readonly data: readonly RecordData[]
-  /** Data of the RRSIG records that cover this RRset. Their TTL is that of the RRset. */
+  /** These RRSIG records cover the RRset, and have its TTL. */
   readonly signatures: readonly RecordData[]
 }
 
@@ -30,7 +30,7 @@ interface Growing {
 
 const none: RecordData[] = []
 
-/** The type that an RRSIG covers (RFC 4034 §3.1.1). */
+/** Returns the type that an RRSIG covers (RFC 4034 §3.1.1). */
 export function coveredBy(signature: RecordData): number {
   return signature.kind === 'raw' && signature.bytes.length > 1
     ? (signature.bytes[0]! << 8) | signature.bytes[1]!
@@ -77,7 +77,7 @@ function withoutDuplicates(all: readonly RecordData[]): RecordData[] {
   return all.filter(data => seen.size < seen.add(Buffer.from(dataOctets(data)).toString('latin1')).size)
 }
 
-/** All RRsets, by owner, in the order of the first records. */
+/** Returns all RRsets by owner, in the order of their first records. */
 export function rrsetsOf(records: Iterable<ResourceRecord>): Rrset[] {
   return [...setsByOwner(records).values()].flat()
 }

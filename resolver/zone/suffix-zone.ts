@@ -21,23 +21,22 @@ import type { Names, Site } from './registered-names.ts'
 import type { Rrset } from './rrset.ts'
 import type { NodeSet, Zone, ZoneNode } from './zone.ts'
 
-/** TTLs in seconds. */
 export interface Ttls {
-  /** Addresses of a site. Low, so that clients stop using a dead edge within 5 s, as membership does. */
+  /** The addresses of a site expire soon, so that clients stop using a dead edge within 5 s, as membership does. */
   readonly addressS: number
   /** Content of a name, which can change with every block. */
   readonly contentS: number
-  /** Name servers and their addresses. There are 13, so a dead one costs a retry, not an answer. */
+  /** This applies to name servers and their addresses. There are 13, so a dead one costs a retry, not an answer. */
   readonly serversS: number
-  /** Negative answers. A name can be registered in the next block. */
+  /** Negative answers expire soon, because a name can be registered in the next block. */
   readonly negativeS: number
 }
 
 export const defaultTtls: Ttls = { addressS: 5, contentS: 5, serversS: 60, negativeS: 5 }
 
 /**
- * As many as the root zone has. With labels of 10 octets, an NS record takes 25 octets and its glue 16: 13 × 25 + 40
- * = 365 octets fit into the 512 of plain DNS, and 13 × 41 + 40 = 573 with glue into the 1232 of EDNS.
+ * The root zone has as many. With labels of 10 octets, an NS record takes 25 octets and its glue 16: 13 × 25 + 40 = 365
+ * octets fit into the 512 of plain DNS, and 13 × 41 + 40 = 573 with glue into the 1232 of EDNS.
  */
 const serversMax = 13
 
@@ -51,7 +50,7 @@ export const soaTimes = { refreshS: 4 * 3600, retryS: 3600, expireS: 14 * 86_400
 export const reservedLabels: ReadonlySet<string> = new Set(['ns', 'ipfs'])
 
 const none: readonly RecordData[] = []
-/** Record types that describe the edges of a site. */
+/** These record types describe the edges of a site. */
 const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
 const stringBytesMax = 255
 
@@ -137,7 +136,7 @@ function apexNode(apex: Name, soa: () => Rrset, servers: () => readonly Server[]
   }
 }
 
-/** The NS set of the edges, with their addresses. */
+/** Returns the NS set of the edges, with their addresses. */
 export function serverSet(servers: readonly Server[], apex: Name, ttlS: number): NodeSet {
   if (servers.length === 0) return { kind: 'unavailable' }
   const hosts = servers.map(({ name, address }) => ({ host: hostOf(name, apex), address }))
@@ -199,7 +198,7 @@ function linkNode(site: Site | undefined, ttlS: number): ZoneNode | undefined {
   return { empty: false, rrset: type => (type === types.TXT ? linkSet(contentCid, ttlS) : undefined) }
 }
 
-/** The TXT record for DNSLink. Long values continue in a second string, which clients join. */
+/** Returns the TXT record for DNSLink. Long values continue in a second string, which clients join. */
 export function linkSet(cid: string, ttlS: number): Rrset {
   const bytes = Buffer.from(`dnslink=/ipfs/${cid}`)
   const strings: Uint8Array[] = []
@@ -214,7 +213,7 @@ function dataSet(type: number, ttlS: number, data: readonly RecordData[]): Rrset
   return data.length === 0 ? undefined : { name: rootName, type, ttlS, data, signatures: none }
 }
 
-/** The data of valid addresses of `type` (A or AAAA). */
+/** Returns the data of valid addresses of `type` (A or AAAA). */
 export function addressData(addresses: readonly EdgeAddress[], type: number): RecordData[] {
   const data: RecordData[] = []
   for (const { ipv4, ipv6 } of addresses) {

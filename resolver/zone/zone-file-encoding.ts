@@ -17,7 +17,7 @@ export function decodeZoneText(text: string): string {
   return end.includes('\x1b[') ? stripVTControlCharacters(end) : end
 }
 
-/** Whether `text` has characters outside ASCII that are not UTF-8. */
+/** Returns whether `text` has characters outside ASCII that are not UTF-8. */
 export function isLegacyText(text: string): boolean {
   return /[\x80-\xff]/.test(text) && !isUtf8(Buffer.from(text, 'latin1'))
 }

@@ -6,9 +6,8 @@
 import type { Word } from '../wire/zone-file-words.ts'
 import { zoneLimits } from './zone-limits.ts'
 
-/** Where a record or a problem is. */
 export interface Position {
-  /** Undefined if the text is not from a named file. */
+  /** The file is undefined if the text is not from a named file. */
   readonly file?: string | undefined
   /** Starts at 1, as columns do. */
   readonly line: number
@@ -159,7 +158,7 @@ function isEnd(code: number): boolean {
   )
 }
 
-/** U+00A0 in UTF-8, which word processors and web pages put in the place of spaces. */
+/** Word processors and web pages put U+00A0 in the place of spaces. It is expected in UTF-8. */
 function isNoBreakSpace(text: string, at: number): boolean {
   return text.charCodeAt(at) === 0xc2 && text.charCodeAt(at + 1) === 0xa0
 }

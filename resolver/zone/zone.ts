@@ -14,19 +14,19 @@ import type { Denial } from './denial-proofs.ts'
 import type { EdgeAddress } from './edge-name-servers.ts'
 import type { Rrset } from './rrset.ts'
 
-/** Machines to choose from in place of the edges. */
+/** The machines of a service are chosen in place of the edges. */
 export interface HostChoice {
   readonly ttlS: number
-  /** As `EdgeSelection.near`. */
+  /** Works like `EdgeSelection.near`. */
   near(client: ClientPrefix, countMax: number, hasIpv6: boolean): readonly EdgeAddress[]
 }
 
 export type NodeSet =
   | (Rrset & {
-      /** Addresses of the hosts in `data`; may be omitted from small answers. */
+      /** The addresses of the hosts in `data` may be omitted from small answers. */
       readonly glue?: readonly ResourceRecord[]
     })
-  /** A, AAAA or HTTPS of a site, chosen per client. */
+  /** A, AAAA and HTTPS of a site are chosen per client. */
   | {
       readonly kind: 'site'
       readonly site: string
@@ -35,30 +35,30 @@ export type NodeSet =
        * unsigned zones.
        */
       readonly signed?: (wanted: readonly RecordData[]) => Rrset | undefined
-      /** Absent for a site, which its edges serve. */
+      /** A site has no hosts, because its edges serve it. */
       readonly hosts?: HostChoice
     }
   /** The RRset exists, but its data is currently unknown. */
   | { readonly kind: 'unavailable' }
 
 export interface ZoneNode {
-  /** True for an empty non-terminal: the node exists only because of names below it (RFC 8499). */
+  /** An empty non-terminal exists only because of names below it (RFC 8499). */
   readonly empty: boolean
   /** Returns the RRset of a type. RRSIG records are within the RRsets that they cover. */
   rrset(type: number): NodeSet | undefined
   /** All RRsets, if the zone has them in advance. */
   readonly sets?: readonly Rrset[]
-  /** The topmost delegation at or above this node. Data below it belongs to another zone (RFC 1034 §4.2.1). */
+  /** This is the topmost delegation at or above the node. Data below it belongs to another zone (RFC 1034 §4.2.1). */
   readonly cut?: Cut | undefined
 }
 
 export interface Cut extends ZoneNode {
-  /** In lower case. */
+  /** The name is in lower case. */
   readonly name: Name
 }
 
 export interface Zone {
-  /** In lower case. */
+  /** The apex is in lower case. */
   readonly apex: Name
   /**
    * Returns the node of `name` (in lower case, at the apex or below), or undefined. All ancestors of a node have
@@ -67,9 +67,9 @@ export interface Zone {
   node(name: Name, apex: Name): ZoneNode | undefined
   /** Returns the SOA for negative answers, with the lower of its TTL and minimum (RFC 2308 §3). */
   soa(apex: Name): Rrset
-  /** Creates proofs of non-existence; undefined in an unsigned zone. */
+  /** An unsigned zone has no proofs of non-existence. */
   readonly denial?: Denial | undefined
-  /** True for a zone whose data could not be loaded: queries get SERVFAIL. */
+  /** The data of such a zone could not be loaded, and queries get SERVFAIL. */
   readonly isUnavailable?: boolean
   /** Iterates over all RRsets for a transfer, if the zone has them in advance. */
   sets?(): Iterable<Rrset>

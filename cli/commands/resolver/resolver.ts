@@ -10,7 +10,7 @@ import { settingDefinitions } from '../../../config/all-settings.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { printLine } from '../../../daemon/io/stdout.ts'
 import { startLocalResolver } from '../../../daemon/resolver/io/local-resolver.ts'
-import type { GatewayPlace, ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
+import type { GatewayOptions, ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
 import { listText } from '../../../daemon/resolver/status-page-handler.ts'
 import { readRootHints, readTrustAnchors } from '../../../resolver/recursive/io/anchor-files.ts'
 import type { ForwardRule, OpenRecursorOptions } from '../../../resolver/recursive/io/open-recursor.ts'
@@ -145,7 +145,7 @@ async function recursionFor(
   }
 }
 
-function gatewayPlace(options: ResolverOptions): GatewayPlace | undefined {
+function gatewayPlace(options: ResolverOptions): GatewayOptions | undefined {
   const { gateway, gatewayHttps, share, gatewayFolder, gatewayGb } = options
   if (gateway === undefined) return undefined
   return {

@@ -43,7 +43,7 @@ import { serveDoh } from '../../dns/doh-server.ts'
 import { serveUdpAndTcp } from '../../standalone/name-server.ts'
 import type { ResolverStatus } from '../page-api.ts'
 import { createPageHandler } from '../status-page-handler.ts'
-import { type GatewayPlace, openNetworkNames, type ResolverNetwork } from './network-names.ts'
+import { type GatewayOptions, openNetworkNames, type ResolverNetwork } from './network-names.ts'
 import { networkServers } from './offered-dns-servers.ts'
 import type { SiteGateway } from './site-gateway.ts'
 
@@ -51,7 +51,7 @@ export interface LocalResolverOptions {
   readonly listen: readonly ListenAddress[]
   /** Further addresses, which are left out if the port is in use or needs more rights. */
   readonly listenIfPossible?: readonly ListenAddress[]
-  /** Addresses for DNS over TLS and over HTTPS, which need `certificate`. */
+  /** DNS over TLS and over HTTPS need `certificate`. */
   readonly dot: readonly ListenAddress[]
   readonly doh: readonly ListenAddress[]
   readonly certificate: CertificateFiles | undefined
@@ -59,34 +59,33 @@ export interface LocalResolverOptions {
   readonly allow: readonly string[]
   readonly recursion: OpenRecursorOptions
   readonly network: ResolverNetwork | undefined
-  /** Serves the sites of the network on this machine; undefined to name edges. */
-  readonly gateway: GatewayPlace | undefined
+  /** The gateway serves the sites of the network on this machine. Without it, answers name edges. */
+  readonly gateway: GatewayOptions | undefined
   readonly lists: BlockListFiles
   /** Domains whose names may have private addresses. */
   readonly privateDomains: readonly Name[]
   readonly queryLog: LogLevel
-  /** Where the page listens; undefined for no page. */
+  /** The status page listens here, if there is one. */
   readonly page: ListenAddress | undefined
-  /** Keeps zones that owners of names published, and lists from the web. */
+  /** The folder keeps zones that owners of names published, and lists from the web. */
   readonly folder: string
-  /** Keeps the cache over a restart. */
+  /** The file keeps the cache over a restart. */
   readonly cacheFile: string | undefined
   readonly log: Log
 }
 
 export interface LocalResolver extends AsyncDisposable {
-  /** `127.0.0.1:5300` */
+  /** An address has the form `127.0.0.1:5300`. */
   readonly addresses: readonly string[]
   /** `http://127.0.0.1:5380/`; undefined if the port is in use. */
   readonly page: string | undefined
   readonly gateway: SiteGateway | undefined
-  /** What was read of the user's lists. */
   readonly lists: readonly ListFile[]
 }
 
-/** Answers of about 500 bytes that can be sent at once. */
-const readyMax = 32_768
-/** A power of two. */
+/** This many encoded answers are cached. Each takes about 500 bytes. */
+const encodedMax = 32_768
+/** The size must be a power of two. */
 const repeatedMax = 16_384
 const savedEveryMs = 10 * 60_000
 
@@ -160,12 +159,12 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
 
 const upstreamsShown = 12
 
-/** The servers that were queried last; `ms` is null for those that have never answered. */
+/** Returns the servers that were queried last; `ms` is null for those that have never answered. */
 function serversIn(times: ReturnType<OpenRecursor['times']['read']>): ResolverStatus['upstreams'] {
   return times.slice(0, upstreamsShown).map(one => ({ ...one, ms: one.hasAnswered ? one.ms : null }))
 }
 
-/** To ask the system takes as long as several answers, and a flood of names can fail. */
+/** Asking the kernel takes as long as several answers, and a flood of names can fail. */
 const networkMs = 1000
 
 /** Returns whether this machine has an address that others can reach, or had one a moment ago. */
@@ -237,7 +236,7 @@ async function openResponder(
     privateDomains,
     blocksPrivateAddresses: !privateDomains.includes(rootName),
   })
-  const repeated = createRepeatedTable(log, repeatedMax, statistics.onReady)
+  const repeated = createRepeatedTable(log, repeatedMax, statistics.onEncoded)
   const problems = createFailureTexts({
     hasNetwork: createNetworkCheck(),
     onChange: what =>
@@ -251,8 +250,8 @@ async function openResponder(
     recursor,
     isAllowed: clientFilter(allow),
     now: oncePerTurn(realClock.now),
-    // Answers that are ready are not logged.
-    readyMax: queryLog === 'off' ? readyMax : 0,
+    // Answers from the cache of encoded ones are not logged.
+    encodedMax: queryLog === 'off' ? encodedMax : 0,
     local: followAliases(
       (name, type) => registry?.(name, type) ?? local.answer(name, type),
       inspect,
@@ -260,7 +259,7 @@ async function openResponder(
     ),
     inspect,
     onAnswer: statistics.onAnswer,
-    onReady: statistics.onReady,
+    onEncoded: statistics.onEncoded,
     onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
     later: setImmediate,
   })
@@ -275,7 +274,7 @@ async function openResponder(
   }
 }
 
-/** DNS over TLS and HTTPS, for other devices of a household. The certificate is read again when its files change. */
+/** Serves DNS over TLS and HTTPS to other devices. The certificate is read again when its files change. */
 async function serveEncrypted(
   { dot, doh, certificate: files, log }: LocalResolverOptions,
   serving: Pick<ServeTlsOptions, 'respond' | 'meter' | 'log'>,
@@ -287,10 +286,10 @@ async function serveEncrypted(
   const addresses: string[] = []
   const open = async (
     serve: typeof serveTls,
-    places: readonly ListenAddress[],
+    listenAt: readonly ListenAddress[],
     form: (at: string) => string,
   ) => {
-    for (const address of places) {
+    for (const address of listenAt) {
       const certificate = await readCertificate(files)
       const listener = await serve({ ...serving, ...address, certificate })
       stack.defer(() => listener.close())

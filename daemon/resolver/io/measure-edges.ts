@@ -15,12 +15,12 @@ export interface MeasuredEdge {
 
 export interface EdgeTime<Edge extends MeasuredEdge> {
   readonly edge: Edge
-  /** Undefined if it did not accept the last connection. */
+  /** The time is undefined if the edge did not accept the last connection. */
   readonly rttMs: number | undefined
 }
 
 export interface EdgeTimes<Edge extends MeasuredEdge> {
-  /** Live edges, the nearest first. Never waits. */
+  /** Returns the live edges, the nearest first. It never waits. */
   near(): readonly EdgeTime<Edge>[]
   all(): readonly EdgeTime<Edge>[]
   /** Measures now, unless it was done a moment ago. Resolves when the nearest edges are known. */
@@ -33,7 +33,9 @@ const sampleMax = 32
 /** A dead edge leaves the answers within this time, as it does at the edges themselves. */
 const roundMs = 4_000
 const timeoutMs = 1_500
-/** As many as an answer names. The nearest edges answer first, so the first answers need not wait for the others. */
+/**
+ * An answer names this many edges. The nearest ones respond first, so the first answers need not wait for the others.
+ */
 const enough = 4
 
 export function createEdgeTimes<Edge extends MeasuredEdge>(

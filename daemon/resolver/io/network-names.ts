@@ -22,18 +22,18 @@ import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
 import type { SiteGateway, SiteGatewayOptions } from './site-gateway.ts'
 
-/** What the resolver must know of a network to answer for its names. */
+/** The resolver must know this much of a network to answer for its names. */
 export interface ResolverNetwork {
   readonly addresses: Addresses
   readonly endpoints: readonly Rpc[]
   readonly headers: HeaderSource
-  /** Whether `headers` have the latest block, not the last final one. */
+  /** This is true if `headers` have the latest block, not the last final one. */
   readonly hasLatest: boolean
   readonly edges: () => readonly MeasuredEdge[]
 }
 
-/** Where sites are served on this machine, and what they may take there. */
-export type GatewayPlace = Pick<SiteGatewayOptions, 'http' | 'https' | 'share' | 'folder' | 'bytesMax'>
+/** The gateway serves sites at these addresses, within these limits. */
+export type GatewayOptions = Pick<SiteGatewayOptions, 'http' | 'https' | 'share' | 'folder' | 'bytesMax'>
 
 export interface NetworkNames extends RegistryAnswers {
   readonly gateway: SiteGateway | undefined
@@ -43,7 +43,7 @@ export interface NetworkNames extends RegistryAnswers {
 const namesShown = 20
 const edgesShown = 12
 const recordsMs = 2000
-/** For the services of a site, one after the other. */
+/** This many edges are asked for the services of a site, one after the other. */
 const edgesAsked = 3
 const zonesBytesMax = 64 * 1024 * 1024
 
@@ -60,7 +60,7 @@ function loadedWhenAsked(request: (site: string) => Promise<readonly Uint8Array[
   }
 }
 
-/** From the nearest edge that answers. Fault net/unreachable. */
+/** Reads from the nearest edge that answers. Throws Fault `net/unreachable`. */
 async function readRegistrations(
   edges: readonly { readonly edge: MeasuredEdge }[],
   site: string,
@@ -79,11 +79,11 @@ async function readRegistrations(
   throw failure
 }
 
-/** With a gateway, its address is answered in place of those of edges. Faults: net/port-taken, config/*. */
+/** If there is a gateway, answers have its address in place of those of edges. Faults: net/port-taken, config/*. */
 export async function openNetworkNames(
   network: ResolverNetwork,
-  place: GatewayPlace | undefined,
-  /** For the zones of owners. */
+  gatewayOptions: GatewayOptions | undefined,
+  /** The zones of owners are stored here. */
   contentFolder: string,
   { meter, log, stack }: { readonly meter: Meter; readonly log: Log; readonly stack: AsyncDisposableStack },
 ): Promise<NetworkNames> {
@@ -130,7 +130,8 @@ export async function openNetworkNames(
   // The gateway takes as long to load as everything else, and few people use it.
   const load = () => import('./site-gateway.ts')
   const gateway =
-    place && (await (await load()).openSiteGateway({ ...place, suffix, names, near, onMismatch, meter, log }))
+    gatewayOptions &&
+    (await (await load()).openSiteGateway({ ...gatewayOptions, suffix, names, near, onMismatch, meter, log }))
   if (gateway !== undefined) stack.use(gateway)
   const addressed = (address: string, httpsPort: number) =>
     isIP(address) === 6 ? { ipv6: address, httpsPort } : { ipv4: address, httpsPort }
@@ -156,7 +157,7 @@ export async function openNetworkNames(
     near: () =>
       gateway === undefined
         ? near().map(({ edge: { address, httpsPort } }) => addressed(address, httpsPort))
-        : [addressed(place!.http.address, gateway.httpsPort)],
+        : [addressed(gatewayOptions!.http.address, gateway.httpsPort)],
   })
   return {
     answer,

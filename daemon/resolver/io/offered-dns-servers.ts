@@ -13,8 +13,8 @@ const runProgram: RunProgram = async (program, words) =>
   (await promisify(execFile)(program, words, { timeout: 2000 })).stdout
 
 /**
- * From systemd-resolved, NetworkManager or resolv.conf; otherwise the router, which answers DNS in most small networks.
- * `root`: the folder of the system, `/` except in tests.
+ * Returns the servers of systemd-resolved, NetworkManager or resolv.conf, or else the router, which answers DNS in most
+ * small networks. `root` is the folder of the system: `/` except in tests.
  */
 export async function networkServers(root = '/', run = runProgram): Promise<readonly string[]> {
   const textOf = (path: string): Promise<string> => readFile(join(root, path), 'latin1').catch(() => '')

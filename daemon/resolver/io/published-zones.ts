@@ -26,7 +26,7 @@ const zoneBytesMax = 16 * 1024 * 1024
 /** Clients wait for 5 s. */
 const loadMs = 3500
 
-/** Fault `config/unreadable`. */
+/** Throws Fault `config/unreadable`. */
 export async function openPublishedZones(
   options: ContentOptions & { readonly suffix: string; readonly names: RegistryNames; readonly log: Log },
   stack: AsyncDisposableStack,

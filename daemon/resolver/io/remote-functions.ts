@@ -14,7 +14,7 @@ import type { EdgeTime, MeasuredEdge } from './measure-edges.ts'
 export interface RemoteFunctionsOptions {
   readonly blocks: Pick<Blocks, 'get'>
   readonly suffix: string
-  /** Live edges, the nearest first. */
+  /** Returns the live edges, the nearest first. */
   readonly near: () => readonly EdgeTime<MeasuredEdge>[]
   readonly headMs: number
   readonly idleMs: number

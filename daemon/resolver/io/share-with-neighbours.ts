@@ -17,7 +17,7 @@ import { serve } from '../../../edge/serve-route.ts'
 import { type Discovery, discoverServices } from '../../../resolver/io/multicast-dns.ts'
 
 export interface NeighboursOptions {
-  /** IPv4 address of this machine in the local network. */
+  /** This is the IPv4 address of this machine in the local network. */
   readonly share: ListenAddress
   readonly multicastPort?: number
   readonly meter: Meter
@@ -54,10 +54,10 @@ export async function openNeighbours(
     }),
   })
   const server = await serveHttp({ ...share, ingress, meter, log })
-  const place = { ...share, port: server.port }
+  const announced = { ...share, port: server.port }
   const discovery: Discovery | undefined = await discoverServices({
     service,
-    ...place,
+    ...announced,
     ...(multicastPort !== undefined && { multicastPort }),
   }).catch(error => {
     log.warn({ what: (error as Error).message }, 'the local network has no multicast: sites are not shared')

@@ -30,10 +30,10 @@ import { openRemoteFunctions } from './remote-functions.ts'
 import { type Neighbours, openNeighbours } from './share-with-neighbours.ts'
 
 export interface ContentOptions {
-  /** For blocks, and for the certificate authority of a gateway. */
+  /** The folder keeps blocks, and the certificate authority of a gateway. */
   readonly folder: string
   readonly bytesMax: number
-  /** Live edges, the nearest first. */
+  /** Returns the live edges, the nearest first. */
   readonly near: () => readonly EdgeTime<MeasuredEdge>[]
   readonly onMismatch: (edge: string, cid: string) => void
   readonly meter: Meter
@@ -44,7 +44,7 @@ export interface ContentOptions {
 export interface SiteGatewayOptions extends ContentOptions {
   readonly http: ListenAddress
   readonly https: ListenAddress | undefined
-  /** Where visited sites are shared with the local network. */
+  /** Visited sites are shared with the local network at this address. */
   readonly share?: ListenAddress | undefined
   readonly suffix: string
   readonly names: RegistryNames
@@ -174,7 +174,7 @@ export async function openContent(
   })
 }
 
-/** `mysite` for `mysite.inxt`. */
+/** Returns `mysite` for `mysite.inxt`. */
 function labelOf(host: string, suffix: string): string | undefined {
   const name = host.toLowerCase().replace(/:\d+$/, '').replace(/\.$/, '')
   return name.endsWith(`.${suffix}`)
@@ -204,7 +204,7 @@ function providersOf(near: readonly EdgeTime<MeasuredEdge>[]): Provider[] {
   })
 }
 
-/** The edges that store a root, as the nearest ones know them. */
+/** Returns the edges that store a root, as the nearest ones know them. */
 async function holdersOf(root: string, near: readonly EdgeTime<MeasuredEdge>[]): Promise<Provider[]> {
   const timeOf = new Map(near.map(found => [found.edge.address, found]))
   for (const { edge } of near.slice(0, askedMax)) {

@@ -20,8 +20,8 @@ const age = at => {
 
 // A column is [title, class], a cell is a text or [text, class].
 const table = (id, columns, rows, none) => {
-  const place = at(id)
-  if (rows.length === 0) return place.replaceChildren(make('p', none, 'none'))
+  const element = at(id)
+  if (rows.length === 0) return element.replaceChildren(make('p', none, 'none'))
   const whole = make('table')
   const head = make('tr')
   head.append(...columns.map(([title, className]) => make('th', title, className)))
@@ -33,7 +33,7 @@ const table = (id, columns, rows, none) => {
     }))
     return row
   }))
-  place.replaceChildren(whole)
+  element.replaceChildren(whole)
 }
 
 const drawFigures = ({ statistics, cache }) => {
@@ -116,9 +116,9 @@ const drawLists = ({ upstreams, statistics, lists }) => {
 
 // Shown while no name can be looked up, and in the mode for the log-in page of a network.
 const drawLogIn = ({ logIn, problem }) => {
-  const place = at('login')
-  place.hidden = logIn === null && problem === null
-  const [text, button] = place.children
+  const element = at('login')
+  element.hidden = logIn === null && problem === null
+  const [text, button] = element.children
   text.textContent = logIn === null
     ? 'Does this network have a log-in page?'
     : 'Until ' + new Date(logIn.until).toLocaleTimeString([], { timeStyle: 'short' }) + ', ' + logIn.servers.join(', ')

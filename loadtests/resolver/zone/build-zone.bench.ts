@@ -3,13 +3,12 @@
 //   npm run bench -- build-zone [names]
 //
 // Names are queried in an order that defeats CPU caches, and one name repeatedly as `hot`. `whole` is a complete
-// answer without the answer cache, `ready` with it, for each kind of query; rate limit and cookies are on. Times are
-// CPU times, so other processes do not count; no build fails on them.
+// answer, with rate limit and cookies. Times are CPU times, so other processes do not count; no build fails on them.
 
 import { realClock } from '../../../base/io/clock.ts'
 import { createMeter } from '../../../base/meter.ts'
 import type { Transport } from '../../../resolver/authoritative/read-query.ts'
-import { createResponder, type Respond } from '../../../resolver/authoritative/responder.ts'
+import { createResponder } from '../../../resolver/authoritative/responder.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { optionCodes, optRecord } from '../../../resolver/wire/edns.ts'
 import { encodeMessage } from '../../../resolver/wire/message.ts'
@@ -71,18 +70,15 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   const zones = [zone]
   const ladder = createZoneLookup(zones)
   const rate = { answersPerS: 1e9, prefixAnswersPerS: 1e9, slip: 2, buckets: 65_536, seed: 1, now: () => 1 }
-  const responderOf = (cacheMax: number): Respond =>
-    createResponder({
-      suffixes: [],
-      zones: () => zones,
-      cacheMax,
-      meter: createMeter(),
-      names: { site: () => undefined, serial: () => 1 },
-      edges: { near: () => [], servers: () => [] },
-      limit: rate,
-      cookies: { secret: new Uint8Array(16), now: () => 1_700_000_000_000 },
-    })
-  const respond = responderOf(0)
+  const respond = createResponder({
+    suffixes: [],
+    zones: () => zones,
+    meter: createMeter(),
+    names: { site: () => undefined, serial: () => 1 },
+    edges: { near: () => [], servers: () => [] },
+    limit: rate,
+    cookies: { secret: new Uint8Array(16), now: () => 1_700_000_000_000 },
+  })
   const questionFor = (name: string): Question => ({
     name: parseName(`${name}.example.com`),
     type: types.A,
@@ -110,7 +106,6 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   console.log(`${title}: whole hot     ${ns(200_000, () => respond(packets[0]!, client, 'udp'))}`)
   console.log(`${title}: whole         ${ns(20_000, i => respond(packets[i + 1]!, client, 'udp'))}`)
   console.log(`${title}: whole no      ${ns(20_000, i => respond(made[i]!, client, 'udp'))}`)
-  const ready = responderOf(16_384)
   const shapes: [shape: string, transport: Transport, options: EdnsOption[]][] = [
     ['udp', 'udp', []],
     ['cookie', 'udp', [{ code: optionCodes.cookie, bytes: new Uint8Array(8) }]],
@@ -119,7 +114,9 @@ function measure(title: string, zone: Zone, dnssecOk: boolean): void {
   ]
   for (const [shape, transport, options] of shapes) {
     const packet = packetOf(hot, options)
-    console.log(`${title}: ready ${shape.padEnd(6)}  ${ns(200_000, () => ready(packet, client, transport))}`)
+    console.log(
+      `${title}: whole ${shape.padEnd(6)}  ${ns(200_000, () => respond(packet, client, transport))}`,
+    )
   }
 }
 

@@ -10,26 +10,25 @@ import { type LookupResult, lookUpDelegation, rootOf } from '../iterative-lookup
 import { allowedServers, createExchange } from './query-server.ts'
 
 export interface DelegationLookupOptions {
-  /** IP addresses of the root servers. */
+  /** The root servers have these IP addresses. */
   readonly roots: readonly string[]
   /** Port of all servers; the default is 53. */
   readonly port?: number
-  /** Limit for one question. */
+  /** The timeout applies to each question. */
   readonly timeoutMs: number
-  /** Limit for one domain; afterwards the parent counts as unreachable. */
+  /** The parent of a domain counts as unreachable after this time. */
   readonly totalMs: number
 }
 
 export interface DelegationLookup {
-  /** `domain` as text, not the root. Rejects only for an invalid name (Fault `name/invalid`). */
+  /** `domain` is text, and not the root. The promise rejects only for an invalid name (Fault `name/invalid`). */
   find(domain: string): Promise<LookupResult>
-  /** Number of questions so far. */
   queryCount(): number
   /** Ends running look-ups at once, without a result. */
   close(): void
 }
 
-/** Zone cuts of top-level domains and of zones between them and claimed domains; 1 kB each. */
+/** The cache holds the cuts of top-level domains and of zones above claimed domains. Each takes 1 kB. */
 const cutsMax = 5000
 
 /** Throws Fault `config/invalid` if a root server's address is invalid. */

@@ -32,7 +32,7 @@ const emptyQuery: Message = {
   additionals: [],
 }
 
-/** A server that answers datagrams with `udp` and messages over TCP with `tcp`, and records the questions. */
+/** The server answers datagrams with `udp` and messages over TCP with `tcp`, and records the questions. */
 async function serve(
   udp: (query: Message) => readonly Message[],
   tcp: (query: Message) => readonly Message[] = () => [],

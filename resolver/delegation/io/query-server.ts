@@ -22,16 +22,16 @@ import type { Question } from '../iterative-lookup.ts'
 
 export interface ExchangeOptions {
   readonly port: number
-  /** For one question; a function returns the limit for a server. */
+  /** The timeout applies to one question. A function returns it for each server. */
   readonly timeoutMs: number | ((server: string) => number)
-  /** Requests signatures and proofs. */
+  /** The query requests signatures and proofs. */
   readonly dnssecOk?: boolean
-  /** Flags of the query, such as RD for a forwarder. */
+  /** The query has these flags, such as RD for a forwarder. */
   readonly flags?: number
   readonly cookies?: ClientCookies
-  /** Whether the server with this address may be queried. */
+  /** Returns whether the server with this address may be queried. */
   readonly isAllowed: (address: string) => boolean
-  /** Ends all questions at once. */
+  /** The signal ends all questions at once. */
   readonly signal?: AbortSignal
 }
 
@@ -128,13 +128,13 @@ function mixedCase(name: Name): Name {
   return octets.toString('latin1') as Name
 }
 
-/** Random octets for many names, because each request for some costs as much as encoding a query. */
+/** Random octets are drawn for many names at once, because each draw costs as much as encoding a query. */
 const coins = Buffer.alloc(8192)
 let coinsLeft = 0
 
 interface UdpAnswer {
   readonly answer: Message
-  /** Whether the answer repeats the question in the same letter case, or has none because it is an error. */
+  /** The answer repeats the question in the same letter case, or has none because it is an error. */
   readonly isRepeated: boolean
 }
 
@@ -202,8 +202,8 @@ function createUdpExchange(port: number, signal: AbortSignal | undefined) {
 }
 
 /**
- * Whether the answer has the question of `packet`, octet for octet. If so, changes the question to lower case: servers
- * shorten names by pointing to it.
+ * Returns whether the answer has the question of `packet`, octet for octet. If so, it changes the question to lower
+ * case, because servers shorten names by pointing to it.
  */
 function repeatsQuestion(packet: Uint8Array, answer: Uint8Array): boolean {
   let at = headerBytes
@@ -213,7 +213,7 @@ function repeatsQuestion(packet: Uint8Array, answer: Uint8Array): boolean {
   return true
 }
 
-/** The end of the name, type and class. */
+/** A question ends with the closing zero of its name, its type and its class. */
 const questionTailBytes = 5
 
 function overTcp(

@@ -10,7 +10,7 @@ export interface MonitorRunOptions<C extends Claim> {
   readonly find: DelegationLookup['find']
   readonly clock: Clock
   readonly onChanges: (changes: readonly Change<C>[]) => void
-  /** Called after each look-up. */
+  /** It is called after each look-up. */
   readonly onResult?: (domain: string) => void
 }
 

@@ -29,8 +29,8 @@ import type { KeyState, Role } from '../rollover.ts'
 export interface KeyFolder {
   readonly folder: string
   /**
-   * Without a key ring it is built from the key files of another signer. Undefined if the zone has no keys yet. Faults:
-   * state/broken, config/unreadable, config/invalid.
+   * Builds the ring from the key files of another signer if there is none. Returns undefined if the zone has no keys
+   * yet. Faults: state/broken, config/unreadable, config/invalid.
    */
   readRing(): Promise<Keyring | undefined>
   /** File names of keys that `ring` does not list. */
@@ -45,7 +45,7 @@ export interface KeyFolder {
 }
 
 /**
- * Called when an encrypted key is read, and when a key is generated; undefined stores that key without
+ * These are called when an encrypted key is read, and when a key is generated. Undefined stores that key without
  * encryption.
  */
 export interface Passphrases {
@@ -111,7 +111,7 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
   }
 }
 
-/** Names of the key files of `zone`, without their extension. */
+/** Returns the names of the key files of `zone`, without their extension. */
 async function listKeys(folder: string, zone: Name): Promise<string[]> {
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') return []

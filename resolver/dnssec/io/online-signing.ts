@@ -37,7 +37,7 @@ interface Signers {
 const reloadIntervalMs = 60_000
 
 /**
- * Undefined if the folder has no keys of `apex` (lower case). Faults: config/unreadable, config/invalid,
+ * Returns undefined if the folder has no keys of `apex` (lower case). Faults: config/unreadable, config/invalid,
  * state/broken, wallet/locked for an encrypted key without a passphrase.
  */
 export async function openOnlineSigning(

@@ -38,7 +38,7 @@ function isCurrent({ spans }: ValidatedZone, nowS: number): boolean {
   return spans.every(span => lifeLeftS(span, nowS) > 0 && ((span.inceptionAtS - nowS) | 0) <= 0)
 }
 
-/** Undefined for a missing or damaged file. */
+/** Returns undefined for a missing or damaged file. */
 async function read(file: string): Promise<ValidatedZone | undefined> {
   const bytes = await readFile(file).catch(() => undefined)
   if (bytes === undefined || bytes.length < sumBytes) return undefined

@@ -11,11 +11,11 @@ import type { PublishedFiles, ValidationResult } from '../validate-publication.t
 export interface QueueChoice {
   /** The zone was slow before: use the slow queue at once. */
   readonly isSlow: boolean
-  /** Called when the zone enters the slow queue. */
+  /** It is called when the zone enters the slow queue. */
   onSlow(): void
 }
 
-/** Never rejects. */
+/** The promise never rejects. */
 export type ValidateZone = (
   files: PublishedFiles,
   nowS: number,
@@ -25,7 +25,7 @@ export type ValidateZone = (
 export interface QueueLimits {
   readonly quickMs: number
   readonly slowMs: number
-  /** Publications waiting in the slow queue, each with files of up to 4 MiB (zones.bytesMax). */
+  /** This many publications may wait in the slow queue, each with files of up to 4 MiB (zones.bytesMax). */
   readonly slowMax: number
 }
 
@@ -68,7 +68,7 @@ function createQueue() {
   }
 }
 
-/** Undefined if it takes longer than `timeoutMs`. */
+/** Returns undefined if it takes longer than `timeoutMs`. */
 function validateInWorker(
   workerData: { readonly files: PublishedFiles; readonly nowS: number },
   timeoutMs: number,

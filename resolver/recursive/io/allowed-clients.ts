@@ -8,7 +8,7 @@ import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 const clientsMax = 10_000
 const decisionMs = 10_000
 
-/** `allow`: networks such as `192.168.1.0/24`. Throws Fault `input/invalid`. */
+/** `allow` has networks such as `192.168.1.0/24`. Throws Fault `input/invalid`. */
 export function clientFilter(allow: readonly string[]): (address: string) => boolean {
   const named = new BlockList()
   for (const text of allow) {

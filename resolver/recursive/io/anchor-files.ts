@@ -24,7 +24,7 @@ async function readRecords(file: string): Promise<readonly ResourceRecord[]> {
   return records
 }
 
-/** The addresses of the root servers. Faults: config/unreadable, config/invalid. */
+/** Returns the addresses of the root servers. Faults: config/unreadable, config/invalid. */
 export async function readRootHints(file: string): Promise<readonly string[]> {
   const records = await readRecords(file)
   const addresses = records.flatMap(({ data }) => (data.kind === 'address' ? [addressText(data.bytes)] : []))
@@ -47,7 +47,7 @@ export async function readTrustAnchors(file: string): Promise<readonly TrustAnch
   throw new Fault('config/invalid', `${file}: there is no DS or DNSKEY record`)
 }
 
-/** Undefined without a file, or for one that is not JSON: then the configured anchors are followed anew. */
+/** Returns undefined without a file, or for one that is not JSON. The configured anchors are then followed anew. */
 export function readAnchorState(file: string | undefined): unknown {
   try {
     return file === undefined ? undefined : JSON.parse(readFileSync(file, 'utf8'))

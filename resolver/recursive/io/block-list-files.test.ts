@@ -12,7 +12,7 @@ import { dataText } from '../../wire/presentation.ts'
 import { blockOf } from '../blocked-names.ts'
 import { openBlockLists } from './block-list-files.ts'
 
-/** As editors, PowerShell and old Macintosh programs save a text. */
+/** Editors, PowerShell and old Macintosh programs save a text in these ways. */
 const savedAs: Record<string, (text: string) => Buffer> = {
   'UTF-8': text => Buffer.from(text),
   'UTF-8 with a byte-order mark': text => Buffer.from(`\ufeff${text}`),

@@ -15,15 +15,15 @@ import { type Rrset, setsByOwner } from '../../zone/rrset.ts'
 import { type BlockedNames, createBlockedNames } from '../blocked-names.ts'
 import { type ListCounts, listLimits, readBlockList, readHosts } from '../parse-block-lists.ts'
 
-/** TTL of the user's own records that state none. */
+/** The user's own records have this TTL unless they state one. */
 const ownTtlS = 60
 
 export interface BlockListFiles {
   readonly hosts: readonly string[]
-  /** Files, or URLs of lists. */
+  /** Each entry is a file or the URL of a list. */
   readonly block: readonly string[]
   readonly allow: readonly string[]
-  /** In the format of zone files. */
+  /** These files have the format of zone files. */
   readonly records: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export interface ListFile extends ListCounts {
 }
 
 export interface BlockLists extends Disposable {
-  /** What was read of each file. */
+  /** Returns what was read of each file. */
   files(): readonly ListFile[]
   rules(): BlockedNames
   records(): ReadonlyMap<Name, readonly Rrset[]>
@@ -48,7 +48,7 @@ interface Read {
 /** Faults: config/unreadable, config/invalid, bytes/too-large. `onChange` is called after files were read again. */
 export async function openBlockLists(
   files: BlockListFiles,
-  /** For lists from the web. */
+  /** Lists from the web are stored here. */
   downloadsFolder: string,
   log: Log,
   onChange: () => void,
@@ -83,7 +83,7 @@ export async function openBlockLists(
 
 async function readAll(
   { hosts, block, allow, records }: BlockListFiles,
-  fileOf: (place: string) => string,
+  fileOf: (source: string) => string,
   log: Log,
 ): Promise<Read> {
   const rules = createBlockedNames()

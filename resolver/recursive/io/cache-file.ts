@@ -17,14 +17,14 @@ const securities = ['secure', 'insecure', 'bogus'] as const
 /** The newest entries are saved, and the file stays below 100 MB. */
 const entriesMax = 100_000
 const chunkBytes = 64 * 1024
-/** A key and a message of the greatest length, with texts. */
+/** This holds a key and a message of the greatest length, with their texts. */
 const entryBytesMax = 3 * 65_536
 
 export function fingerprintOf(configuration: unknown): Uint8Array {
   return createHash('sha256').update(JSON.stringify(configuration)).digest()
 }
 
-/** Fault `store/full` or `state/unwritten`. */
+/** Throws Fault `store/full` or `state/unwritten`. */
 export async function saveCache(
   file: string,
   store: ValidatedAnswers,
@@ -111,7 +111,7 @@ interface Decoded {
   readonly bytes: number
 }
 
-/** Undefined if the entry is not complete. */
+/** Returns undefined if the entry is not complete. */
 function decodeEntry(bytes: Buffer, offset: number): Decoded | undefined {
   if (bytes.length < 2) return undefined
   const messageAt = 2 + bytes.readUInt16BE(0) + 4

@@ -22,18 +22,18 @@ type Open = (address: string) => OpenForwarder
 
 const lookUpMs = 2000
 const aliasesMax = 5
-/** After a failure, before the address is looked up again. */
+/** After a failure, the address is looked up again after this time. */
 const retryMs = 5000
 const fileReadEveryMs = 2000
-/** As the C library does. */
+/** The C library uses as many. */
 const serversMax = 3
-/** Where systemd-resolved writes the servers of the network; /etc/resolv.conf then names systemd-resolved itself. */
+/** If /etc/resolv.conf names this address, systemd-resolved has the servers of the network in a file of its own. */
 const stubAddress = '127.0.0.53'
 const uplinkFile = '/run/systemd/resolve/resolv.conf'
 
 /**
- * By full recursion, because the system may query this resolver. Where the network only lets its own resolver ask other
- * servers, by the system. A wrong address cannot show the certificate of the host.
+ * Finds hosts by full recursion, because the system may query this resolver. It asks the system where the network lets
+ * only its own resolver reach other servers. A wrong address cannot show the certificate of the host.
  */
 export function hostFinder(recursion: Upstream): LookUpHost {
   return async host => {
@@ -126,7 +126,8 @@ function textOf(file: string): Promise<string> {
 }
 
 /**
- * Without this machine: its resolver may query this one. `inxt resolver install` leaves the former servers in comments.
+ * Leaves out this machine, whose resolver may query this one. `inxt resolver install` leaves the former servers in
+ * comments.
  */
 export function serversIn(resolvConf: string): string[] {
   const found = resolvConf.matchAll(/^(?:# before: )?[ \t]*nameserver[ \t]+([\w.:%-]+)/gm)

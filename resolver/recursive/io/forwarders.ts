@@ -31,7 +31,7 @@ interface Target {
   readonly kind: keyof typeof standardPorts
   readonly address: string
   readonly port: number
-  /** The name in the certificate. */
+  /** The certificate must have this name. */
   readonly host: string
   readonly path: string
 }
@@ -63,12 +63,13 @@ const schemePattern = /^(udp|tcp|tls|https):\/\/([^/#]+)(\/[^#]*)?(?:#([\w.-]+))
 
 function targetIn(text: string): Target | undefined {
   const isPlain = !/^\w+:\/\//.test(text)
-  const [, scheme, place, path = '/dns-query', name] =
+  const [, scheme, authority, path = '/dns-query', name] =
     schemePattern.exec(isPlain ? `udp://${text}` : text) ?? []
-  if (place === undefined) return undefined
+  if (authority === undefined) return undefined
   const kind = scheme as Target['kind']
-  const [, bracketed, plain = '', digits] = /^(?:\[([^\]]+)\]|([^:@]+))(?:[:@](\d{1,5}))?$/.exec(place) ?? []
-  const address = isIP(place) === 6 ? place : (bracketed ?? plain)
+  const [, bracketed, plain = '', digits] =
+    /^(?:\[([^\]]+)\]|([^:@]+))(?:[:@](\d{1,5}))?$/.exec(authority) ?? []
+  const address = isIP(authority) === 6 ? authority : (bracketed ?? plain)
   const port = digits === undefined ? standardPorts[kind] : Number(digits)
   // A single word is rather a mistake than a host.
   const isHost = isIP(address) !== 0 || (bracketed === undefined && hostPattern.test(address))

@@ -31,7 +31,7 @@ export interface ForwardRule {
 
 export interface OpenRecursorOptions {
   readonly roots: readonly string[]
-  /** Port of all authoritative servers: 53, except in tests. */
+  /** All authoritative servers have port 53, except in tests. */
   readonly serverPort: number
   readonly forwards: readonly ForwardRule[]
   readonly anchors: readonly TrustAnchor[]
@@ -49,7 +49,7 @@ export interface OpenRecursor {
   close(): void
 }
 
-/** Zone cuts of 1 kB each. */
+/** Each zone cut takes 1 kB. */
 const cutsMax = 10_000
 
 /** Throws Fault `input/invalid` for a forwarder. */

@@ -14,7 +14,7 @@ import type { Zone } from '../../zone/zone.ts'
 import type { StoredChanges } from '../ixfr-journal.ts'
 import { encodeJournal, readJournal } from '../ixfr-journal-codec.ts'
 
-/** Both methods never reject. */
+/** Neither method ever rejects. */
 export interface JournalFiles {
   read(zone: Zone): Promise<StoredChanges | undefined>
   write(zone: Zone, kept: StoredChanges): Promise<void>

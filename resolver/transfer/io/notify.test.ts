@@ -31,7 +31,7 @@ const key: TsigKey = {
 const wrong = { ...key, secret: Buffer.alloc(32, 2) }
 const seconds = (): number => Math.floor(Date.now() / 1000)
 
-/** A secondary that calls `answer` for each NOTIFY, counted from 0. */
+/** The secondary calls `answer` for each NOTIFY, counted from 0. */
 async function secondary(answer: (packet: Buffer, turn: number) => Uint8Array | undefined) {
   const socket = createSocket('udp4')
   const got: Buffer[] = []

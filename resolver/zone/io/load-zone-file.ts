@@ -16,10 +16,10 @@ import { rrsetsOf } from '../rrset.ts'
 import { readZoneFile } from './zone-file-with-includes.ts'
 import type { ZoneFile, ZoneVersion } from './zone-files.ts'
 
-/** A version in the form that one thread sends to another. */
+/** One thread sends a version to another in this form. */
 export interface PackedVersion extends Omit<ZoneVersion, 'zone' | 'life'> {
   readonly packed: PackedZone
-  /** Validity of the signatures that expire first. */
+  /** These are the validities of the signatures that expire first. */
   readonly spans: readonly Validity[]
 }
 

@@ -12,9 +12,9 @@ import { readZone, type ZoneRecords } from '../parse-zone-file.ts'
 import { zoneLimits } from '../zone-limits.ts'
 
 export interface ZoneFileRecords extends ZoneRecords {
-  /** Digest of the file and of all included files. */
+  /** The digest covers the file and all included files. */
   readonly digest: string
-  /** Absolute paths of the included files. */
+  /** The paths are absolute. */
   readonly included: readonly string[]
 }
 

@@ -26,9 +26,8 @@ export interface ZoneVersion {
   readonly warnings: readonly string[]
   /** Returns the remaining lifetime of the signatures at a time in seconds; undefined for an unsigned zone. */
   readonly life: ((nowS: number) => ZoneLifetime) | undefined
-  /** Digest of the zone file and the files that it includes. */
+  /** The digest covers the zone file and the files that it includes. */
   readonly digest: string
-  /** Paths of the included files. */
   readonly included: readonly string[]
 }
 
@@ -39,7 +38,7 @@ export interface ZoneVersion {
 export type ReadZone = (zone: ZoneFile, known: string | undefined) => Promise<ZoneVersion | undefined>
 
 export interface ZoneFiles {
-  /** All served zones. It is the same array until a zone is replaced. */
+  /** Returns all served zones. It is the same array until a zone is replaced. */
   zones(): readonly Zone[]
   /** The zones that are loaded. */
   versions(): readonly (ZoneVersion & ZoneFile)[]
@@ -53,7 +52,7 @@ interface Entry extends ZoneFile {
   version: ZoneVersion | undefined
   /** The zone that is served. */
   zone: Zone
-  /** The last logged state of the signatures. */
+  /** This state of the signatures was logged last. */
   freshness: Freshness | undefined
 }
 

@@ -8,14 +8,14 @@ import { Fault, type FaultCode } from '../../../base/fault.ts'
 import { openVersion, type PackedVersion } from './load-zone-file.ts'
 import type { ReadZone, ZoneFile, ZoneVersion } from './zone-files.ts'
 
-/** To the thread. */
+/** A request goes to the thread. */
 export interface ReadRequest {
   readonly id: number
   readonly zone: ZoneFile
   readonly known: string | undefined
 }
 
-/** From the thread. */
+/** A response comes from the thread. */
 export interface ReadResponse {
   readonly id: number
   readonly version?: PackedVersion | undefined
@@ -37,7 +37,7 @@ interface Reading extends PromiseWithResolvers<ZoneVersion | undefined> {
 }
 
 export function createZoneReader(maxOldGenerationSizeMb = memoryMb): ZoneReader {
-  /** In the order of reading. */
+  /** The entries are in the order of reading. */
   const waiting = new Map<number, Reading>()
   let thread: Worker | undefined
   let lastId = 0
