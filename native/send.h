@@ -148,8 +148,7 @@ void SendAnswers(Socket* socket, unsigned received) {
     if (groups.sizes[first] > 1) Divide(&header, batch->peers[first], bytes, batch->controls[i]);
     header.msg_iov = data;
     header.msg_iovlen = groups.sizes[first];
-    for (uint8_t at = first; at != kNone; at = groups.next[at])
-      *data++ = {batch->output + at * kSlotBytes, bytes};
+    for (uint8_t at = first; at != kNone; at = groups.next[at]) *data++ = {batch->output + at * kSlotBytes, bytes};
   }
   if (groups.count > 0) batch->lengths[kSlots] += SendAll(socket, batch->answers, groups.count);
 }

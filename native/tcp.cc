@@ -103,8 +103,7 @@ Result ReadPart(Transfer* transfer, const Part& part) {
   int file = Open(part.path);
   if (file < 0) return kFileDiffers;
   const double before = transfer->sent;
-  const bool is_read =
-      IsUnchanged(file, part) && ReadBytes(transfer, file, part) == kSent && IsUnchanged(file, part);
+  const bool is_read = IsUnchanged(file, part) && ReadBytes(transfer, file, part) == kSent && IsUnchanged(file, part);
   close(file);
   if (!is_read) transfer->sent = before;
   return is_read ? kSent : kFileDiffers;
@@ -125,8 +124,7 @@ Result SendPart(Transfer* transfer, const Part& part) {
 
 /** Files do not end with a segment, so full ones can span two of them. */
 void Cork(const Transfer* transfer, int is_corked) {
-  if (transfer->output == nullptr)
-    setsockopt(transfer->socket, IPPROTO_TCP, TCP_CORK, &is_corked, sizeof(is_corked));
+  if (transfer->output == nullptr) setsockopt(transfer->socket, IPPROTO_TCP, TCP_CORK, &is_corked, sizeof(is_corked));
 }
 
 void Run(napi_env, void* data) {
@@ -251,6 +249,4 @@ napi_value ReadFiles(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-NAPI_MODULE_INIT() {
-  return Export(env, exports, {{"sendFiles", SendFiles}, {"readFiles", ReadFiles}});
-}
+NAPI_MODULE_INIT() { return Export(env, exports, {{"sendFiles", SendFiles}, {"readFiles", ReadFiles}}); }
