@@ -55,7 +55,8 @@ import { followDraws } from './reputation/read-draw.ts'
 import { openReputation } from './reputation/reputation.ts'
 import { startAudits } from './reputation/schedule-audits.ts'
 import { openAdmission } from './selection/admitted-edges.ts'
-import { requestLoadOf } from './selection/load-exchange.ts'
+import type { LoadExchange } from './selection/load-exchange.ts'
+import { openLoadRequests } from './selection/load-requests.ts'
 import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
 import { createStatus } from './status.ts'
@@ -156,17 +157,18 @@ async function joinNetwork(context: ServiceContext) {
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinThroughRegistry(events, chain.follower, overlay)
   events.on('chain', publishNames(context, network, proofs))
+  let loads: LoadExchange | undefined
   const clients = await openEdgeSelector(context, {
     serving: network.liveEdges,
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
     records: overlay.records,
-    requestLoad: requestLoadOf,
+    requestLoad: openLoadRequests(overlay.channel, () => loads, context.log),
     loads: network.loads,
-    sign: overlay.sign,
     ownLoad: createLoadMeter(context),
   })
+  loads = clients.loads
   return { events, chain, overlay, network, reputation, content, health, clients }
 }
 

@@ -7,8 +7,6 @@ import { defineRoutes, type ResponseOf } from './route.ts'
 /** A request lists at most this many blocks. */
 export const listedMax = 256
 
-const signedPart = v.optional(v.string(), '')
-
 export const peerApi = defineRoutes({
   blocks: {
     method: 'POST',
@@ -30,18 +28,8 @@ export const peerApi = defineRoutes({
   load: {
     method: 'GET',
     path: '/inxt/load',
-    summary:
-      'Returns the load of the edge. The query reports traffic, and counts only if a serving edge signed it.',
+    summary: 'Returns the load of the edge. Reports of traffic travel over the channel between edges.',
     caller: 'anybody',
-    // Each request may cost the check of a signature. An edge sends one in 5 s, and several may share a network.
-    rate: { perS: 20, burst: 200 },
-    query: v.object({
-      from: signedPart,
-      traffic: signedPart,
-      penalty: signedPart,
-      at: signedPart,
-      signature: signedPart,
-    }),
     response: v.object({
       load: about(nonNegative, 'It is 1 if the edge is fully loaded.'),
       traffic: about(nonNegative, 'How many times per second DNS answers name the edge.'),
@@ -53,7 +41,8 @@ export const peerApi = defineRoutes({
   certificate: {
     method: 'GET',
     path: '/inxt/certificates/<host>',
-    summary: 'Returns the certificate and key of a host, sealed for an edge that DNS may name for that host.',
+    summary:
+      'Returns the sealed certificate of a host to an edge of release 42b76520 that DNS may name for it.',
     caller: 'edge',
     query: v.object({
       for: about(v.optional(v.string(), ''), 'The peer id, time and signature of the caller.'),
@@ -66,7 +55,7 @@ export const peerApi = defineRoutes({
   values: {
     method: 'POST',
     path: '/inxt/values',
-    summary: 'Answers a sealed question about the key-value store of a site that the caller serves.',
+    summary: 'Answers a sealed question about the key-value store, for an edge of release 42b76520.',
     caller: 'edge',
     bytesMax: 2 * 1024 * 1024,
     body: 'application/octet-stream',

@@ -7,10 +7,8 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { peerApi } from '../../base/api/peers.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { createSession, type Session } from '../../edge/acme/acme-session.ts'
@@ -26,13 +24,10 @@ import type { EncryptedFiles } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
-import type { CertificateSharing } from './certificate-sharing.ts'
 
-/** Number of edges that are tried. The first one that is reachable orders. */
+/** This many edges are tried. The first reachable one orders. */
 const orderersMax = 3
 const totalMs = 120_000
-/** Past what the other waits for its own order (`letterWaitMs` in certificates.ts). */
-const shareTimeoutMs = 30_000
 /** No order lasts longer, so the record of an edge that crashed during an order blocks nobody for long. */
 const challengeTtlMs = 2 * totalMs
 /** The record contains this instead of a challenge once its publisher has the certificate. */
@@ -43,12 +38,13 @@ const accountName = 'account'
 export interface IssuerOptions {
   readonly context: EdgeContext
   readonly network: Network
-  /** Files of the account and the certificates. */
+  /** These files hold the account and the certificates. */
   readonly files: EncryptedFiles
-  /** Files of the orders. */
+  /** These files hold the unfinished orders. */
   readonly journal: EncryptedFiles
-  readonly sharing: CertificateSharing
-  /** Live edges that DNS may name for `host`. */
+  /** Requests the chain and the key of `host` from another edge. */
+  readonly requestFrom: (edge: LiveEdge, host: string) => Promise<Uint8Array>
+  /** Returns the live edges that DNS may name for `host`. */
   readonly edgesOf: (host: string) => readonly LiveEdge[]
 }
 
@@ -57,7 +53,7 @@ export class CertificateIssuer {
   #sessions: ReadonlyMap<string, Session> = new Map()
   #orders: AcmeOrders | undefined
   #close = (): void => {}
-  /** Challenges of our own orders, by host. */
+  /** Holds the challenge of each own order, by host. */
   readonly #challenges = new Map<string, string>()
 
   constructor(options: IssuerOptions) {
@@ -135,7 +131,7 @@ export class CertificateIssuer {
     throw failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
   }
 
-  /** From the first authority that knows the certificate. */
+  /** Asks the authorities in turn when the certificate should be renewed. */
   async proposalFor({ certId }: StoredCertificate): Promise<RenewalProposal | undefined> {
     for (const session of this.#sessions.values()) {
       const proposal = await requestProposal(session, certId, Date.now)
@@ -144,19 +140,19 @@ export class CertificateIssuer {
     return undefined
   }
 
-  /** The answer to TLS-ALPN-01, for orders of any edge. */
+  /** Answers TLS-ALPN-01, for orders of any edge. */
   async tlsChallenge(host: string): Promise<Certificate | undefined> {
     const keyAuthorization = await this.#challengeOf(host, () => true)
     if (keyAuthorization === undefined) return undefined
     return challengeCertificate({ host, keyAuthorization }, Date.now())
   }
 
-  /** The answer to HTTP-01, for orders of any edge. */
+  /** Answers HTTP-01, for orders of any edge. */
   httpChallenge(host: string, token: string): Promise<string | undefined> {
     return this.#challengeOf(host, text => text.startsWith(`${token}.`))
   }
 
-  /** The key authorization for `host`, of our own order or that of another edge. */
+  /** Returns the key authorization for `host`, of our own order or that of another edge. */
   async #challengeOf(
     host: string,
     matches: (keyAuthorization: string) => boolean,
@@ -169,7 +165,7 @@ export class CertificateIssuer {
     return found
   }
 
-  /** Records of edges that DNS may name for `host`. Others can write records too, which are ignored. */
+  /** Returns the records of the edges that DNS may name for `host`. The records of others are ignored. */
   async #recordsOf(host: string): Promise<readonly { edge: LiveEdge; text: string }[]> {
     const { network, edgesOf } = this.#options
     const { overlay } = network
@@ -180,7 +176,7 @@ export class CertificateIssuer {
     })
   }
 
-  /** Key authorizations for orders of other edges. */
+  /** Returns the key authorizations for the orders of other edges. */
   async #challengesOfOthers(host: string): Promise<readonly string[]> {
     return (await this.#recordsOf(host)).flatMap(({ text }) => (text === issuedMark ? [] : text))
   }
@@ -231,11 +227,7 @@ export class CertificateIssuer {
   }
 
   async #fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
-    const { sharing } = this.#options
-    const request = sharing.createRequest(host, edge.peer)
-    const call = { params: { host }, query: { for: request }, timeoutMs: shareTimeoutMs }
-    const response = await callEdge(edge, peerApi.certificate, call)
-    const text = fromUtf8(sharing.openResponse(host, edge.peer, request, response))
+    const text = fromUtf8(await this.#options.requestFrom(edge, host))
     try {
       return requireCurrent(this.#parse(host, JSON.parse(text ?? '')))
     } catch (cause) {

@@ -1,163 +1,115 @@
 import assert from 'node:assert/strict'
-import { generateKeyPairSync, sign } from 'node:crypto'
-import { describe, test } from 'node:test'
+import { test } from 'node:test'
 import fc from 'fast-check'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
-import { type PeerId, peerIdOf, publicKeyOf } from '../../overlay/peer-id.ts'
-import { createVerify } from '../../overlay/signature.ts'
+import { freshIdentity } from '../../overlay/io/testing-identity.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { CertificateSharing } from './certificate-sharing.ts'
+import { EarlierCertificateExchange, type SealedCertificate } from './earlier-certificate-exchange.ts'
 
 const host = 'shop.example'
-const verify = createVerify()
-let now = 1_700_000_000_000
+const refused = { code: 'certificate/refused' }
 
-function edge(admitted: () => readonly PeerId[]) {
-  const { privateKey } = generateKeyPairSync('ed25519')
-  const publicKey = Uint8Array.from(Buffer.from(privateKey.export({ format: 'jwk' }).x!, 'base64url'))
-  const peer = peerIdOf(publicKey)
-  const meter = createMeter()
-  const certificateSharing = new CertificateSharing({
-    self: peer,
-    verify,
-    meter,
+function createWorld() {
+  const state = { now: 1_700_000_000_000, hasCertificate: true, lookUps: 0 }
+  const admitted = new Set<string>()
+  const atFalseAddress = new Set<string>()
+  const mayHave = (name: string, peer: string): boolean => name === host && admitted.has(peer)
+  const date = () => state.now
+  const sharing = new CertificateSharing({
+    mayHave,
+    date,
+    meter: createMeter(),
     perHourMax: 3,
-    date: () => now,
-    sign: bytes => Uint8Array.from(sign(null, bytes, privateKey)),
-    seal: (to, text, about) => sealBox(text, publicKeyOf(to), about),
-    open: (letter, about) => openSealedBox(letter, privateKey, about),
-    mayHave: (name, other) => name === host && admitted().includes(other),
+    async find() {
+      state.lookUps++
+      return state.hasCertificate ? utf8('chain and key') : undefined
+    },
   })
-  return { peer, certificateSharing, meter }
+  const addEdge = async () => {
+    const { id: peer, key, sign } = await freshIdentity()
+    admitted.add(peer)
+    const exchange = new EarlierCertificateExchange({
+      peer,
+      sign,
+      mayHave,
+      date,
+      seal: (to, text, purpose) => sealBox(text, publicKeyOf(to), purpose),
+      openSealed: (box, purpose) => openSealedBox(box, key, purpose),
+      give: (name, to) => sharing.give(name, to),
+      async verifyAddress(other) {
+        if (atFalseAddress.has(other)) throw new Fault('net/unreachable', 'another key answers there')
+      },
+    })
+    return { peer, exchange }
+  }
+  return { state, admitted, atFalseAddress, sharing, addEdge }
 }
 
-const find = async () => utf8('chain and key')
-const refused = (error: unknown): boolean => isFault(error, 'certificate/refused')
+test('only an edge that DNS names for a host gets its key, and the transfer is recorded', async () => {
+  const { state, admitted, sharing } = createWorld()
+  admitted.add('named')
+  await assert.rejects(sharing.give(host, 'other'), /DNS does not name it/)
+  await assert.rejects(sharing.give('bank.example', 'named'), refused)
+  assert.equal(state.lookUps, 0)
+  assert.equal(fromUtf8(await sharing.give(host, 'named')), 'chain and key')
+  assert.deepEqual(sharing.shared(), [{ host, peer: 'named', at: state.now }])
+})
 
-describe('sealed messages with keys', () => {
-  const admitted: PeerId[] = []
-  const [giver, requester, outsider] = [edge(() => admitted), edge(() => admitted), edge(() => admitted)]
-  admitted.push(requester.peer)
+test('each edge has an hourly quota, and failed requests do not count', async () => {
+  const { state, admitted, sharing } = createWorld()
+  admitted.add('one').add('two')
+  state.hasCertificate = false
+  await assert.rejects(sharing.give(host, 'one'), refused)
+  state.hasCertificate = true
+  const outcomes = await Promise.allSettled(Array.from({ length: 10 }, () => sharing.give(host, 'one')))
+  assert.equal(outcomes.filter(({ status }) => status === 'fulfilled').length, 3)
+  await sharing.give(host, 'two')
+  state.now += 3_600_000
+  await sharing.give(host, 'one')
+})
 
-  test('an edge that DNS names for a host gets the key, and the transfer is recorded', async () => {
-    const question = requester.certificateSharing.createRequest(host, giver.peer)
-    const answer = await giver.certificateSharing.respond(host, question, find)
-    assert.equal(
-      fromUtf8(requester.certificateSharing.openResponse(host, giver.peer, question, answer)),
-      'chain and key',
-    )
-    assert.deepEqual(giver.certificateSharing.shared(), [{ host, peer: requester.peer, at: now }])
-    assert.equal(giver.meter.read()['certificates.shared'], 1)
-  })
+test('the request of an earlier edge is answered once, unless it is forged, misdirected or old', async () => {
+  const { state, atFalseAddress, addEdge } = createWorld()
+  const [giver, asker, other] = [await addEdge(), await addEdge(), await addEdge()]
+  const requestOf = async (from: typeof asker, to = giver): Promise<string> =>
+    from.exchange.request(host, to.peer, request => Promise.reject(request)).then(() => '', String)
+  const good = await requestOf(asker)
+  const [, at, proof] = good.split('~')
+  const wrong = [
+    (await requestOf(other)).replace(other.peer, asker.peer),
+    await requestOf(asker, other),
+    [asker.peer, Number(at) + 1, proof].join('~'),
+    [asker.peer, at].join('~'),
+    ...fc.sample(fc.string(), { seed: 1, numRuns: 50 }),
+  ]
+  for (const request of wrong) await assert.rejects(giver.exchange.respond(host, request), refused, request)
+  state.now += 300_001
+  await assert.rejects(giver.exchange.respond(host, good), /clock/)
+  state.now -= 300_001
+  atFalseAddress.add(other.peer)
+  await assert.rejects(giver.exchange.respond(host, await requestOf(other)), /another key answers/)
+  assert.equal(state.lookUps, 0)
+  await giver.exchange.respond(host, good)
+  await assert.rejects(giver.exchange.respond(host, good), /answered before/)
+})
 
-  test('forged, altered, misdirected and outdated requests are rejected', async () => {
-    const good = requester.certificateSharing.createRequest(host, giver.peer)
-    const [, at, proof] = good.split('~')
-    const foreign = outsider.certificateSharing.createRequest(host, giver.peer)
-    const wrong: [what: string, host: string, question: string][] = [
-      ['an edge to which nobody is led', host, foreign],
-      ['in the name of another', host, [requester.peer, ...foreign.split('~').slice(1)].join('~')],
-      [
-        'another host',
-        'bank.example',
-        requester.certificateSharing.createRequest('bank.example', giver.peer),
-      ],
-      ['a question to another', host, requester.certificateSharing.createRequest(host, outsider.peer)],
-      ['another instant', host, [requester.peer, Number(at) + 1, proof].join('~')],
-      ['no instant', host, [requester.peer, 'NaN', proof].join('~')],
-      ['no proof', host, [requester.peer, at].join('~')],
-      ['nothing', host, ''],
-    ]
-    let asked = 0
-    const counting = async () => {
-      asked++
-      return find()
-    }
-    for (const [what, name, question] of wrong)
-      await assert.rejects(giver.certificateSharing.respond(name, question, counting), refused, what)
-    for (const ms of [300_001, -600_002]) {
-      now += ms
-      await assert.rejects(giver.certificateSharing.respond(host, good, counting), refused)
-    }
-    now += 300_001
-    await fc.assert(
-      fc.asyncProperty(fc.string(), async question => {
-        await assert.rejects(giver.certificateSharing.respond(host, question, counting), refused)
-      }),
-    )
-    assert.equal(asked, 0, 'nothing is looked up for them')
-    assert.equal(giver.certificateSharing.shared().length, 1)
-  })
-
-  test('responses of another edge or to another request are rejected', async () => {
-    now += 3_600_000
-    const question = requester.certificateSharing.createRequest(host, giver.peer)
-    const answer = await giver.certificateSharing.respond(host, question, find)
-    const forger = edge(() => admitted)
-    const toForger = requester.certificateSharing.createRequest(host, forger.peer)
-    const forgery = await forger.certificateSharing.respond(host, toForger, async () =>
-      utf8('chain of a thief'),
-    )
-    now += 1
-    const later = requester.certificateSharing.createRequest(host, giver.peer)
-    for (const [what, asked, expected] of [
-      ['of another', question, forgery],
-      ['an older answer', later, answer],
-      ['a changed sealed message', question, { ...answer, letter: forgery.letter }],
-      ['nothing', question, {}],
-      ['null', question, null],
-    ] as const)
-      assert.throws(
-        () => requester.certificateSharing.openResponse(host, giver.peer, asked, expected),
-        refused,
-        what,
-      )
-  })
-
-  test('each edge has an hourly quota, and failed requests do not count', async () => {
-    now += 3_600_000
-    const send = (who: typeof requester, found = find) =>
-      giver.certificateSharing.respond(host, who.certificateSharing.createRequest(host, giver.peer), found)
-    admitted.push(outsider.peer)
-    await assert.rejects(
-      send(requester, async () => undefined as never),
-      refused,
-    )
-    for (let i = 0; i < 3; i++, now++) await send(requester)
-    await assert.rejects(send(requester), /hourly quota/)
-    await send(outsider)
-    now += 3_600_000
-    await send(requester)
-    assert.equal(giver.certificateSharing.shared().at(-1)?.peer, requester.peer)
-  })
-
-  test('a repeated request is answered once', async () => {
-    now += 3_600_000
-    const seen = requester.certificateSharing.createRequest(host, giver.peer)
-    await giver.certificateSharing.respond(host, seen, find)
-    now += 60_000
-    const again = giver.certificateSharing.respond(host, seen, find)
-    await assert.rejects(again, /answered before/)
-    const { promise, resolve } = Promise.withResolvers<Uint8Array>()
-    const many = Array.from({ length: 10 }, () => {
-      now++
-      return giver.certificateSharing.respond(
-        host,
-        requester.certificateSharing.createRequest(host, giver.peer),
-        () => promise,
-      )
-    })
-    resolve(await find())
-    const kinds = (await Promise.allSettled(many)).map(({ status }) => status)
-    assert.equal(kinds.filter(kind => kind === 'fulfilled').length, 2, 'three an hour, one had been given')
-  })
-
-  test('an edge that DNS no longer names gets no more certificates', async () => {
-    now += 3_600_000
-    admitted.splice(0, 1)
-    const question = requester.certificateSharing.createRequest(host, giver.peer)
-    await assert.rejects(giver.certificateSharing.respond(host, question, find), /DNS does not name it/)
-  })
+test('the response of an earlier edge must be its own, and belong to the request', async () => {
+  const { state, addEdge } = createWorld()
+  const [giver, asker, forger] = [await addEdge(), await addEdge(), await addEdge()]
+  const seen: SealedCertificate[] = []
+  for (const { peer, exchange } of [giver, forger]) {
+    const send = async (request: string) => seen[seen.push(await exchange.respond(host, request)) - 1]!
+    assert.equal(fromUtf8(await asker.exchange.request(host, peer, send)), 'chain and key')
+  }
+  const [own, forged] = seen as [SealedCertificate, SealedCertificate]
+  const receive = (response: SealedCertificate) =>
+    asker.exchange.request(host, giver.peer, async () => response)
+  await assert.rejects(receive(forged), refused)
+  await assert.rejects(receive({ ...own, letter: forged.letter }), refused)
+  state.now++
+  await assert.rejects(receive(own), refused)
 })

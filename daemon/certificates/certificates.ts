@@ -15,7 +15,6 @@ import { realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
-import { createVerify } from '../../overlay/signature.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import {
   createEdgeAuthorization,
@@ -29,7 +28,9 @@ import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import { openEncryptedFiles } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import { CertificateSharing, type SealedCertificate } from './certificate-sharing.ts'
+import { CertificateExchange } from './certificate-exchange.ts'
+import type { SharingOptions } from './certificate-sharing.ts'
+import type { SealedCertificate } from './earlier-certificate-exchange.ts'
 
 /**
  * `zones` returns the zones that DNS answers from, `isPending` whether the owner's zone for a host is not served yet.
@@ -71,14 +72,14 @@ export async function openCertificates(
   }
 }
 
-/** The site that a domain shows at its apex and at `www`. Other names below it are unlimited, so they get none. */
+/** Returns the site at the apex and `www` of a domain. Other names are unlimited, so they get no certificate. */
 function siteOf(host: string, { labelOf, serves }: Pick<Domains, 'labelOf' | 'serves'>): string | undefined {
   const label = labelOf(host)
   if (label === undefined) return undefined
   return serves(host, label) || serves(host.replace(/^www\./, ''), label) ? label : undefined
 }
 
-/** A local authority, created for the first handshake, because its library takes memory. */
+/** The local authority is created for the first handshake, because its library takes memory. */
 function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => boolean): CertificatePart {
   let opening: Promise<Certificates> | undefined
   const open = async (): Promise<Certificates> => {
@@ -105,14 +106,14 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
 }
 
 export interface CertificatePart extends Certificates {
-  /** The text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
+  /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
   challengeText(host: string, token: string): Promise<string | undefined>
-  /** The certificate of a host, encrypted for the edge that requests it. Fault `certificate/refused`. */
+  /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
 }
 
-/** Longer than a handshake waits, and shorter than the time limit of responses (edge/io/http-limits.ts). */
+/** The wait is longer than that of a handshake, and shorter than the time limit of responses (edge/io/http-limits.ts). */
 const shareWaitMs = 25_000
 const problemsMax = 50
 
@@ -146,20 +147,21 @@ async function openAuthority(
     const self = network.self()
     return self !== undefined && hasSite(host) && isNamedInDns(host, self)
   }
-  const sharing = new CertificateSharing({
-    self: overlay.peer,
-    sign: overlay.sign,
-    verify: createVerify(),
-    seal: overlay.seal,
-    open: overlay.openSealed,
+  const sharing: SharingOptions = {
     date: Date.now,
     meter,
     mayHave: createKeyAuthorization(edgesOf, isPending),
+    async find(host) {
+      const found = await manager.find(host, shareWaitMs)
+      return found && utf8(JSON.stringify({ chain: found.chain, key: found.key }))
+    },
     get perHourMax() {
       return settings['certificates.sharesPerPeerPerHour']
     },
-  })
-  const issuer = new CertificateIssuer({ context, network, files, journal, sharing, edgesOf })
+  }
+  let exchange: CertificateExchange | undefined
+  const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
+  const issuer = new CertificateIssuer({ context, network, files, journal, requestFrom, edgesOf })
   const manager: CertificateManager = new CertificateManager({
     isServed,
     meter,
@@ -181,6 +183,8 @@ async function openAuthority(
     },
   })
   const { certificates, attempts } = await issuer.open()
+  // Requests of other edges may start orders, so they are accepted only now.
+  const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
   manager.restore(certificates, attempts)
   const check = (): void => {
     manager.reconcile()
@@ -198,12 +202,8 @@ async function openAuthority(
     status: () => ({
       held: manager.counts().certificates,
       problems: manager.problems(problemsMax),
-      letters: sharing.shared(),
+      letters: transfers.shared(),
     }),
-    sealedFor: (host, question) =>
-      sharing.respond(host, question, async () => {
-        const found = await manager.find(host, shareWaitMs)
-        return found && utf8(JSON.stringify({ chain: found.chain, key: found.key }))
-      }),
+    sealedFor: (host, question) => earlier.respond(host, question),
   }
 }

@@ -21,7 +21,7 @@ export function selectionRoutes(
   const suffix = settings['edge.suffix']
   const sources = { ...answering, suffix, clients, serving, members, registered }
   return {
-    ...serve(peerApi.load, ({ query }) => clients.loads.answer(new URLSearchParams(query))),
+    ...serve(peerApi.load, () => clients.loads.answer()),
     ...serve(edgeApi.why, ({ query, client }) => explainAnswer(sources, query.name, query.client ?? client)),
   }
 }

@@ -76,7 +76,6 @@ async function edge(i: number) {
     records: overlay.records,
     requestLoad: async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
-    sign: () => new Uint8Array(64),
     ownLoad: () => 0,
   })
   return { overlay, clients }

@@ -5,26 +5,29 @@
 // load and gets no planned traffic; membership decides whether it is alive.
 
 import type { LoadResponse } from '../../base/api/peers.ts'
-import { peerApi } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
-import { type Clock, dateOf, realClock } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { createVerify, type Sign } from '../../overlay/signature.ts'
 import { Capacity, type EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
 import type { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { readReport, writeReport } from './load-report.ts'
 
-/** Faults of `callEdge`. `report` is a query (load-report.ts). */
-export type RequestLoad = (edge: LiveEdge, report: string) => Promise<LoadResponse>
+export interface LoadReport {
+  /** The answers of the sender name the receiver this many times per second. */
+  readonly traffic: number
+  /** This is the highest load penalty that the sender knows (resolver/selection/load-price.ts). */
+  readonly penaltyMs: number
+}
+
+/** Sends a report and returns the load of the edge. It rejects with a Fault if the edge does not answer. */
+export type RequestLoad = (edge: LiveEdge, report: LoadReport) => Promise<LoadResponse>
 
 export interface LoadExchange {
-  /** What this edge tells others. `query` may have a report (load-report.ts). */
-  answer(query: URLSearchParams): LoadResponse
-  /** As of the last round; undefined if unknown. */
+  /** Returns the load of this edge. The caller has proved who sent the report. */
+  answer(report?: LoadReport & { readonly from: PeerId }): LoadResponse
+  /** Returns the load as of the last round, or undefined if it is unknown. */
   loadOf(peer: PeerId): EdgeLoad | undefined
 }
 
@@ -38,7 +41,6 @@ interface ExchangeOptions<Client> {
   readonly clock?: Clock
   readonly requestLoad: RequestLoad
   readonly loads: Map<PeerId, EdgeLoad>
-  readonly sign: Sign
   readonly ownLoad: () => number
 }
 
@@ -53,24 +55,11 @@ export function startLoadExchange<Client>(
   options: ExchangeOptions<Client>,
 ): LoadExchange {
   const { settings, log, stack } = context
-  const {
-    self,
-    serving,
-    nearest,
-    plan,
-    costMs,
-    clock = realClock,
-    requestLoad,
-    loads,
-    sign,
-    ownLoad,
-  } = options
+  const { self, serving, nearest, plan, costMs, clock = realClock, requestLoad, loads, ownLoad } = options
   const roundS = Math.max(roundMinS, settings['dns.addressTtlS'])
   const reportLifeMs = reportRounds * 1000 * roundS
   const capacity = new Capacity(reportLifeMs)
   let penaltyMs = 0
-  const verify = createVerify()
-  const lastReports = new Map<PeerId, { readonly at: number; readonly untilAt: number }>()
 
   const ask = async (edge: LiveEdge): Promise<readonly [PeerId, EdgeLoad] | undefined> => {
     const { peer } = edge
@@ -80,9 +69,8 @@ export function startLoadExchange<Client>(
       capacity.update(ownLoad(), clock.now())
       return [peer, capacity.state(clock.now())]
     }
-    const report = writeReport(peer, { from: self, traffic, penaltyMs, at: dateOf(clock.now()) }, sign)
     try {
-      return [peer, readLoad(await requestLoad(edge, report))]
+      return [peer, readLoad(await requestLoad(edge, { traffic, penaltyMs }))]
     } catch (error) {
       if (isFault(error)) return undefined
       throw error
@@ -104,24 +92,14 @@ export function startLoadExchange<Client>(
   const onError = (error: unknown): void => log.error({ err: error }, 'the exchange of load failed')
   stack.defer(startInterval(1000 * roundS, endRound, onError, clock))
   return {
-    answer(query) {
-      const report = readReport(self, query, serving(), verify)
-      const now = clock.now()
-      const last = report && lastReports.get(report.from)
-      // A clock that was set back delays the reports of an edge until the last one has expired.
-      if (report !== undefined && (last === undefined || report.at > last.at || now > last.untilAt)) {
-        lastReports.set(report.from, { at: report.at, untilAt: now + reportLifeMs })
-        capacity.report(report.from, report.traffic, report.penaltyMs, now)
-      }
+    answer(report) {
+      if (report !== undefined && serving().some(({ peer }) => peer === report.from))
+        capacity.report(report.from, report.traffic, report.penaltyMs, clock.now())
       return writeLoad(capacity.state(clock.now()))
     },
     loadOf: peer => loads.get(peer),
   }
 }
-
-/** Asks over HTTP. */
-export const requestLoadOf: RequestLoad = (edge, report) =>
-  callEdge(edge, peerApi.load, { query: Object.fromEntries(new URLSearchParams(report)), timeoutMs: 1000 })
 
 function writeLoad({ load, traffic, price }: EdgeLoad): LoadResponse {
   const { max = null, multiplierMs = 0, penaltyMs = 0 } = price ?? {}

@@ -111,7 +111,6 @@ function open(
       coordinateOf: peer => coordinates.get(peer),
       requestLoad,
       loads: new Map(),
-      sign: () => new Uint8Array(64),
       ownLoad: () => 0,
     },
   )

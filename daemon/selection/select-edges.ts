@@ -11,7 +11,6 @@
 import { realClock } from '../../base/io/clock.ts'
 import type { Counter, Meter } from '../../base/meter.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import type { Sign } from '../../overlay/signature.ts'
 import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { inProportion } from '../../resolver/selection/distance-bands.ts'
@@ -28,12 +27,10 @@ import { createAdmittedBands } from './rank-admitted-edges.ts'
 import { type ClientKey, EdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
 
 export interface EdgeSelectorOptions extends ClientSources {
-  /** Requests the load of an edge. Faults of `callEdge`. */
+  /** Requests the load of an edge. */
   readonly requestLoad: RequestLoad
   /** The selector fills this map with the load of edges. */
   readonly loads: Map<PeerId, EdgeLoad>
-  /** Signs with the key of this edge. */
-  readonly sign: Sign
   /** Returns the load of this edge since the last call. 1 is the most that it can handle. */
   readonly ownLoad: () => number
 }

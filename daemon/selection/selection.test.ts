@@ -51,7 +51,6 @@ async function open({
   rttMs = (i: number): number | undefined => rttsMs[i],
   requestLoad = (async () => idle) as RequestLoad,
   self = edges[0]!.peer,
-  sign = (_: Uint8Array): Uint8Array => new Uint8Array(64),
   ownLoad = (): number => 0,
 } = {}): Promise<EdgeSelector> {
   const log = createLog({ name: 'test', level: 'silent' })
@@ -61,7 +60,6 @@ async function open({
     serving,
     requestLoad,
     loads: new Map(),
-    sign,
     ownLoad,
     self,
     coordinateOf: () => undefined,
@@ -192,14 +190,13 @@ test('two name servers bring an overloaded edge to the right load and keep it th
   const all = edges.map((edge, i) => ({ ...edge, peer: keys[i]!.id }))
   const servers = new Map<string, EdgeSelector>()
   let requests = 0
-  for (const [i, { id, sign }] of keys.entries()) {
+  for (const [i, { id }] of keys.entries()) {
     const server = await open({
       clock,
-      sign,
       self: id,
       serving: () => all,
       ownLoad: () => (i === 1 ? requests / 30 : 0.1),
-      requestLoad: async (edge, report) => servers.get(edge.peer)!.loads.answer(new URLSearchParams(report)),
+      requestLoad: async (edge, report) => servers.get(edge.peer)!.loads.answer({ ...report, from: id }),
     })
     servers.set(id, server)
   }

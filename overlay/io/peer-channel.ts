@@ -53,7 +53,8 @@ const streamsMax = 900
 /** The limit for each connection of a peer that is no edge. */
 const publicStreamsMax = 16
 const openingBytesMax = 1024
-const openingMs = 5000
+/** A new connection and the proof of both addresses take about ten round trips. */
+const openingMs = 4000
 /** A stream without traffic is closed after this time, unless its service sets another one. */
 const idleMs = 600_000
 

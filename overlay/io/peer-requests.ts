@@ -13,6 +13,7 @@ export interface RequestService {
   readonly name: string
   /** The limit for a request and for a response. */
   readonly bytesMax: number
+  /** The time counts from the moment when the stream is open. */
   readonly timeoutMs: number
   /** Answers a registered edge. A Fault reaches the edge that asks. */
   answer(request: Uint8Array, from: PeerId): Uint8Array | Promise<Uint8Array>
@@ -41,16 +42,15 @@ export class PeerRequests {
 
   /** Faults: net/unreachable, and those of the other edge's `answer`. */
   async ask(peer: PeerId, request: Uint8Array): Promise<Uint8Array> {
-    const untilAt = performance.now() + this.#service.timeoutMs
     const stream = await (this.#streams.get(peer) ?? this.#open(peer))
-    return stream.ask(request, untilAt - performance.now())
+    return stream.ask(request, this.#service.timeoutMs)
   }
 
   #open(peer: PeerId): Promise<RequestStream> {
-    const { name, bytesMax, timeoutMs } = this.#service
+    const { name, bytesMax } = this.#service
     const forget = (): void => void this.#streams.delete(peer)
     const opening = this.#channel
-      .connect(peer, name, '', timeoutMs)
+      .connect(peer, name)
       .then(stream => new RequestStream(stream, `edge ${peer.slice(-8)}`, bytesMax, forget))
     opening.catch(forget)
     this.#streams.set(peer, opening)
@@ -112,7 +112,7 @@ class RequestStream {
     this.#lastId = (this.#lastId + 1) % 2 ** 32
     const id = this.#lastId
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => settle(this.#unreachable('no response in time')), Math.max(1, timeoutMs))
+      const timer = setTimeout(() => settle(this.#unreachable('no response in time')), timeoutMs)
       const settle = (outcome: Uint8Array | Fault): void => {
         clearTimeout(timer)
         this.#waiting.delete(id)

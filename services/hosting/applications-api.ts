@@ -1,22 +1,13 @@
-// The HTTP interface of applications: the state of an application for everybody, and the way into a container for other
-// edges.
+// The public HTTP interface of applications: their state, and the encrypted copies of their volumes.
 
 import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { tunnelOver } from '../../edge/io/origin/websocket-tunnel.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
-import type { CallerCheck } from '../../edge/serve-route.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
-import { acceptChannel, type ChannelKeys } from '../io/secure-channel.ts'
-import { channelTo } from '../io/secure-socket.ts'
 import type { FindApplication } from './applications.ts'
 import type { InstanceStates } from './instance-states.ts'
 import type { Runner } from './io/run-applications.ts'
-
-/** Edges close idle connections before that. */
-const idleMs = 600_000
 
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
@@ -35,12 +26,7 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
 
 export const notHere: AppResponse = { state: 'refused', root: '', why: 'this machine runs no applications' }
 
-export function appRoutes(runner: () => Runner | undefined, keys: ChannelKeys): Routes {
-  const edges: CallerCheck<'edge', ReturnType<typeof acceptChannel>> = {
-    caller: 'edge',
-    check: ({ params, fields }) =>
-      acceptChannel(keys, fieldValue(fields, 'authorization') ?? '', params['name']!),
-  }
+export function appRoutes(runner: () => Runner | undefined): Routes {
   return {
     ...serve(hostingApi.volume, ({ params }) => {
       const stream = runner()?.readVolume(params.name, params.hash)
@@ -48,17 +34,5 @@ export function appRoutes(runner: () => Runner | undefined, keys: ChannelKeys): 
       return stream
     }),
     ...serve(hostingApi.instance, ({ params }) => runner()?.answer(params.name) ?? notHere),
-    ...serve(hostingApi.connection, edges, ({ params: { name }, caller: { key, from } }) => {
-      const socket = runner()?.socketOf(name)
-      if (socket === undefined) throw new Fault('app/failed', `${name} does not run here`)
-      const tunnel = tunnelOver(channelTo(socket, key), idleMs)
-      const counted = async function* (incoming: AsyncIterable<Uint8Array>) {
-        for await (const part of incoming) {
-          runner()?.visited(name, from)
-          yield part
-        }
-      }
-      return (incoming: AsyncIterable<Uint8Array>) => tunnel(counted(incoming))
-    }),
   }
 }

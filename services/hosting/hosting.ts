@@ -8,13 +8,13 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { createGuard, lookupBy } from '../../edge/io/origin/public-address.ts'
 import type { Host, Service } from '../host.ts'
-import type { ChannelKeys } from '../io/secure-channel.ts'
 import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
+import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
 import type { Internet } from './io/internet-proxy.ts'
 import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
@@ -22,7 +22,7 @@ import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 
 export async function openHosting(host: Host): Promise<Service> {
-  const { settings, log, usage, sites, peers, date } = host
+  const { settings, log, usage, sites, peers } = host
   const folder = join(host.folder, 'hosting')
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
@@ -33,16 +33,11 @@ export async function openHosting(host: Host): Promise<Service> {
       log.warn({ err }, 'the images of applications could not be deleted'),
     )
   const measured = startMeasuring(host)
-  const keys: ChannelKeys = {
-    ...peers,
-    now: date,
-    verify: (peer, bytes, signature) =>
-      peers.members().some(edge => edge.peer === peer) && peers.verify(peer, bytes, signature),
-  }
   return {
     routes: {
       ...machinesRoute(host, measured),
-      ...appRoutes(() => runner, keys),
+      ...appRoutes(() => runner),
+      ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
       ...commandRoute({
         self: peers.self,
@@ -59,7 +54,7 @@ export async function openHosting(host: Host): Promise<Service> {
         peers,
         find,
         states,
-        keys,
+        connect: (peer, timeoutMs) => connectToApplication(host, peer, name, timeoutMs),
         socketOf: one => runner?.socketOf(one),
         onRequest(site, machine) {
           usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { createServer as createSocketServer } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import { acceptChannel, type ChannelKeys, requestChannel } from './secure-channel.ts'
-import { channelProtocol, channelTo, connectChannel } from './secure-socket.ts'
+import { acceptConnection, channelProtocol, connectChannel } from './secure-socket.ts'
 
 /** Signatures and boxes that name their keys; the overlay has tests of the real ones. */
 const keysOf = (self: string): ChannelKeys => ({
@@ -36,13 +32,8 @@ test('an edge accepts a channel that another edge signed for it and for this app
     assert.throws(() => acceptChannel(keys, text, name), isRefused)
 })
 
-test('a channel carries HTTP to a Unix socket, and nobody in between can read it', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-channel-'))
-  const socketPath = join(folder, 'app')
+test('nobody in between can read a connection', async () => {
   const key = new Uint8Array(32).fill(7)
-  const application = createSocketServer({ allowHalfOpen: true }, socket => {
-    socket.on('data', bytes => socket.end(`got ${bytes}`))
-  }).listen(socketPath)
   let seen = ''
   const edge = createServer()
     .on('upgrade', (_, socket) => {
@@ -51,7 +42,9 @@ test('a channel carries HTTP to a Unix socket, and nobody in between can read it
       )
       socket.on('data', bytes => (seen += bytes.toString('latin1')))
       socket.on('error', () => {})
-      socket.pipe(channelTo(socketPath, key)).pipe(socket)
+      const { outside, secure } = acceptConnection(key)
+      secure.on('data', bytes => secure.end(`got ${bytes}`))
+      socket.pipe(outside).pipe(socket)
     })
     .listen(0, '127.0.0.1')
   await new Promise(resolve => edge.once('listening', resolve))
@@ -65,6 +58,4 @@ test('a channel carries HTTP to a Unix socket, and nobody in between can read it
   assert.ok(seen.length > 0 && !seen.includes('secret'))
   await assert.rejects(connectChannel({ ...target, key: new Uint8Array(32) }))
   edge.close()
-  application.close()
-  await rm(folder, { recursive: true })
 })

@@ -1,6 +1,5 @@
 // Both ends of the connection of secure-channel.ts.
 
-import { connect as connectSocket } from 'node:net'
 import { type Duplex, duplexPair } from 'node:stream'
 import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tls'
 import { http } from '../../base/io/node-http.ts'
@@ -60,14 +59,4 @@ export function acceptConnection(key: Uint8Array): { readonly outside: Duplex; r
   secure.on('error', () => outside.destroy()).on('close', () => outside.destroy())
   outside.on('error', () => {}).on('close', () => secure.destroy())
   return { outside, secure }
-}
-
-/** Passes what the connection contains on to a Unix socket. Returns the stream of encrypted bytes. */
-export function channelTo(socketPath: string, key: Uint8Array): Duplex {
-  const { outside, secure } = acceptConnection(key)
-  const application = connectSocket({ path: socketPath, allowHalfOpen: true })
-  secure.pipe(application).pipe(secure)
-  application.on('error', () => secure.destroy())
-  secure.on('close', () => application.destroy())
-  return outside
 }

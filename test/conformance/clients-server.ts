@@ -52,7 +52,6 @@ const clients = await openEdgeSelector(
     records: { get: async () => [], publish: async () => 0, withdraw: async () => 0 },
     requestLoad: async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
-    sign: () => new Uint8Array(64),
     ownLoad: () => 0,
   },
 )

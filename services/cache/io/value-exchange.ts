@@ -1,14 +1,11 @@
-// Sends the questions about values to other edges, and answers theirs, through the encrypted channel.
+// Sends the questions about values to other edges, and answers theirs, over the channel between edges.
 
-import { peerApi } from '../../../base/api/peers.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
-import { fieldValue } from '../../../edge/semantics/message.ts'
-import { serve } from '../../../edge/serve-route.ts'
-import type { Host } from '../../host.ts'
-import type { Answer, Question } from '../edge-messages.ts'
-import { type ChannelOptions, EdgeChannel } from './edge-channel.ts'
+import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
+import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import { type Answer, decodeAnswer, decodeQuestion, encodeMessage, type Question } from '../edge-messages.ts'
+import { askEarlierEdge, type ExchangeHost, earlierValueRoute } from './earlier-value-exchange.ts'
 
 export interface ValueExchange {
   readonly routes: Routes
@@ -17,38 +14,44 @@ export interface ValueExchange {
 }
 
 export const answerMs = 1500
+/** A page of keys with their metadata is the largest message. */
+const messageBytesMax = 16 * 1024 * 1024
 
+/** `serves` says whether an edge may send a kind of question about the values of a site. */
 export function createValueExchange(
-  { peers, date }: Host,
-  serves: ChannelOptions['serves'],
+  host: ExchangeHost,
+  serves: (site: string, edge: string, kind: Question['kind']) => boolean,
   answer: (question: Question) => Promise<Answer>,
 ): ValueExchange {
-  const edgeOf = (peer: string) => peers.live().find(edge => edge.peer === peer)
-  const channel = new EdgeChannel({ ...peers, serves, now: date, isEdge: peer => edgeOf(peer) !== undefined })
+  const { peers, log } = host
+  const respond = async (bytes: Uint8Array, from: string): Promise<Uint8Array> => {
+    const question = decodeQuestion(bytes)
+    if (serves(question.site, from, question.kind)) return encodeMessage(await answer(question))
+    throw new Fault('access/denied', `the asking edge does not serve ${question.site}`)
+  }
+  const requests = new PeerRequests(peers.channel, {
+    name: 'values',
+    bytesMax: messageBytesMax,
+    timeoutMs: answerMs,
+    answer: respond,
+    onBug: err => log.error({ err }, 'a question about values failed because of a bug'),
+  })
+  const send = (peer: string, bytes: Uint8Array): Promise<Uint8Array> =>
+    requests.ask(peer, bytes).catch(error => {
+      const edge = error instanceof EarlierEdgeFault && peers.live().find(one => one.peer === peer)
+      if (edge) return askEarlierEdge(host, edge, bytes, answerMs)
+      throw error
+    })
   return {
     async ask(peer, question) {
-      const edge = edgeOf(peer)
-      if (edge === undefined) throw new Fault('net/unreachable', 'the edge has just left')
       try {
-        return await channel.ask(peer, question, async sealed => {
-          const body = await callEdge(edge, peerApi.values, { ...sealed, timeoutMs: answerMs })
-          return { answer: Buffer.from(body.answer, 'base64'), isKeyKept: body.isKeyKept }
-        })
+        return decodeAnswer(await send(peer, encodeMessage(question)))
       } catch (cause) {
         if (!isFault(cause) || cause.code === 'store/full') throw cause
-        // An edge of an earlier version stores no values, and a dishonest one may answer anything.
+        // A dishonest edge may answer anything.
         throw new Fault('net/unreachable', cause.message, { cause })
       }
     },
-    // The caller's proof is checked in the same step that opens the question and seals the answer.
-    routes: serve(
-      peerApi.values,
-      {
-        caller: 'edge',
-        check: async ({ fields, bytes }) =>
-          channel.respond(fieldValue(fields, 'authorization') ?? '', await bytes(), answer),
-      },
-      ({ caller: sealed }) => ({ ...sealed, answer: Buffer.from(sealed.answer).toString('base64') }),
-    ),
+    routes: earlierValueRoute(host, respond),
   }
 }

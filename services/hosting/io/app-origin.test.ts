@@ -40,7 +40,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   const requests: string[] = []
   const options: AppOriginOptions = {
     settings: settingsFrom([]),
-    peers: { members: () => [], self: 'self', rttMs: () => -1 },
+    peers: { self: 'self', rttMs: () => -1 },
     find: async name =>
       name === 'myapp'
         ? { root: 'r', application: { machines: ['gone', 'self'] } as unknown as Application }
@@ -51,7 +51,7 @@ test('requests go to the nearest machine that runs the application, and to the n
       stateOf: (_, peer) => running.get(peer),
       failed: (_, peer) => failed.push(peer),
     },
-    keys: {} as AppOriginOptions['keys'],
+    connect: () => Promise.reject(new Error('the machine has left')),
     socketOf: () => socket,
     onRequest: name => requests.push(name),
   }

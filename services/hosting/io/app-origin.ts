@@ -1,23 +1,21 @@
 // Forwards requests of a site's route to the machines that run an application, the nearest first.
 
-import { hostingApi } from '../../../base/api/hosting.ts'
-import { targetOf } from '../../../base/api/route.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import type { Duplex } from 'node:stream'
+import { isFault } from '../../../base/fault.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { Peers } from '../../host.ts'
-import { type ChannelKeys, requestChannel } from '../../io/secure-channel.ts'
-import { connectChannel } from '../../io/secure-socket.ts'
 import type { FindApplication } from '../applications.ts'
 import type { InstanceStates } from '../instance-states.ts'
 
 export interface AppOriginOptions {
   readonly settings: Settings
-  readonly peers: Pick<Peers, 'self' | 'members' | 'rttMs'>
+  readonly peers: Pick<Peers, 'self' | 'rttMs'>
   readonly find: FindApplication
   readonly states: InstanceStates
-  readonly keys: ChannelKeys
+  /** Opens an encrypted connection to the application on another machine. */
+  readonly connect: (peer: string, timeoutMs: number) => Promise<Duplex>
   /** The socket of an application on this machine. */
   readonly socketOf: (name: string) => string | undefined
   /** Called for each request that an application has received, with the machine that runs it. */
@@ -85,20 +83,10 @@ function openClient(
   socket: string | undefined,
   options: AppOriginOptions,
 ): Client {
-  const { settings, peers, keys } = options
+  const { settings, peers, connect } = options
   const connectMs = settings['origin.connectMs']
   const times = { connectMs, headMs: settings['origin.headMs'], idleMs: settings['origin.idleMs'] }
   const common = { url: `http://${name}`, ...times }
   if (peer === peers.self) return createOrigin({ ...common, socketPath: socket ?? '/nonexistent' })
-  return createOrigin({
-    ...common,
-    async connect() {
-      const edge = peers.members().find(one => one.peer === peer)
-      if (edge === undefined) throw new Fault('net/unreachable', 'the machine has just left')
-      const { authorization, key } = requestChannel(keys, peer, name)
-      const path = targetOf(hostingApi.connection, { params: { name } })
-      const at = { host: edge.address, port: edge.httpPort, path, timeoutMs: connectMs }
-      return connectChannel({ ...at, authorization, key })
-    },
-  })
+  return createOrigin({ ...common, connect: () => connect(peer, connectMs) })
 }

@@ -1,0 +1,51 @@
+// Requests certificates from other edges, and answers their requests, over the channel between edges.
+
+import { peerApi } from '../../base/api/peers.ts'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { Log } from '../../base/io/log.ts'
+import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
+import { PeerRequests } from '../../overlay/io/peer-requests.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import type { Overlay } from '../overlay/overlay.ts'
+import { CertificateSharing, type SharingOptions } from './certificate-sharing.ts'
+import { EarlierCertificateExchange } from './earlier-certificate-exchange.ts'
+
+/** The other edge waits 25 s for its own order (`shareWaitMs` in certificates.ts). */
+const timeoutMs = 30_000
+
+export class CertificateExchange {
+  readonly sharing: CertificateSharing
+  readonly earlier: EarlierCertificateExchange
+  readonly #requests: PeerRequests
+
+  constructor(overlay: Overlay, options: SharingOptions, log: Log) {
+    this.sharing = new CertificateSharing(options)
+    this.earlier = new EarlierCertificateExchange({
+      ...overlay,
+      mayHave: options.mayHave,
+      date: options.date,
+      verifyAddress: peer => overlay.channel.verify(peer),
+      give: (host, peer) => this.sharing.give(host, peer),
+    })
+    this.#requests = new PeerRequests(overlay.channel, {
+      name: 'certificates',
+      bytesMax: 256 * 1024,
+      timeoutMs,
+      answer: (bytes, from) => this.sharing.give(fromUtf8(bytes) ?? '', from),
+      onBug: err => log.error({ err }, 'sharing a certificate failed because of a bug'),
+    })
+  }
+
+  /** Returns the chain and the key as JSON. Faults: certificate/refused, net/unreachable, edge/failed. */
+  async request(edge: LiveEdge, host: string): Promise<Uint8Array> {
+    try {
+      return await this.#requests.ask(edge.peer, utf8(host))
+    } catch (error) {
+      if (!(error instanceof EarlierEdgeFault)) throw error
+      return this.earlier.request(host, edge.peer, request =>
+        callEdge(edge, peerApi.certificate, { params: { host }, query: { for: request }, timeoutMs }),
+      )
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { utf8 } from '../../../base/bytes.ts'
+import { TestEdges } from '../../../overlay/io/testing-channel.ts'
+import type { Peer } from '../../host.ts'
+import { addTestPeer } from '../../io/testing-peers.ts'
+import { decodeAnswer, encodeMessage, type Question } from '../edge-messages.ts'
+import { askEarlierEdge, type ExchangeHost } from './earlier-value-exchange.ts'
+import { createValueExchange } from './value-exchange.ts'
+
+const question: Question = { kind: 'get', site: 'site', key: 'key' }
+const value = { value: utf8('secret'), metadata: '{}', expiresAt: 1e13, version: 1 }
+
+function createNetwork(t: TestContext) {
+  const edges = new TestEdges()
+  t.after(() => edges[Symbol.asyncDispose]())
+  const live: Peer[] = []
+  const admitted = new Set<string>()
+  const add = async ({ isEarlier = false, isAdmitted = true } = {}) => {
+    const { host, serve } = await addTestPeer(t, edges, live, isEarlier)
+    const serves = (site: string, from: string): boolean => site === 'site' && admitted.has(from)
+    const { ask, routes } = createValueExchange(host, serves, async () => ({ value }))
+    const edge = await serve(routes)
+    if (isAdmitted) admitted.add(edge.peer)
+    return { ...edge, host, ask }
+  }
+  return { add, addresses: edges.addresses }
+}
+
+const askOverHttp = async (host: ExchangeHost, to: Peer) =>
+  decodeAnswer(await askEarlierEdge(host, to, encodeMessage(question), 20_000))
+
+test('only the edges of a site get its values', async t => {
+  const { add } = createNetwork(t)
+  const [home, admitted, other] = [await add(), await add(), await add({ isAdmitted: false })]
+  assert.deepEqual(await admitted.ask(home.peer, question), { value })
+  await assert.rejects(admitted.ask(home.peer, { ...question, site: 'other' }), /does not serve other/)
+  await assert.rejects(other.ask(home.peer, question), /does not serve site/)
+  await assert.rejects(askOverHttp(other.host, home), /does not serve site/)
+})
+
+test('edges of the earlier version ask and answer over HTTP', async t => {
+  const { add } = createNetwork(t)
+  const [current, earlier] = [await add(), await add({ isEarlier: true })]
+  assert.deepEqual(await current.ask(earlier.peer, question), { value })
+  assert.deepEqual(await askOverHttp(earlier.host, current), { value })
+})
+
+test('the HTTP route refuses forged, old and repeated questions, and an edge at a false address', async t => {
+  const { add, addresses } = createNetwork(t)
+  const [home, { host, peer }, other] = [await add(), await add({ isEarlier: true }), await add()]
+  const denied = { code: 'access/denied' }
+  await assert.rejects(
+    askOverHttp({ ...host, peers: { ...host.peers, sign: other.host.peers.sign } }, home),
+    denied,
+  )
+  await assert.rejects(askOverHttp({ ...host, date: () => Date.now() - 400_000 }, home), denied)
+  let box: Uint8Array | undefined
+  const repeating: ExchangeHost = {
+    ...host,
+    peers: { ...host.peers, seal: (...words) => (box ??= host.peers.seal(...words)) },
+  }
+  await askOverHttp(repeating, home)
+  await assert.rejects(askOverHttp(repeating, home), /answered before/)
+  addresses.set(peer, addresses.get(other.peer)!)
+  await assert.rejects(askOverHttp(host, home), { code: 'net/unreachable' })
+})

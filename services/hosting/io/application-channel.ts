@@ -1,0 +1,88 @@
+// Connects an edge to the container of an application on another machine, over the channel between edges.
+
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { hostingApi } from '../../../base/api/hosting.ts'
+import { targetOf } from '../../../base/api/route.ts'
+import { Fault } from '../../../base/fault.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
+import { fieldValue } from '../../../edge/semantics/message.ts'
+import { serve } from '../../../edge/serve-route.ts'
+import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
+import type { Host, Peers } from '../../host.ts'
+import { acceptChannel, type ChannelKeys, requestChannel } from '../../io/secure-channel.ts'
+import { acceptConnection, connectChannel } from '../../io/secure-socket.ts'
+
+export interface ChannelHost extends Pick<Host, 'date'> {
+  readonly peers: Pick<Peers, 'self' | 'members' | 'channel' | 'sign' | 'verify' | 'seal' | 'open'>
+}
+
+/** The applications of this machine. */
+export interface LocalApplications {
+  socketOf(name: string): string | undefined
+  visited(name: string, edge: string): void
+}
+
+const service = 'application'
+/** Edges close idle connections before this time. */
+const idleMs = 600_000
+
+/** Faults: net/unreachable, app/failed. */
+export async function connectToApplication(
+  host: ChannelHost,
+  peer: string,
+  name: string,
+  timeoutMs: number,
+): Promise<Duplex> {
+  try {
+    return await host.peers.channel.connect(peer, service, name, timeoutMs)
+  } catch (error) {
+    const edge = error instanceof EarlierEdgeFault && host.peers.members().find(one => one.peer === peer)
+    if (!edge) throw error
+    const path = targetOf(hostingApi.connection, { params: { name } })
+    const proof = requestChannel(keysOf(host), peer, name)
+    return connectChannel({ ...proof, host: edge.address, port: edge.httpPort, path, timeoutMs })
+  }
+}
+
+/** Accepts the streams of other edges. The returned route does the same for edges of release 42b76520. */
+export function acceptApplicationStreams(
+  host: ChannelHost,
+  local: () => LocalApplications | undefined,
+): Routes {
+  const accept = (from: string, name: string): ((stream: Duplex) => void) => {
+    const path = local()?.socketOf(name)
+    if (path === undefined) throw new Fault('app/failed', `${name} does not run here`)
+    return stream => {
+      const application = connect({ path, allowHalfOpen: true })
+      stream.pipe(application).pipe(stream)
+      stream.on('data', () => local()?.visited(name, from)).on('close', () => application.destroy())
+      application.on('error', () => stream.destroy())
+    }
+  }
+  host.peers.channel.listen(service, { accept: (from, name) => accept(from.peer, name) })
+  return serve(
+    hostingApi.connection,
+    {
+      caller: 'edge',
+      check: ({ params, fields }) =>
+        acceptChannel(keysOf(host), fieldValue(fields, 'authorization') ?? '', params['name']!),
+    },
+    ({ params, caller: { key, from } }) => {
+      const take = accept(from, params.name)
+      const { outside, secure } = acceptConnection(key)
+      take(secure)
+      return tunnelOver(outside, idleMs)
+    },
+  )
+}
+
+function keysOf({ peers, date }: ChannelHost): ChannelKeys {
+  return {
+    ...peers,
+    now: date,
+    verify: (peer, bytes, signature) =>
+      peers.members().some(edge => edge.peer === peer) && peers.verify(peer, bytes, signature),
+  }
+}
