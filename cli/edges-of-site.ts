@@ -47,7 +47,7 @@ export async function admittedEdges(
   const [all, named, isAdmitted] = await Promise.all([
     listEdges(chain),
     edgesInDns(live, host),
-    zone === undefined ? undefined : admissionOf(await readZoneFiles(live, zone), name, host),
+    readAdmission(live, name, host, zone),
   ])
   const admitted = all.filter(edge => isAdmitted === undefined || isAdmitted(edge))
   const edges = named.flatMap(address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [])
@@ -56,7 +56,17 @@ export async function admittedEdges(
   return { edges, isOpen: isAdmitted === undefined }
 }
 
-/** Returns undefined if the owner's zone admits all edges. Fault config/invalid if the zone is not served. */
+/** Reads the zone with the CID `zone` from the edges. Returns undefined if all edges are admitted. */
+export async function readAdmission(
+  live: readonly NetworkEdge[],
+  name: string,
+  host: string,
+  zone: string | undefined,
+): Promise<ReturnType<typeof admissionOf>> {
+  return zone === undefined ? undefined : admissionOf(await readZoneFiles(live, zone), name, host)
+}
+
+/** Returns undefined if the owner's zone admits all edges. Fault config/invalid for a zone that is not served. */
 export function admissionOf(
   files: PublishedFiles,
   name: string,

@@ -146,3 +146,9 @@ export function printFault(error: unknown, stream: NodeJS.WriteStream = process.
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
   stream.write(`${paint('red', 'error')}: ${what}\n${meaning}\n${paint('cyan', hint!)}\n`)
 }
+
+/** Prints to standard error, so that the output of `--json` stays valid. */
+export function printWarning(text: string): void {
+  const { line, paint } = createTerminal(process.stderr)
+  line(`${paint('yellow', 'warning')}: ${text}`)
+}

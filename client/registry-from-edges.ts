@@ -2,7 +2,7 @@
 // the chain themselves if their endpoint lists enough events.
 
 import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
-import { Fault, isFault } from '../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import {
   claimsOn,
@@ -12,6 +12,7 @@ import {
 } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
+import { readEdgeEntry } from '../registry-contract/payments/io/read-payments.ts'
 import { addressesOf, type Network, type NetworkEdge } from './network-profile.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints } from './wallet/chain-access.ts'
@@ -49,6 +50,19 @@ export async function listEdges({ rpc, addresses, edges }: EdgeSource): Promise<
     if (!isFault(error)) throw error
     return askEdges(edges, error, async edge => requireSome((await callEdge(edge, edgeApi.edges)).edges))
   }
+}
+
+/** As `listEdges`, but the key and the IPv4 address in the list of an edge are confirmed on the chain. */
+export async function provenEdges(source: EdgeSource): Promise<readonly RegisteredEdge[]> {
+  const { rpc, addresses } = source
+  const fromChain = await edgesOn(rpc, addresses).catch(withoutFault)
+  if (fromChain !== undefined) return fromChain
+  const proven: RegisteredEdge[] = []
+  for (const edge of await listEdges(source)) {
+    const { ipv4 } = await readEdgeEntry(rpc, addresses.contracts.EdgeRegistry.address, edge.peerKey, edge.owner)
+    if (ipv4 === edge.addresses[0]) proven.push(edge)
+  }
+  return proven
 }
 
 /**

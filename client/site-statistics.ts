@@ -6,10 +6,9 @@
 import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { isFault } from '../base/fault.ts'
-import { callEdge } from '../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import { encodeGrant, grantText, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
-import type { NetworkEdge } from './network-profile.ts'
+import { encodeGrant, type GrantHolder, grantText, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
 
 export interface Traffic {
   readonly requests: number
@@ -44,7 +43,9 @@ export interface SiteStatistics {
 
 export interface StatisticsRequest {
   readonly wallet: Pick<Wallet, 'sign'>
-  readonly edges: readonly NetworkEdge[]
+  readonly edges: readonly EdgeEndpoint[]
+  /** Grants name this holder. */
+  readonly holder?: GrantHolder | undefined
   readonly name: string
   readonly days: number
   /** This is the system time in ms. */
@@ -53,7 +54,7 @@ export interface StatisticsRequest {
 
 type Usage = UsageResponse['usage']
 
-/** The grant must outlast a difference between clocks, and expire soon if it is stolen. */
+/** A grant lasts longer than clocks differ. */
 const grantMs = 10 * 60_000
 const dayMs = 86_400_000
 const timeoutMs = 5000
@@ -70,14 +71,15 @@ const none: Traffic = { requests: 0, bytes: 0, cacheHits: 0, functions: 0, error
 
 /** Fault of the first edge if no edge gives figures. */
 export async function siteStatistics(request: StatisticsRequest): Promise<SiteStatistics> {
-  const { wallet, edges, name, days, now } = request
-  const terms = { name, root: statisticsRoot, untilAt: now + grantMs }
+  const { wallet, edges, holder, name, days, now } = request
+  const terms = { name, root: statisticsRoot, untilAt: now + grantMs, holder }
   const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
   const dates = Array.from({ length: days }, (_, i) => dateOf(now - (days - 1 - i) * dayMs))
-  const ask = async ({ address, httpPort }: NetworkEdge) => {
+  const ask = async (edge: EdgeEndpoint) => {
+    const { address } = edge
     try {
       const call = { params: { name }, query: { days }, authorization, timeoutMs }
-      const { usage } = await callEdge({ address, httpPort }, publisherApi.usage, call)
+      const { usage } = await callEdge(edge, publisherApi.usage, call)
       if (!isPlausible(usage, dateOf(now + dayMs))) return { address, why: 'it reports impossible figures' }
       return { address, usage: usage.filter(({ day }) => dates.includes(day)) }
     } catch (error) {

@@ -37,6 +37,7 @@ export interface HostParts {
   readonly chain: ChainPart
   readonly events: EdgeEvents
   readonly network: Network
+  readonly access: Host['access']
   readonly content: ContentPart
   readonly health: Health
   readonly reputation: Reputation
@@ -72,7 +73,8 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     sites,
     tenures: parts.tenures,
     peers: createPeers(parts),
-    publishers: createGrantCheck({ publishersOf: sites.publishersOf, now: Date.now }, limits),
+    publishers: createGrantCheck({ publishersOf: sites.publishersOf, access: parts.access, now: Date.now }, limits),
+    access: parts.access,
     origins: parts.origins,
     certificates: parts.certificates,
   }

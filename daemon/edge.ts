@@ -25,6 +25,7 @@ import type { Lifecycle } from './admin/edge-phase.ts'
 import { openCertificates } from './certificates/certificates.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
 import { registerEdge } from './chain/edge-registration.ts'
+import { openSiteAccess } from './chain/site-access.ts'
 import { createProofs, publishNames } from './chain/name-proofs.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
@@ -234,11 +235,12 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
     isSite: host => naming.labelOf(host) !== undefined,
   })
   const tenures = await followOwners(context, core)
-  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins, tenures })
+  const access = openSiteAccess(context, chain, network)
+  const host = createHost(context, { ...core, ...naming, ...admission, access, payments, origins, tenures })
   const services = await openServices(host)
   await tenures.endMigration()
   naming.addRecordsOf(services)
-  return { ...admission, payments, origins, services, tenures, logs: host.sites.logs }
+  return { ...admission, access, payments, origins, services, tenures, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {

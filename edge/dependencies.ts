@@ -99,6 +99,8 @@ export interface RouteRequest {
   /** Throws Fault 'bytes/too-large' after `bytesMax` bytes. */
   readonly body: AsyncIterable<Uint8Array>
   readonly client: string
+  /** The key of the client, if the request came over the encrypted channel. */
+  readonly peer?: string | undefined
   /** Milliseconds since the Unix epoch. */
   readonly receivedAt: number
   readonly signal: AbortSignal

@@ -14,7 +14,7 @@ import { collect } from './semantics/body.ts'
 import type { Tunnel } from './semantics/message.ts'
 
 /** What the check of a caller sees. */
-export interface UncheckedRequest extends Pick<RouteRequest, 'params' | 'query' | 'fields' | 'client'> {
+export interface UncheckedRequest extends Pick<RouteRequest, 'params' | 'query' | 'fields' | 'client' | 'peer'> {
   readonly route: RouteDefinition
   /** Reads the whole body, for a signature that covers it. */
   readonly bytes: () => Promise<Uint8Array>
@@ -69,13 +69,13 @@ export function serve(
   const limiter = route.rate && new RateLimiter({ ...route.rate, clientsMax })
   const bytesMax = route.bytesMax ?? 0
   async function answer(request: RouteRequest): Promise<RouteAnswer> {
-    const { params, fields, client, signal } = request
+    const { params, fields, client, peer, signal } = request
     if (limiter?.take(networkOf(client, 32), request.receivedAt) === false)
       throw new Fault('net/limited', `this client sent too many requests to ${route.path}`)
     let collected: Promise<Uint8Array> | undefined
     const bytes = (): Promise<Uint8Array> => (collected ??= collect(request.body, bytesMax))
     const caller =
-      callers && (await identify(callers, { route, params, query: request.query, fields, client, bytes }))
+      callers && (await identify(callers, { route, params, query: request.query, fields, client, peer, bytes }))
     const query = readQuery(route, request.query)
     const body =
       typeof route.body === 'object'

@@ -10,6 +10,7 @@ export interface TestRequest {
   readonly body?: string | Uint8Array
   readonly authorization?: string
   readonly client?: string
+  readonly peer?: string
   readonly receivedAt?: number
 }
 
@@ -29,6 +30,7 @@ export async function callRoute(
     fields: authorization === undefined ? [] : [['authorization', authorization]],
     body: chunks(),
     client,
+    peer: request.peer,
     receivedAt,
     signal: new AbortController().signal,
   })

@@ -20,6 +20,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Records } from '../overlay/records/records.ts'
 import type { Sign } from '../overlay/signature.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
+import type { Scope } from '../registry-contract/signed/access-rules.ts'
 import type { Grant } from '../registry-contract/signed/upload-grant.ts'
 import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
@@ -60,6 +61,7 @@ export interface Host {
   readonly peers: Peers
   /** Checks the caller of a route for publishers: pass it to `serve`. */
   readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
+  readonly access: Access
   readonly origins: OriginRules
   /** Undefined if HTTPS is off. */
   readonly certificates: Certificates | undefined
@@ -111,6 +113,16 @@ export interface HostedSites {
   onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
   /** Returns the same object until any zone changes. */
   zonesVersion(): object
+}
+
+/** The rules by which owners limit their deploy keys and revoke passwords. The methods throw chain/unreachable. */
+export interface Access {
+  /** Signed texts name the network by this id. */
+  readonly network: string
+  /** Returns a function that says whether `account` has the scope at the time of each call. */
+  watchScope(label: string, account: string, scope: Scope): Promise<() => boolean>
+  /** Returns a function that says whether passwords of this generation are still valid. */
+  watchGeneration(label: string, generation: number): Promise<() => boolean>
 }
 
 /** A registered edge that is alive. */

@@ -40,7 +40,7 @@ const mayImport: Record<string, readonly string[]> = {
   services: parts,
   sim: ['base', 'config', 'overlay', 'resolver', 'content', 'registry-contract', 'services'],
   daemon: parts,
-  client: ['base', 'config', 'content', 'edge/sites', 'registry-contract', 'resolver'],
+  client: ['base', 'config', 'content', 'edge/sites', 'overlay', 'registry-contract', 'resolver'],
   cli: [...parts, 'daemon', 'client'],
   dashboard: ['base', 'client'],
 }

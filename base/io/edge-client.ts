@@ -1,5 +1,6 @@
 // The client of the edge's HTTP API: it sends the request of a row (base/api/route.ts), and checks the response.
 
+import type { Duplex } from 'node:stream'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
 import { Fault } from '../fault.ts'
@@ -9,6 +10,8 @@ import { createHttpClient } from './http-client.ts'
 export interface EdgeEndpoint {
   readonly address: string
   readonly httpPort: number
+  /** Opens an encrypted stream, which is used instead of the HTTP port. */
+  readonly connect?: () => Promise<Duplex>
 }
 
 interface CallOptions {
@@ -68,7 +71,8 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
   const { method, target, headers, body, timeoutMs, signal } = request
   const host = edge.address.includes(':') ? `[${edge.address}]` : edge.address
   const url = `http://${host}:${edge.httpPort}${target}`
-  const options = { method, headers, body, bytesMax: responseBytesMax, totalMs: timeoutMs, signal }
+  const stream = await edge.connect?.()
+  const options = { method, headers, body, stream, bytesMax: responseBytesMax, totalMs: timeoutMs, signal }
   const response = await client.request(url, options).catch((cause: Error) => {
     throw new Fault('net/unreachable', `${url}: ${cause.message}`, { cause })
   })

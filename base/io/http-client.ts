@@ -7,6 +7,7 @@
 import type { ClientRequest, IncomingHttpHeaders } from 'node:http'
 import * as https from 'node:https'
 import { isIPv6, type LookupFunction } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { http } from './node-http.ts'
 
 export interface HttpClientOptions {
@@ -27,6 +28,8 @@ export interface HttpRequestOptions {
   readonly method?: 'GET' | 'HEAD' | 'POST'
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
+  /** The request uses this stream instead of a connection, and closes it. */
+  readonly stream?: Duplex | undefined
   /** This limits the body of the response. */
   readonly bytesMax: number
   readonly connectMs?: number
@@ -75,13 +78,15 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
   return {
     async request(url, requestOptions) {
       const { request: send, agent } = url.startsWith('https:') ? secure : plain
-      const { method = 'GET', headers = {} } = requestOptions
-      const request = send(url, { method, headers, agent })
+      const { method = 'GET', headers = {}, stream } = requestOptions
+      const way = stream === undefined ? { agent } : { createConnection: () => stream }
+      const request = send(url, { method, headers, ...way })
       running.add(request)
       try {
         return await responseTo(request, requestOptions)
       } finally {
         running.delete(request)
+        stream?.destroy()
       }
     },
     close() {

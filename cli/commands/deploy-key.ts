@@ -1,5 +1,5 @@
 // `inxt deploy-key`: keys for build servers. A deploy key is an account of its own, which the chain allows to change
-// the content of one name, and nothing else. It pays its gas itself, so it gets a little ETH.
+// the content of one name. Edges allow it more only by its scopes. It pays its gas itself, so it gets a little ETH.
 
 import { stat } from 'node:fs/promises'
 import { Fault } from '../../base/fault.ts'
@@ -10,6 +10,8 @@ import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contra
 import { createKeystore } from '../../registry-contract/io/wallet/keystore.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
+import { allScopes, formatScopes, parseScopes, type Scope, scopesKey, scopeTexts } from '../../registry-contract/signed/access-rules.ts'
 import { confirmExpenses } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
@@ -23,6 +25,7 @@ interface KeyOptions extends AccountOptions {
 
 interface NewOptions extends KeyOptions {
   out?: string
+  scope?: string[]
   eth: string
   keyPassphraseFile?: string
 }
@@ -42,6 +45,7 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   const wei = options.eth === '0' ? 0n : parseAmount(options.eth)
   if (wei === undefined)
     throw new Fault('input/invalid', `--eth: ${JSON.stringify(options.eth)} is not an amount`)
+  const asked = options.scope && requireScopes(options.scope)
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const before = await delegateOf(chain, name)
@@ -50,6 +54,15 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   await requireOwner(chain, name, wallet.address)
   const address = await openKey(file, options.keyPassphraseFile ?? options.passphraseFile)
   const steps: Step[] = []
+  const present = await scopesOf(chain, name, address)
+  // The present key keeps its scopes. The first deployment of the contracts cannot limit any key.
+  const isKept = before === address || chain.addresses.contracts.NameResolver === undefined
+  const scopes = asked ?? (isKept ? present : [])
+  // The limit comes first, because a key without a record has all scopes.
+  if (scopes.join() !== present.join()) {
+    const call = setTextCall(chain.addresses, name, scopesKey(address), formatScopes(scopes))
+    steps.push({ what: `give ${address} the scopes: ${formatScopes(scopes)}`, call })
+  }
   if (before !== address) {
     const replaced = before === undefined ? '' : `, instead of ${before}`
     const call = await registrar.calls.setDelegate(name, address)
@@ -61,9 +74,10 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
     steps.push({ what, call: { to: address, data: '0x', value: `0x${missingWei.toString(16)}` } })
   }
   await carryOut(wallet, steps, options)
-  if (options.json) return printJson({ name, address, file })
+  if (options.json) return printJson({ name, address, file, scopes })
   const terminal = createTerminal()
-  terminal.line(`\n  ${address} can publish ${name}, and do nothing else with it.`)
+  terminal.line(`\n  ${address} can publish ${name}.`)
+  for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
   terminal.line(`  Its key is in ${file}, encrypted. Give a build server the file and its passphrase:`)
   terminal.line(`  INXT_PASSPHRASE=… inxt publish FOLDER ${name} --wallet ${file} --yes\n`)
 }
@@ -72,12 +86,14 @@ export async function deployKeyList(typed: string, options: KeyOptions): Promise
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const address = await delegateOf(chain, name)
-  const keys = address === undefined ? [] : [{ address, eth: (await chain.balancesOf(address)).eth }]
-  if (options.json) return printJson(keys.map(({ address, eth }) => ({ address, ethWei: `${eth}` })))
+  const keys = address === undefined ? [] : [{ address, eth: (await chain.balancesOf(address)).eth, scopes: await scopesOf(chain, name, address) }]
+  if (options.json) return printJson(keys.map(({ address, eth, scopes }) => ({ address, ethWei: `${eth}`, scopes })))
   const terminal = createTerminal()
   terminal.line()
-  for (const { address, eth } of keys)
+  for (const { address, eth, scopes } of keys) {
     terminal.line(`  ${address} can publish ${name}, and has ${amountText(eth, 'down')} ETH for gas`)
+    for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
+  }
   if (keys.length === 0) terminal.line(`  ${name} has no deploy key. Make one: inxt deploy-key new ${name}`)
   terminal.line()
 }
@@ -98,19 +114,43 @@ export async function deployKeyRevoke(typed: string, options: KeyOptions): Promi
   createTerminal().line(`\n  ${text}.\n`)
 }
 
+function requireScopes(typed: readonly string[]): readonly Scope[] {
+  const words = typed.flatMap(text => text.split(','))
+  const unknown = words.find(word => !['publish', 'all', ...allScopes].includes(word))
+  if (unknown !== undefined) {
+    throw new Fault('input/invalid', `--scope: there is no scope ${JSON.stringify(unknown)}`, {
+      hint: `The scopes are publish, ${allScopes.join(', ')} and all.`,
+    })
+  }
+  return allScopes.filter(scope => words.includes(scope) || words.includes('all'))
+}
+
+function rightsLines(scopes: readonly Scope[]): string[] {
+  const rights = ['register its services', ...scopes.map(scope => scopeTexts[scope])]
+  return [
+    `It can also ${new Intl.ListFormat('en-GB').format(rights)}.`,
+    "Code that it publishes can read the site's secrets, stored values and volumes.",
+    ...(scopes.length < allScopes.length ? ['Edges of an earlier version give it every scope.'] : []),
+  ]
+}
+
+export async function scopesOf({ rpc, addresses }: OpenChain, name: string, address: string): Promise<readonly Scope[]> {
+  return parseScopes(await textRecordsAt(rpc, addresses).read(name, scopesKey(address)))
+}
+
 async function delegateOf({ reader, addresses }: OpenChain, name: string): Promise<string | undefined> {
   const { delegate } = await readName(reader, addresses, name)
   return delegate === zeroAddress ? undefined : delegate
 }
 
-async function requireOwner({ reader, addresses }: OpenChain, name: string, wallet: string): Promise<void> {
+export async function requireOwner({ reader, addresses }: OpenChain, name: string, wallet: string): Promise<void> {
   const { owner, expiresAt } = await readName(reader, addresses, name)
   if ((await reader.now()) * 1000 >= expiresAt) {
     throw new Fault('input/invalid', `the name ${name} is not registered`, {
       hint: `Register it first: inxt name register ${name}`,
     })
   }
-  if (owner !== wallet) throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet}`)
+  if (owner !== wallet.toLowerCase()) throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet}`)
 }
 
 interface Step {

@@ -2,11 +2,12 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { openFunctionLog } from '../../client/function-log.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 const pauseMs = 1000
 
@@ -18,7 +19,11 @@ export async function logs(
   const name = await siteLabel(typed)
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
-  const read = openFunctionLog({ wallet: await chain.openWallet(), edges, name, now: Date.now })
+  const wallet = await chain.openWallet()
+  await using channel = await PrivateEdges.open(chain)
+  const way = await channel.wayTo(edges, printWarning)
+  const onMissing = ({ message }: Error): void => printWarning(`the lines of an edge are missing: ${message}`)
+  const read = openFunctionLog({ ...way, wallet, name, now: Date.now, onMissing })
   const terminal = createTerminal()
   const lines = await read()
   if (options.json && !options.follow) return printJson({ name, lines })

@@ -1,44 +1,101 @@
 // `inxt redis`: the addresses under which programs use the values of a site by the Redis protocol.
 
 import { edgeApi } from '../../base/api/edge.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
+import type { NetworkEdge } from '../../client/network-profile.ts'
+import { cidOf } from '../../client/publish/point-name.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
+import { generationKey, networkIdOf, parseGeneration } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../services/cache/redis-password.ts'
+import { sendConfirmed } from '../cost-confirmation.ts'
+import { readAdmission } from '../edges-of-site.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'
+import { requireOwner, scopesOf } from './deploy-key.ts'
+
+interface RedisOptions extends AccountOptions {
+  json: boolean
+  yes: boolean
+  days: number
+  tls: boolean
+  revoke: boolean
+}
+
+interface RedisEdge extends ProvenEdge {
+  readonly address: string
+  readonly port: number
+}
 
 const daysMax = 365
 const dayS = 86_400
 
-export async function redis(
-  typed: string | undefined,
-  options: AccountOptions & { json: boolean; days: number; tls: boolean },
-): Promise<void> {
+export async function redis(typed: string | undefined, options: RedisOptions): Promise<void> {
   if (options.days < 1 || options.days > daysMax)
     throw new Fault('input/invalid', `--days must be from 1 to ${daysMax}, not ${options.days}`)
   const name = await siteLabel(typed)
-  const { edges, suffix } = await findEdges(options)
-  const reports = await Promise.all(
-    edges.map(edge => callEdge(edge, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)),
-  )
-  const ports = reports.flatMap(status => (status?.redisPort ? [{ ...status, port: status.redisPort }] : []))
-  if (ports.length === 0) {
-    throw new Fault('net/unreachable', 'no edge of this network accepts Redis clients', {
-      hint: 'Operators switch it on with the setting redis.port.',
-    })
-  }
   await using chain = await openChainFor(options)
+  if (options.revoke) return await revoke(chain, name, options)
+  const { edges: live, suffix } = await findEdges(options)
+  const wallet = await chain.openWallet()
+  const { owner, delegate, zonehash } = await readName(chain.reader, chain.addresses, name)
+  const account = wallet.address.toLowerCase()
+  if (account !== owner && !(account === delegate && (await scopesOf(chain, name, account)).includes('values')))
+    throw new Fault('access/denied', `${wallet.address} neither owns ${name} nor is a deploy key with the scope "values"`)
+  const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
+  const edges = await redisEdges(chain, live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true))
+  const generation = await generationOf(chain, name)
   const untilAt = 1000 * (Math.floor(Date.now() / 1000) + options.days * dayS)
-  const signature = await (await chain.openWallet()).sign(passwordText(name, untilAt))
-  const password = encodePassword(untilAt, signature)
-  // The certificates of edges name the site.
-  const places = options.tls
-    ? new Set(ports.map(({ port }) => `${name}.${suffix}:${port}`))
-    : ports.map(({ address, port }) => `${address}:${port}`)
-  const scheme = options.tls ? 'rediss' : 'redis'
-  const urls = Array.from(places, place => `${scheme}://${name}:${password}@${place}`)
+  const urlFor = async (authority: string, receivers: readonly RedisEdge[]): Promise<string> => {
+    const edge = options.tls ? undefined : receivers[0]!.peer
+    const binding = { network: networkIdOf(chain.addresses), edge, generation }
+    const terms = { name, untilAt, binding: receivers.some(one => one.isEarlier) && generation === 0 ? undefined : binding }
+    const password = encodePassword(terms, await wallet.sign(passwordText(terms)))
+    return `${options.tls ? 'rediss' : 'redis'}://${name}:${password}@${authority}`
+  }
+  // The certificates of edges name the site, so an encrypted address leads to any admitted edge.
+  const byAuthority = Map.groupBy(edges, ({ address, port }) => `${options.tls ? `${name}.${suffix}` : address}:${port}`)
+  const urls: string[] = []
+  for (const [authority, receivers] of byAuthority) urls.push(await urlFor(authority, receivers))
   if (options.json) return printJson({ name, until: new Date(untilAt).toISOString(), urls })
   const terminal = createTerminal()
   for (const url of urls) terminal.line(url)
+}
+
+/** Returns the edges that accept Redis clients and have proved their key. Fault net/unreachable if there is none. */
+async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): Promise<RedisEdge[]> {
+  await using channel = await PrivateEdges.open(chain)
+  const ask = async (edge: NetworkEdge): Promise<RedisEdge | undefined> => {
+    const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 3000 })
+    return port ? { ...(await channel.prove(edge)), address: edge.address, port } : undefined
+  }
+  const edges = (await Promise.all(admitted.map(edge => ask(edge).catch(withoutFault)))).flatMap(one => one ?? [])
+  if (edges.length > 0) return edges
+  throw new Fault('net/unreachable', 'no edge of this site accepts Redis clients', {
+    hint: 'Operators switch it on with the setting redis.port. The command also needs the overlay port of the edge.',
+  })
+}
+
+async function generationOf({ rpc, addresses }: OpenChain, name: string): Promise<number> {
+  const generation = parseGeneration(await textRecordsAt(rpc, addresses).read(name, generationKey))
+  if (Number.isFinite(generation)) return generation
+  throw new Fault('config/invalid', `the text record ${generationKey} of ${name} is not a number`, {
+    hint: 'Set it to a number that is higher than every earlier one.',
+  })
+}
+
+async function revoke(chain: OpenChain, name: string, options: RedisOptions): Promise<void> {
+  const wallet = await chain.openWallet()
+  await requireOwner(chain, name, wallet.address)
+  const generation = (await generationOf(chain, name)) + 1
+  const call = setTextCall(chain.addresses, name, generationKey, `${generation}`)
+  await sendConfirmed(wallet, `revoke all Redis passwords of ${name}`, call, options)
+  if (options.json) return printJson({ name, generation })
+  const terminal = createTerminal()
+  terminal.line(`\n  Within ten seconds, edges refuse every password of ${name} that was made until now.`)
+  terminal.line('  Edges of an earlier version accept them until they expire.\n')
 }

@@ -3,12 +3,14 @@
 import { parseEnv } from 'node:util'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
-import { fromHex, utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { fileLimits, readStandardInput, readTextFile } from '../../base/io/file.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { encodeGrant, grantText, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
@@ -18,7 +20,7 @@ import { type AdmittedEdges, admittedEdges } from '../edges-of-site.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 type SecretOptions = AccountOptions & { json: boolean; yes?: boolean }
 
@@ -102,12 +104,14 @@ export async function secretList(typed: string | undefined, options: SecretOptio
   const name = await siteLabel(typed)
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
-  const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs }
+  await using channel = await PrivateEdges.open(chain)
+  const way = await channel.wayTo(edges, printWarning)
+  const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs, holder: way.holder }
   const authorization = encodeGrant({
     ...terms,
     signature: await (await chain.openWallet()).sign(grantText(terms)),
   })
-  const { secrets } = await firstAnswer(edges, edge =>
+  const { secrets } = await firstAnswer(way.edges, edge =>
     callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
   )
   if (options.json) return printJson({ name, secrets })
@@ -141,18 +145,22 @@ async function change(
   ])
   if (owner !== wallet.address.toLowerCase())
     throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet.address}`)
-  const admitted = await admittedEdges(chain, live, name, cidOf(zonehash))
+  await using channel = await PrivateEdges.open(chain)
+  const [admitted, proofs] = await Promise.all([
+    admittedEdges(chain, live, name, cidOf(zonehash)),
+    Promise.all(live.map(edge => channel.prove(edge).catch(withoutFault))),
+  ])
+  // An earlier edge would drop a secret that names its network.
+  const network = proofs.some(proof => proof?.isEarlier) ? undefined : channel.holder.network
   for (const [key, value] of Object.entries(await valuesFor(admitted))) {
-    const secret = { key, value, at: Date.now() }
+    const secret = { key, value, at: Date.now(), network }
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature }))
-    await firstAnswer(admitted.edges, ({ peerKey, addresses, httpPort }) => {
-      const body = sealBox(message, fromHex(peerKey)!, secretsPurpose)
-      return callEdge({ address: addresses[0]!, httpPort }, publisherApi.setSecret, {
-        params: { name },
-        body,
-        timeoutMs,
-      })
+    await firstAnswer(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
+      const { peer, isEarlier } = await channel.prove({ address })
+      const edge = isEarlier ? { address, httpPort } : channel.encrypted({ address, httpPort })
+      const body = sealBox(message, publicKeyOf(peer), secretsPurpose)
+      return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })
   }
 }

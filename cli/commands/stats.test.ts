@@ -43,7 +43,7 @@ const honest: Routes = createUsageRoute(
   { usage },
   createGrantCheck(
     {
-      publishersOf: label => (label === 'mysite' ? [owner.address.toLowerCase()] : undefined),
+      access: { network: '1:0xaa', watchScope: async () => () => true }, publishersOf: label => (label === 'mysite' ? [owner.address.toLowerCase()] : undefined),
       now: () => now,
     },
     { countSignature() {} },

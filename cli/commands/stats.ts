@@ -2,10 +2,11 @@
 
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { type SiteStatistics, siteStatistics, type Traffic } from '../../client/site-statistics.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson, type Terminal } from '../terminal.ts'
+import { createTerminal, printJson, printWarning, type Terminal } from '../terminal.ts'
 import { counted } from './publication-options.ts'
 
 const daysMax = 400
@@ -22,7 +23,9 @@ export async function stats(
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
-  const found = await siteStatistics({ wallet, edges, name, days, now: Date.now() })
+  await using channel = await PrivateEdges.open(chain)
+  const way = await channel.wayTo(edges, printWarning)
+  const found = await siteStatistics({ ...way, wallet, name, days, now: Date.now() })
   if (options.json) return printJson(found)
   print(createTerminal(), found)
 }

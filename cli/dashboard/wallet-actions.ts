@@ -16,6 +16,8 @@ import { previewFolder } from '../../client/publish/preview.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { printWarning } from '../terminal.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
 import type { OpenChain, OpenWallet } from '../../client/wallet/chain-access.ts'
 import {
@@ -86,7 +88,9 @@ export const actions: Readonly<Record<string, Action>> = {
     const { network, page } = context
     await using chain = await openChainFor(context.options, walletOf(context))
     const site = await siteLabel(textOf(name))
-    const request = { wallet: await chain.openWallet(), edges: network.edges, name: site }
+    await using channel = await PrivateEdges.open(chain)
+    const way = await channel.wayTo(network.edges, printWarning)
+    const request = { ...way, wallet: await chain.openWallet(), name: site }
     return await createSteps(page.onProgress).step('the edges report the requests of the site', () =>
       siteStatistics({ ...request, days: statisticsDays, now: Date.now() }),
     )

@@ -1,7 +1,7 @@
 // `inxt logs`, `inxt secret` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
-import { example, onChain, wholeNumber, withWallet } from './options.ts'
+import { example, onChain, spending, wholeNumber, withWallet } from './options.ts'
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
@@ -11,11 +11,12 @@ export function addFunctions(program: Command): void {
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 
-  example(withWallet(onChain(program.command('redis'))), 'inxt redis mysite --days 30')
+  example(spending(program.command('redis')), 'inxt redis mysite --days 30', 'inxt redis mysite --revoke')
     .description('print the addresses at which Redis clients reach the store of a site')
     .argument(...siteWords)
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
+    .option('--revoke', 'make all earlier passwords of the site invalid, by a transaction', false)
     .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))
   addSecrets(program)
 }

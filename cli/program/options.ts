@@ -7,7 +7,7 @@ const networkGroup = 'Network:'
 const walletGroup = 'Wallet:'
 
 /** Collects the values of an option that may be repeated. */
-export const collect = (value: string, previous: string[]): string[] => [...previous, value]
+export const collect = (value: string, previous: string[] = []): string[] => [...previous, value]
 
 export function wholeNumber(text: string): number {
   const value = Number(text)

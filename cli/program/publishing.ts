@@ -132,9 +132,10 @@ function addDeployKeys(program: Command): void {
     .description('manage keys that let a build server publish one name')
 
   example(spending(key.command('new')), 'inxt deploy-key new mysite')
-    .description('make a key that can publish one name, and nothing else')
+    .description('make a key that can publish one name, or change the scopes of the present key')
     .argument(...siteWords)
     .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
+    .option('--scope <scope>', 'further right: logs, statistics, secrets, values, command or all (repeatable)', collect)
     .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')
     .option(
       '--key-passphrase-file <file>',

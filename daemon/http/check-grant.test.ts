@@ -17,7 +17,7 @@ function setUp() {
   const routes = commandRoute({
     self: 'self',
     publishers: createGrantCheck(
-      { now: () => now, publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()] },
+      { access: { network: '1:0xaa', watchScope: async () => () => true }, now: () => now, publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()] },
       { countSignature() {} },
     ),
     async execute(name, service, command) {

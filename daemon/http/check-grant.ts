@@ -16,12 +16,15 @@ import {
   signerOf,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import type { GrantPurpose } from '../../base/api/route.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
 
 export interface GrantCheckOptions {
-  /** Lower-case addresses of the owner and of who else may change the content; undefined for an unregistered label. */
+  /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
-  /** The system's clock, because grants expire at a date. */
+  readonly access: Pick<SiteAccess, 'network' | 'watchScope'>
+  /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
 }
 
@@ -33,16 +36,17 @@ export interface Granted {
 /** Faults: access/denied, name/invalid for an unregistered name, net/limited. */
 export type GrantCheck = CallerCheck<'publisher', Granted>
 
-/** Signatures that were checked; a publisher sends the same grant with each request. */
+/** Checked signatures are kept, because a publisher sends the same grant with each request. */
 const checkedMax = 1000
 
 export function createGrantCheck(
-  { publishersOf, now }: GrantCheckOptions,
+  { publishersOf, access, now }: GrantCheckOptions,
   { countSignature }: Pick<ClientLimits, 'countSignature'>,
 ): GrantCheck {
   const signers = new LRUCache<string, string>({ max: checkedMax })
   async function check(request: UncheckedRequest): Promise<Granted> {
-    const { fields, client, params } = request
+    const { route, fields, client, params, peer } = request
+    assert(route.caller === 'publisher', 'only routes for publishers take a grant')
     const authorization = fieldValue(fields, 'authorization')
     const grant = decodeGrant(authorization, now())
     const publishers = publishersOf(grant.name)
@@ -61,9 +65,17 @@ export function createGrantCheck(
         'access/denied',
         `${grant.name} belongs to ${publishers[0]}, the grant is signed by ${signer}`,
       )
-    const root = await requiredRoot(request, grant)
+    const root = await requiredRoot(route.grant, request, grant)
     if (grant.name !== (params['name'] ?? grant.name) || root === undefined)
       throw new Fault('access/denied', 'the grant is for another name or purpose')
+    const { holder } = grant
+    if (holder !== undefined && (holder.network !== access.network || holder.key !== peer))
+      throw new Fault('access/denied', 'the grant is for another network or holder')
+    if (route.grant !== 'upload' && !(await access.watchScope(grant.name, signer, route.grant))()) {
+      throw new Fault('access/denied', `the deploy key of ${grant.name} lacks the scope "${route.grant}"`, {
+        hint: `The owner sets the scopes with: inxt deploy-key new ${grant.name} --scope SCOPE`,
+      })
+    }
     return { grant: { ...grant, root }, authorization: authorization! }
   }
   return { caller: 'publisher', check }
@@ -73,17 +85,17 @@ const fixedRoots = { statistics: statisticsRoot, logs: logsRoot, secrets: secret
 
 /** Returns the root of the grant if it fits the purpose of the route. Quotas count by the canonical form of a CID. */
 async function requiredRoot(
-  { route, bytes }: UncheckedRequest,
+  purpose: GrantPurpose,
+  { bytes }: UncheckedRequest,
   { root }: Grant,
 ): Promise<string | undefined> {
-  assert(route.caller === 'publisher', 'only routes for publishers take a grant')
-  if (route.grant === 'upload') return formatCid(parseCid(root))
+  if (purpose === 'upload') return formatCid(parseCid(root))
   const required =
-    route.grant === 'command'
+    purpose === 'command'
       ? commandRoot +
         createHash('sha256')
           .update(await bytes())
           .digest('hex')
-      : fixedRoots[route.grant]
+      : fixedRoots[purpose]
   return root === required ? root : undefined
 }

@@ -37,6 +37,8 @@ import { openCountries } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
 import { countTraffic, siteOfHost } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import { serveApiOverChannel } from './channel-api.ts'
 import { createRoutes } from './edge-api.ts'
 import { dagsOver } from './gateway-dags.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
@@ -48,6 +50,7 @@ import type { UploadsOptions } from './upload-routes.ts'
 
 export interface HttpSources {
   readonly network: Network
+  readonly access: SiteAccess
   readonly content: ContentPart
   readonly health: Pick<Health, 'guard'>
   readonly changeBlocks: ChangeBlocks
@@ -89,6 +92,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       const name = network.name(label)
       return name && [name.owner, name.delegate]
     },
+    access: sources.access,
     preview: sources.preview,
     isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),
     ...content,
@@ -146,6 +150,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })
+  serveApiOverChannel(network.overlay.channel, settings['edge.address'], ingress, log)
   countStorage(context, network, content.pinnedSites)
   const onResponse = await openTrafficCount(context, sites, host => services.tunnels?.siteOf(host))
   const common = {

@@ -64,6 +64,7 @@ async function run(
       fields,
       body: atMost(request.body, bytesMax),
       client,
+      peer: request.peer,
       receivedAt,
       signal,
     })

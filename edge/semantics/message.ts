@@ -38,6 +38,8 @@ export interface IngressRequest {
   readonly acceptsFiles?: boolean
   /** A function of the site sent this request for one of its files, so no function answers it. */
   readonly isForFiles?: boolean
+  /** The key of the client, if the request came over the encrypted channel. */
+  readonly peer?: string | undefined
 }
 
 /** A copy with changes. A spread alone would leave `signal` out, which can be a getter of a class. */

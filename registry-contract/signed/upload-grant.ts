@@ -6,6 +6,13 @@ import { Fault } from '../../base/fault.ts'
 import { isLabel } from '../names/label.ts'
 import { signerOfText } from './signed-text.ts'
 
+/** Binds a grant to one run of a command. Nobody who sees the grant can use it, because nobody else has the key. */
+export interface GrantHolder {
+  readonly network: string
+  /** The grant is valid only on a channel that this peer id has opened. */
+  readonly key: string
+}
+
 export interface Grant {
   /** The name is a label without the suffix. */
   readonly name: string
@@ -13,6 +20,8 @@ export interface Grant {
   readonly root: string
   /** The grant is void from this time on. */
   readonly untilAt: number
+  /** Grants for uploads have no holder, because edges pass them on. Those of release 42b76520 have none either. */
+  readonly holder?: GrantHolder | undefined
   /** Its 65 bytes are written as 0x and hexadecimal digits. */
   readonly signature: string
 }
@@ -31,6 +40,11 @@ export const grantLifeMsMax = 60 * 60 * 1000
 const headerLengthMax = 1000
 
 export function grantText(grant: Omit<Grant, 'signature'>): string {
+  const { holder } = grant
+  return termsText(grant) + (holder === undefined ? '' : `\nnetwork: ${holder.network}\nholder: ${holder.key}`)
+}
+
+function termsText(grant: Omit<Grant, 'signature'>): string {
   const until = new Date(grant.untilAt).toISOString()
   if (grant.root === statisticsRoot) return `INXT statistics\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === logsRoot) return `INXT logs\nname: ${grant.name}\nuntil: ${until}`
@@ -59,7 +73,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   } catch {
     return refuse('is malformed')
   }
-  const { name, root, untilAt, signature } = grant
+  const { name, root, untilAt, holder, signature } = grant
   if (typeof name !== 'string' || !isLabel(name)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,100}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !/^0x[0-9a-fA-F]{130}$/.test(signature))
@@ -68,8 +82,13 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?')
   if (untilAt! > now + grantLifeMsMax * 2)
     return refuse('reaches too far ahead: is one of the two clocks wrong?')
-  return { name, root, untilAt: untilAt!, signature }
+  const terms = { name, root, untilAt: untilAt!, signature }
+  if (holder === undefined) return terms
+  if (!isWord(holder?.network) || !isWord(holder.key)) return refuse('has no valid holder')
+  return { ...terms, holder: { network: holder.network, key: holder.key } }
 }
+
+const isWord = (value: unknown): value is string => typeof value === 'string' && /^[\w:]{1,100}$/.test(value)
 
 /** The address that signed, 0x… in lower case. Fault access/denied for an invalid signature. */
 export function signerOf(grant: Grant): string {

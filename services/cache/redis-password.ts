@@ -1,35 +1,65 @@
-// The password by which programs use the values of a site: a date, and the owner's signature of it (EIP-191). Any edge
-// can check it, and none stores it.
+// The password by which programs use the values of a site: its terms, signed by the owner or the deploy key (EIP-191).
+// Any edge can check it, and none stores it.
+//
+//   password = end in seconds . generation . "e" for one edge or "a" for all . signature
+//
+// Passwords of release 42b76520 have only the end and the signature. They count as generation 0.
 
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
-export interface ValuePassword {
-  /** Lower-case address that signed. */
-  readonly signer: string
-  /** ms since the epoch. */
+export interface PasswordTerms {
+  readonly name: string
+  /** The end is a whole second, in ms since the epoch. */
   readonly untilAt: number
+  /** Edges of the earlier version accept only passwords without a binding. */
+  readonly binding?: PasswordBinding | undefined
 }
 
-export function passwordText(name: string, untilAt: number): string {
-  return `INXT values\nname: ${name}\nuntil: ${new Date(untilAt).toISOString()}`
+export interface PasswordBinding {
+  readonly network: string
+  /** The password is valid only at the edge with this peer id. Without it, every admitted edge accepts it. */
+  readonly edge: string | undefined
+  /** The owner revokes all passwords by raising the generation on chain. */
+  readonly generation: number
 }
 
-/** `signature` is that of `passwordText`; the date must be a whole second. */
-export function encodePassword(untilAt: number, signature: string): string {
+export interface ValuePassword {
+  /** The address that signed, in lower case. */
+  readonly signer: string
+  readonly untilAt: number
+  readonly generation: number
+}
+
+export function passwordText({ name, untilAt, binding }: PasswordTerms): string {
+  const text = `INXT values\nname: ${name}\nuntil: ${new Date(untilAt).toISOString()}`
+  if (binding === undefined) return text
+  const { network, edge = 'any', generation } = binding
+  return `${text}\nnetwork: ${network}\nedge: ${edge}\ngeneration: ${generation}`
+}
+
+/** `signature` is that of `passwordText`. */
+export function encodePassword({ untilAt, binding }: PasswordTerms, signature: string): string {
+  const bound = binding === undefined ? [] : [binding.generation, binding.edge === undefined ? 'a' : 'e']
   const bytes = Buffer.from(signature.slice(2), 'hex')
-  return `${(untilAt / 1000).toString(36)}.${bytes.toString('base64url')}`
+  return [(untilAt / 1000).toString(36), ...bound, bytes.toString('base64url')].join('.')
 }
 
-/** Undefined for anything but a signature. Whether the signer owns the name, and the date, are for the caller. */
-export function decodePassword(name: string, password: string): ValuePassword | undefined {
-  const [, date, signature] = /^([0-9a-z]{1,8})\.([A-Za-z0-9_-]{87})$/.exec(password) ?? []
+const passwordPattern = /^([0-9a-z]{1,8})\.(?:(\d{1,9})\.([ae])\.)?([A-Za-z0-9_-]{87})$/
+
+/** A password for another name, network or edge yields a signer who owns nothing. The caller checks the terms. */
+export function decodePassword(
+  name: string,
+  password: string,
+  here: { readonly network: string; readonly edge: string },
+): ValuePassword | undefined {
+  const [, date, count = '0', receiver, signature] = passwordPattern.exec(password) ?? []
   if (date === undefined || !isLabel(name)) return undefined
   const untilAt = 1000 * Number.parseInt(date, 36)
-  if (untilAt > 8.64e15) return undefined
-  const signer = signerOfText(
-    passwordText(name, untilAt),
-    `0x${Buffer.from(signature!, 'base64url').toString('hex')}`,
-  )
-  return signer === undefined ? undefined : { signer, untilAt }
+  const generation = Number(count)
+  const edge = receiver === 'e' ? here.edge : undefined
+  const binding = receiver === undefined ? undefined : { network: here.network, edge, generation }
+  const hex = `0x${Buffer.from(signature!, 'base64url').toString('hex')}`
+  const signer = signerOfText(passwordText({ name, untilAt, binding }), hex)
+  return signer === undefined ? undefined : { signer, untilAt, generation }
 }

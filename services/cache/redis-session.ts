@@ -10,9 +10,11 @@ import { RedisError, syntaxError } from './redis-options.ts'
 import type { Reply } from './redis-protocol.ts'
 import { type Command, type CommandContext, typeOf, valueBytesMax } from './redis-values.ts'
 
+type Validity = (() => boolean) | undefined
+
 export interface SessionOptions extends Omit<CommandContext, 'site'> {
   /** Returns whether the password is still valid, whenever it is called; undefined for a wrong one. */
-  readonly authenticate: (user: string, password: string) => (() => boolean) | undefined
+  readonly authenticate: (user: string, password: string) => Validity | Promise<Validity>
   /** Returns where the values of a site are stored now. The default is its name. */
   readonly spaceOf?: (site: string) => string
   readonly onCommand: (site: string) => void
@@ -115,7 +117,7 @@ export class RedisSession {
   }
 
   /** Commands that need no keys. */
-  #answerOther(name: string, sent: Buffer, words: readonly Buffer[]): Reply {
+  #answerOther(name: string, sent: Buffer, words: readonly Buffer[]): Reply | Promise<Reply> {
     const texts = words.map(word => word.toString())
     if (name === 'auth') return this.#authenticate(texts)
     if (name === 'hello') return this.#greet(texts)
@@ -132,10 +134,10 @@ export class RedisSession {
     }
   }
 
-  #authenticate(words: readonly string[]): Reply {
+  async #authenticate(words: readonly string[]): Promise<Reply> {
     if (words.length === 0 || words.length > 2) throw syntaxError()
     const [user, password] = words.length === 2 ? words : ['default', words[0]]
-    const isValid = this.#options.authenticate(user!, password!)
+    const isValid = await this.#options.authenticate(user!, password!)
     if (isValid === undefined)
       throw new RedisError('WRONGPASS invalid username-password pair or user is disabled.')
     const spaceNow = (): string => this.#options.spaceOf?.(user!) ?? user!
@@ -144,12 +146,12 @@ export class RedisSession {
     return { status: 'OK' }
   }
 
-  #greet([version, ...words]: readonly string[]): Reply {
+  async #greet([version, ...words]: readonly string[]): Promise<Reply> {
     if (version !== undefined && !/^[23]$/.test(version))
       throw new RedisError('NOPROTO unsupported protocol version')
     for (let i = 0; i < words.length; ) {
       const word = words[i]!.toLowerCase()
-      if (word === 'auth' && i + 2 < words.length) this.#authenticate(words.slice(i + 1, (i += 3)))
+      if (word === 'auth' && i + 2 < words.length) await this.#authenticate(words.slice(i + 1, (i += 3)))
       else if (word === 'setname' && i + 1 < words.length) this.#clientName = words[(i += 2) - 1]!
       else throw syntaxError()
     }

@@ -13,6 +13,8 @@ export interface SiteSecret {
   readonly value: string | null
   /** ms since the epoch. */
   readonly at: number
+  /** Secrets for edges of release 42b76520 name no network. */
+  readonly network?: string | undefined
   /** 65 bytes as 0x… hexadecimal. */
   readonly signature: string
 }
@@ -25,19 +27,21 @@ const keyPattern = /^[A-Za-z_]\w{0,99}$/
 export const isSecretKey = (key: string): boolean => keyPattern.test(key)
 
 /** The text contains a hash, because wallets show and keep what they sign. */
-export function secretText(name: string, { key, value, at }: Omit<SiteSecret, 'signature'>): string {
+export function secretText(name: string, { key, value, at, network }: Omit<SiteSecret, 'signature'>): string {
   const hash = value === null ? 'removed' : createHash('sha256').update(value).digest('hex')
-  return `INXT secret\nname: ${name}\nsecret: ${key}\nvalue: ${hash}\nat: ${new Date(at).toISOString()}`
+  const text = `INXT secret\nname: ${name}\nsecret: ${key}\nvalue: ${hash}\nat: ${new Date(at).toISOString()}`
+  return network === undefined ? text : `${text}\nnetwork: ${network}`
 }
 
 /** Undefined for anything but a secret; the signature is not checked. */
 export function parseSecret(json: unknown): SiteSecret | undefined {
-  const { key, value, at, signature } = (json ?? {}) as Partial<SiteSecret>
+  const { key, value, at, network, signature } = (json ?? {}) as Partial<SiteSecret>
   const isValue = value === null || (typeof value === 'string' && Buffer.byteLength(value) <= secretBytesMax)
   const isSigned = typeof signature === 'string' && /^0x[0-9a-fA-F]{130}$/.test(signature)
   if (typeof key !== 'string' || !isSecretKey(key) || !isValue || !isSigned) return undefined
   if (!Number.isSafeInteger(at) || at! < 0 || at! > 8.64e15) return undefined
-  return { key, value, at: at!, signature }
+  if (network === undefined) return { key, value, at: at!, signature }
+  return typeof network === 'string' && network.length <= 100 ? { key, value, at: at!, network, signature } : undefined
 }
 
 /** Address that signed, in lower case; undefined for an invalid signature. */

@@ -9,7 +9,7 @@ import { openSqliteStore } from '../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../cache/replicated-values.ts'
 import { spaceOf } from '../cache/value-spaces.ts'
 import type { ValueStore } from '../cache/value-store.ts'
-import { type SiteSecret, secretText } from './site-secret.ts'
+import { parseSecret, type SiteSecret, secretText } from './site-secret.ts'
 import { createSecretCheck, createSiteSecrets, withSecrets } from './site-secrets.ts'
 
 const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
@@ -26,7 +26,7 @@ function signed(
 async function network(names: readonly string[], isSigned?: ReturnType<typeof createSecretCheck>) {
   const state = { now: 1e12, owner: owner.address.toLowerCase() as string | undefined, live: [...names] }
   const now = (): number => state.now
-  isSigned ??= createSecretCheck(() => state.owner)
+  isSigned ??= createSecretCheck(() => state.owner, '1:0xaa')
   const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
   const stores = new Map<string, { disk: ValueStore; store: ValueStore }>()
   for (const [i, name] of names.entries()) {
@@ -147,4 +147,15 @@ test('a site has at most 64 secrets, and removed ones make room', async () => {
   await set(100, null, 'K0')
   await set(65, 'x')
   assert.equal((await secrets.list('mysite')).length, 64)
+})
+
+test('a secret that was signed for another network is refused', () => {
+  const isSigned = createSecretCheck(() => owner.address.toLowerCase(), '1:0xaa')
+  const secretFor = (network: string): SiteSecret => {
+    const secret = { key: 'KEY', value: 'text', at: 1, network }
+    return parseSecret({ ...secret, signature: owner.signMessageSync(secretText('mysite', secret)) })!
+  }
+  const other = secretFor('5:0xaa')
+  const rows = [secretFor('1:0xaa'), other, { ...other, network: '1:0xaa' }, { ...other, network: undefined }]
+  assert.deepEqual(rows.map(secret => isSigned('mysite', secret)), [true, false, false, false])
 })

@@ -39,9 +39,10 @@ const checkedMax = 4096
 type Check = (label: string, secret: SiteSecret) => boolean | undefined
 
 /** `ownerOf` returns a lower-case address. */
-export function createSecretCheck(ownerOf: (label: string) => string | undefined): Check {
+export function createSecretCheck(ownerOf: (label: string) => string | undefined, network: string): Check {
   const signers = new LRUCache<string, string>({ max: checkedMax })
   return (label, secret) => {
+    if ((secret.network ?? network) !== network) return false
     const owner = ownerOf(label)
     if (owner === undefined) return undefined
     const text = JSON.stringify([label, secret])
@@ -88,12 +89,12 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
 }
 
 /** Returns `withSecrets` for the keys and the names of an edge. */
-export function secretsInStore({ peers, sites }: Host): (store: ValueStore) => ValueStore {
+export function secretsInStore({ peers, sites, access }: Host): (store: ValueStore) => ValueStore {
   const seal: OwnSeal = {
     seal: text => peers.seal(peers.self, text, secretsPurpose),
     open: box => peers.open(box, secretsPurpose),
   }
-  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf))
+  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf, access.network))
 }
 
 /** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */

@@ -4,9 +4,10 @@ import { createHash } from 'node:crypto'
 import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { PrivateEdges } from '../../../client/io/private-edges.ts'
 import { commandRoot, encodeGrant, grantText } from '../../../registry-contract/signed/upload-grant.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
-import { printJson } from '../../terminal.ts'
+import { printJson, printWarning } from '../../terminal.ts'
 import { readApplication } from './app.ts'
 
 interface ExecOptions extends AccountOptions {
@@ -35,9 +36,11 @@ export async function appExec(name: string, command: readonly string[], options:
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
   const root = commandRoot + createHash('sha256').update(JSON.stringify(body)).digest('hex')
-  const terms = { name, root, untilAt: Date.now() + grantMs }
+  await using channel = await PrivateEdges.open(chain)
+  const { edges, holder } = await channel.wayTo([edge], printWarning)
+  const terms = { name, root, untilAt: Date.now() + grantMs, holder }
   const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
-  const answer = await callEdge(edge, hostingApi.command, {
+  const answer = await callEdge(edges[0]!, hostingApi.command, {
     params: { name },
     body,
     authorization,

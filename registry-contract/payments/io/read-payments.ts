@@ -2,7 +2,7 @@
 // are encoded here.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
+import { bytesToHex, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import type { Rpc } from '../../io/json-rpc.ts'
 import { parseData, parseLogs } from '../../sync/parse-answers.ts'
 import type { Funds } from '../credit.ts'
@@ -29,6 +29,8 @@ export interface EntryOnChain {
   readonly entry: number
   /** It is in lower case. */
   readonly payout: string
+  /** It is 0.0.0.0 if the edge has none. */
+  readonly ipv4: string
 }
 
 /** An entry of the EdgeRegistry. */
@@ -39,7 +41,8 @@ export async function readEdgeEntry(
   owner: string,
 ): Promise<EntryOnChain> {
   const words = await read(rpc, registry, 'edge(bytes32,address)', [peerKey, owner], 11)
-  return { payout: `0x${words[2]!.slice(24)}`, entry: Number(`0x${words[3]}`) }
+  const ipv4 = hexToBytes(words[5]!.slice(0, 8)).join('.')
+  return { payout: `0x${words[2]!.slice(24)}`, entry: Number(`0x${words[3]}`), ipv4 }
 }
 
 interface AnnouncedFunds extends Funds {

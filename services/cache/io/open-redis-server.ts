@@ -8,10 +8,9 @@ import { serveRedis } from './redis-server.ts'
 
 /** A port that is in use is logged: it may belong to a Redis of the machine. */
 export async function openRedis(host: Host, values: ReplicatedValues): Promise<void> {
-  const { settings, log, stack, usage, sites, certificates, date } = host
+  const { settings, log, stack, usage, certificates, date } = host
   const port = settings['redis.port']
   if (port === 0) return
-  const isPublisher = (site: string, signer: string) => sites.publishersOf(site)?.includes(signer) === true
   for (const address of host.addresses.listening) {
     try {
       const server = await serveRedis(
@@ -22,12 +21,7 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
           now: date,
           certificateFor: async name => certificates?.find(name),
           onCommand: site => usage.add({ service: 'cache', site, unit: 'requests', amount: 1 }),
-          authenticate(site, password) {
-            const found = decodePassword(site, password)
-            const isValid = (): boolean =>
-              found !== undefined && found.untilAt > date() && isPublisher(site, found.signer)
-            return isValid() ? isValid : undefined
-          },
+          authenticate: (site, password) => authenticate(host, site, password),
           onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
         },
       )
@@ -37,4 +31,20 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
       log.warn({ what: error.message, setting: 'redis.port' }, 'this edge serves no Redis clients')
     }
   }
+}
+
+/** Returns a function that says whether the password is still valid. Fault chain/unreachable. */
+export async function authenticate(
+  host: Pick<Host, 'access' | 'date'> & { readonly peers: Pick<Host['peers'], 'self'> },
+  site: string,
+  password: string,
+): Promise<(() => boolean) | undefined> {
+  const { access, peers, date } = host
+  const found = decodePassword(site, password, { network: access.network, edge: peers.self })
+  if (found === undefined || found.untilAt <= date()) return undefined
+  const hasScope = await access.watchScope(site, found.signer, 'values')
+  if (!hasScope()) return undefined
+  const isCurrent = await access.watchGeneration(site, found.generation)
+  const isValid = (): boolean => found.untilAt > date() && hasScope() && isCurrent()
+  return isValid() ? isValid : undefined
 }

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { Wallet } from 'ethers/wallet'
+import { publisherApi } from '../base/api/publisher.ts'
+import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import { silentLog } from '../base/io/log.ts'
+import { createMeter } from '../base/meter.ts'
+import { openFunctionLog } from '../client/function-log.ts'
+import { PrivateEdges } from '../client/io/private-edges.ts'
+import { SiteAccess } from '../daemon/chain/site-access.ts'
+import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
+import { createGrantCheck } from '../daemon/http/check-grant.ts'
+import { createLogRoute } from '../daemon/http/log-route.ts'
+import type { Content } from '../edge/dependencies.ts'
+import { createIngress } from '../edge/ingress.ts'
+import { serveHttp } from '../edge/io/server.ts'
+import { TestEdges } from '../overlay/io/testing-channel.ts'
+import { encodeGrant, type GrantHolder, grantText, logsRoot } from '../registry-contract/signed/upload-grant.ts'
+
+const [owner, deployKey] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
+const network = '1:0xaa'
+const denied = { code: 'access/denied' }
+
+function createNetwork(t: TestContext, scopes = '') {
+  const edges = new TestEdges()
+  t.after(() => edges[Symbol.asyncDispose]())
+  const publishersOf = () => [owner.address.toLowerCase(), deployKey.address.toLowerCase()] as const
+  const records = { read: async () => scopes, version: async () => '' }
+  const access = new SiteAccess({ network, publishersOf, records })
+  const plainRequests: string[] = []
+  const add = async (isEarlier = false) => {
+    const { channel, host, peer } = await edges.add({ isEarlier })
+    const address = host.address.host
+    const granted = createGrantCheck({ publishersOf, access, now: Date.now }, { countSignature() {} })
+    const routes = createLogRoute({ functionLog: () => [{ id: 1, at: 1, level: 'log', text: 'private' }] }, granted)
+    const meter = createMeter()
+    const sites = { find: () => 'unknown' as const }
+    const ingress = createIngress({ suffixes: ['inxt'], ownHosts: [address], routes, meter, sites, content: {} as Content })
+    serveApiOverChannel(channel, address, ingress, silentLog)
+    const plain: typeof ingress = request => {
+      plainRequests.push(address)
+      return ingress(request)
+    }
+    const server = await serveHttp({ address, port: 0, ingress: plain, log: silentLog, meter })
+    t.after(() => server.close(0))
+    return { address, httpPort: server.port, peer }
+  }
+  const connect = async (): Promise<PrivateEdges> => {
+    const channel = await PrivateEdges.of(network, edges.addresses)
+    t.after(() => channel[Symbol.asyncDispose]())
+    return channel
+  }
+  const readLogs = async (asked: readonly EdgeEndpoint[]) => {
+    const warnings: string[] = []
+    const way = await (await connect()).wayTo(asked, text => warnings.push(text))
+    const wallet = { sign: (text: string) => owner.signMessage(text) }
+    const onMissing = ({ message }: Error) => warnings.push(message)
+    const lines = await openFunctionLog({ ...way, wallet, name: 'shop', now: Date.now, onMissing })()
+    return { from: lines.map(({ edge }) => edge), warnings }
+  }
+  return { add, connect, readLogs, plainRequests, addresses: edges.addresses }
+}
+
+function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = owner, sent = holder) {
+  const terms = { name: 'shop', root: logsRoot, untilAt: Date.now() + 60_000, holder }
+  const authorization = encodeGrant({ ...terms, holder: sent, signature: signer.signMessageSync(grantText(terms)) })
+  return callEdge(edge, publisherApi.logs, { params: { name: 'shop' }, authorization })
+}
+
+test('logs travel encrypted, and an earlier edge beside current ones is named instead of asked', async t => {
+  const { add, readLogs, plainRequests } = createNetwork(t)
+  const [current, earlier] = [await add(), await add(true)]
+  const mixed = await readLogs([earlier, current])
+  assert.deepEqual([mixed.from, plainRequests], [[current.address], []])
+  assert.match(mixed.warnings.join(), /runs an earlier version/)
+  const old = await readLogs([earlier])
+  assert.deepEqual(old.from, [earlier.address])
+  assert.match(old.warnings.join(), /not encrypted/)
+})
+
+test('nothing is sent to an address where the registered key does not answer', async t => {
+  const { add, readLogs, plainRequests, addresses } = createNetwork(t)
+  const [registered, other] = [await add(), await add()]
+  addresses.set(registered.peer, addresses.get(other.peer)!)
+  addresses.delete(other.peer)
+  await assert.rejects(readLogs([other]), { code: 'net/unreachable' })
+  assert.deepEqual(plainRequests, [])
+})
+
+test('a grant works only for its holder and in its network', async t => {
+  const { add, connect } = createNetwork(t)
+  const edge = await add()
+  const [command, thief] = [await connect(), await connect()]
+  const { holder } = command
+  await askLogs(command.encrypted(edge), holder)
+  await assert.rejects(askLogs(thief.encrypted(edge), holder), denied)
+  await assert.rejects(askLogs(edge, holder), denied)
+  await assert.rejects(askLogs(thief.encrypted(edge), holder, owner, thief.holder), /signed by/)
+  await assert.rejects(askLogs(command.encrypted(edge), { ...holder, network: '5:0xaa' }), denied)
+})
+
+test('a deploy key reads logs only with that scope, or if it is older than scopes', async t => {
+  for (const scopes of ['', 'publish logs']) await askLogs(await createNetwork(t, scopes).add(), undefined, deployKey)
+  const edge = await createNetwork(t, 'publish statistics').add()
+  await assert.rejects(askLogs(edge, undefined, deployKey), /lacks the scope "logs"/)
+  await askLogs(edge, undefined)
+})

@@ -1,0 +1,122 @@
+// Connects commands to edges over the encrypted channel (overlay/io/peer-channel.ts), for everything that is private.
+//
+// The key of each edge comes from the chain. The command has a new key of its own. Its grants name that key, so an edge
+// that receives a grant cannot use it at other edges.
+
+import type { Duplex } from 'node:stream'
+import { fromHex } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { openClientNode } from '../../overlay/io/libp2p-host.ts'
+import { EarlierEdgeFault, PeerChannel } from '../../overlay/io/peer-channel.ts'
+import type { Address } from '../../overlay/peer-address.ts'
+import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
+import { networkIdOf } from '../../registry-contract/signed/access-rules.ts'
+import type { GrantHolder } from '../../registry-contract/signed/upload-grant.ts'
+import { provenEdges } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+/** The edge that has proved its key at an address. */
+export interface ProvenEdge {
+  readonly peer: PeerId
+  /** The edge runs a version without the channel. */
+  readonly isEarlier: boolean
+}
+
+type Edge = { readonly address: string }
+
+/** Requests to these edges are encrypted if they have `connect`. Grants for them name `holder`, if there is one. */
+export interface PrivateWay<E> {
+  readonly edges: readonly (E & { readonly connect?: () => Promise<Duplex> })[]
+  readonly holder: GrantHolder | undefined
+}
+
+export class PrivateEdges implements AsyncDisposable {
+  readonly holder: GrantHolder
+  readonly #addresses: ReadonlyMap<PeerId, Address>
+  readonly #channel: PeerChannel
+  readonly #close: () => Promise<void> | void
+
+  private constructor(
+    holder: GrantHolder,
+    addresses: ReadonlyMap<PeerId, Address>,
+    channel: PeerChannel,
+    close: () => Promise<void> | void,
+  ) {
+    this.holder = holder
+    this.#addresses = addresses
+    this.#channel = channel
+    this.#close = close
+  }
+
+  /** Throws the Faults of the chain. */
+  static async open(chain: OpenChain): Promise<PrivateEdges> {
+    const registered = (await provenEdges(chain)).map(({ peerKey, addresses: [host = ''], overlayPort }) => {
+      return [peerIdOf(fromHex(peerKey)!), { host, port: overlayPort }] as const
+    })
+    return PrivateEdges.of(networkIdOf(chain.addresses), new Map(registered))
+  }
+
+  static async of(network: string, addresses: ReadonlyMap<PeerId, Address>): Promise<PrivateEdges> {
+    const node = await openClientNode()
+    const channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
+    await channel.attach(node)
+    return new PrivateEdges({ network, key: `${node.peerId}` }, addresses, channel, () => node.stop())
+  }
+
+  /** Finds the registered key that answers at the address of an edge. Fault net/unreachable. */
+  async prove({ address }: Edge): Promise<ProvenEdge> {
+    return this.#tryKeys(address, async peer => {
+      try {
+        ;(await this.#channel.connect(peer, 'api')).destroy()
+        return { peer, isEarlier: false }
+      } catch (error) {
+        if (error instanceof EarlierEdgeFault) return { peer, isEarlier: true }
+        throw error
+      }
+    })
+  }
+
+  /**
+   * Earlier edges are asked without encryption only if no edge has the channel, and `warn` is called first. Otherwise
+   * one edge could pretend to be old, to get a grant that is valid at all others.
+   */
+  async wayTo<E extends Edge>(edges: readonly E[], warn: (text: string) => void): Promise<PrivateWay<E>> {
+    const earlier = new Set<string>()
+    const requireChannel = async (edge: E): Promise<void> => {
+      if (!(await this.prove(edge)).isEarlier) return
+      earlier.add(edge.address)
+      throw new EarlierEdgeFault(edge.address)
+    }
+    const hasChannel = await Promise.any(edges.map(requireChannel)).then(
+      () => true,
+      () => false,
+    )
+    const encrypted = (edge: E) => this.encrypted(edge)
+    if (hasChannel || earlier.size === 0) return { edges: edges.map(encrypted), holder: this.holder }
+    warn(`The edges run an earlier version, so this request is not encrypted: ${[...earlier].join(', ')}`)
+    return { edges: edges.map(edge => (earlier.has(edge.address) ? edge : encrypted(edge))), holder: undefined }
+  }
+
+  encrypted<E extends Edge>(edge: E): E & { readonly connect: () => Promise<Duplex> } {
+    return { ...edge, connect: () => this.#tryKeys(edge.address, peer => this.#channel.connect(peer, 'api')) }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#close()
+  }
+
+  /** Anybody can register any address, so several keys may claim one. */
+  async #tryKeys<T>(address: string, use: (peer: PeerId) => Promise<T>): Promise<T> {
+    let failure = new Fault('net/unreachable', `no edge is registered at ${address}`)
+    for (const [peer, { host }] of this.#addresses) {
+      if (host !== address) continue
+      try {
+        return await use(peer)
+      } catch (error) {
+        if (!isFault(error, 'net/unreachable') || error instanceof EarlierEdgeFault) throw error
+        failure = error
+      }
+    }
+    throw failure
+  }
+}

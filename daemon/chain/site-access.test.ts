@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
+import {
+  allScopes,
+  formatScopes,
+  generationKey,
+  scopesKey,
+} from '../../registry-contract/signed/access-rules.ts'
+import { SiteAccess } from './site-access.ts'
+
+function createWorld() {
+  const texts = new Map<string, string>()
+  const state = { publishers: ['owner', 'key'] as [string, string], isDown: false, reads: 0 }
+  const answer = async (text: string): Promise<string> => {
+    if (state.isDown) throw new Fault('chain/unreachable', 'no endpoint answers')
+    return text
+  }
+  const access = new SiteAccess({
+    network: '1:0x',
+    publishersOf: () => state.publishers,
+    records: {
+      read(_, key) {
+        state.reads++
+        return answer(texts.get(key) ?? '')
+      },
+      version: () => answer([...texts].join()),
+    },
+  })
+  const scopesOf = async (account: string): Promise<string[]> => {
+    const checks = await Promise.all(allScopes.map(scope => access.watchScope('shop', account, scope)))
+    return allScopes.filter((_, i) => checks[i]!())
+  }
+  return { texts, state, access, scopesOf }
+}
+
+test('a deploy key has the scopes of its record, and all of them without a record', async () => {
+  const { texts, state, access, scopesOf } = createWorld()
+  assert.deepEqual([await scopesOf('owner'), await scopesOf('stranger'), state.reads], [allScopes, [], 0])
+  assert.deepEqual(await scopesOf('key'), allScopes)
+  const mayUseValues = await access.watchScope('shop', 'key', 'values')
+  for (const scopes of [[], ['logs', 'command']] as const) {
+    texts.set(scopesKey('key'), formatScopes(scopes))
+    await access.refresh()
+    assert.deepEqual([await scopesOf('key'), mayUseValues()], [scopes, false])
+  }
+  const mayReadLogs = await access.watchScope('shop', 'key', 'logs')
+  state.publishers = ['owner', 'next key']
+  assert.equal(mayReadLogs(), false)
+})
+
+test('a revocation ends earlier passwords, also in open connections', async () => {
+  const { texts, state, access } = createWorld()
+  const [first, second] = [await access.watchGeneration('shop', 0), await access.watchGeneration('shop', 1)]
+  assert.equal(first(), true)
+  texts.set(generationKey, '1')
+  await access.refresh()
+  assert.deepEqual([first(), second()], [false, true])
+  const { reads } = state
+  await access.refresh()
+  assert.equal(state.reads, reads, 'nothing is read while no record changes')
+})
+
+test('without the chain, known rules stay and unknown ones permit nothing', async () => {
+  const { state, access } = createWorld()
+  const isValid = await access.watchGeneration('shop', 0)
+  state.isDown = true
+  await assert.rejects(access.refresh(), { code: 'chain/unreachable' })
+  assert.equal(isValid(), true)
+  await assert.rejects(access.watchScope('shop', 'key', 'logs'), /cannot read the rules of access of shop/)
+})

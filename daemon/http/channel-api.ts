@@ -1,0 +1,32 @@
+// Serves the HTTP API over the encrypted channel, for commands that send grants or receive private data.
+
+import type { Log } from '../../base/io/log.ts'
+import { networkOf } from '../../base/ip-address.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import { StreamServer } from '../../edge/io/serve-stream.ts'
+import { emptyResponse, type Field, type Handler } from '../../edge/semantics/message.ts'
+import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
+
+/** These requests bypass the limits of the HTTP server. A command that follows logs sends one each second. */
+const requests = { perS: 50, burst: 200, clientsMax: 8192 }
+
+/** `address` is that of the edge. Only its own interface is reachable, and no site. */
+export function serveApiOverChannel(
+  channel: Pick<PeerChannel, 'listen'>,
+  address: string,
+  ingress: Handler,
+  log: Pick<Log, 'error'>,
+): void {
+  const server = new StreamServer(err => log.error({ err }, 'a request of a command failed because of a bug'))
+  const limiter = new RateLimiter(requests)
+  channel.listen('api', {
+    isPublic: true,
+    accept: from => stream =>
+      server.serve(stream, request => {
+        if (!limiter.take(networkOf(from.address, 24), performance.now())) return emptyResponse(429, [])
+        if (!request.target.startsWith('/inxt/')) return emptyResponse(404, [])
+        const fields: Field[] = [['Host', address], ...request.fields.filter(([name]) => !/^host$/i.test(name))]
+        return ingress({ ...request, fields, secure: true, client: from.address, peer: from.peer })
+      }),
+  })
+}

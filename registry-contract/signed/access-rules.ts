@@ -1,0 +1,40 @@
+// The rules by which the owner of a name limits its deploy key and revokes passwords.
+//
+// They are text records of the name on chain (ENSIP-5), so no edge can withhold them, and a sale ends them.
+
+import type { Addresses } from '../deployment/contract-addresses.ts'
+
+/** What a deploy key may do in addition to publishing, which the contract allows every deploy key. */
+export const scopeTexts = {
+  logs: 'read its logs',
+  statistics: 'read its statistics',
+  secrets: 'list the names of its secrets',
+  values: 'use its key-value store through Redis',
+  command: 'run commands in its application',
+} as const
+
+export type Scope = keyof typeof scopeTexts
+export const allScopes = Object.keys(scopeTexts) as readonly Scope[]
+
+/** Each deploy key has a record of its own, so that replacing a key never widens the old one. */
+export const scopesKey = (address: string): string => `inxt.scopes.${address.toLowerCase()}`
+
+export const formatScopes = (scopes: readonly Scope[]): string => ['publish', ...scopes].join(' ')
+
+/** A key without a record was made before there were scopes, and has all of them. */
+export function parseScopes(text: string): readonly Scope[] {
+  return text === '' ? allScopes : allScopes.filter(scope => text.split(' ').includes(scope))
+}
+
+/** The record counts how often the owner has revoked the passwords. */
+export const generationKey = 'inxt.passwords'
+
+/** A record that is no number revokes every password. */
+export function parseGeneration(text: string): number {
+  return /^\d{0,9}$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY
+}
+
+/** Names a network in signed texts, because a wallet may own the same name in several networks. */
+export function networkIdOf({ chainId, contracts }: Pick<Addresses, 'chainId' | 'contracts'>): string {
+  return `${chainId}:${contracts.NameRegistry.address.toLowerCase()}`
+}
