@@ -15,7 +15,12 @@ import type { Content } from '../edge/dependencies.ts'
 import { createIngress } from '../edge/ingress.ts'
 import { serveHttp } from '../edge/io/server.ts'
 import { TestEdges } from '../overlay/io/testing-channel.ts'
-import { encodeGrant, type GrantHolder, grantText, logsRoot } from '../registry-contract/signed/upload-grant.ts'
+import {
+  encodeGrant,
+  type GrantHolder,
+  grantText,
+  logsRoot,
+} from '../registry-contract/signed/upload-grant.ts'
 
 const [owner, deployKey] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const network = '1:0xaa'
@@ -32,10 +37,20 @@ function createNetwork(t: TestContext, scopes = '') {
     const { channel, host, peer } = await edges.add({ isEarlier })
     const address = host.address.host
     const granted = createGrantCheck({ publishersOf, access, now: Date.now }, { countSignature() {} })
-    const routes = createLogRoute({ functionLog: () => [{ id: 1, at: 1, level: 'log', text: 'private' }] }, granted)
+    const routes = createLogRoute(
+      { functionLog: () => [{ id: 1, at: 1, level: 'log', text: 'private' }] },
+      granted,
+    )
     const meter = createMeter()
     const sites = { find: () => 'unknown' as const }
-    const ingress = createIngress({ suffixes: ['inxt'], ownHosts: [address], routes, meter, sites, content: {} as Content })
+    const ingress = createIngress({
+      suffixes: ['inxt'],
+      ownHosts: [address],
+      routes,
+      meter,
+      sites,
+      content: {} as Content,
+    })
     serveApiOverChannel(channel, address, ingress, silentLog)
     const plain: typeof ingress = request => {
       plainRequests.push(address)
@@ -63,7 +78,11 @@ function createNetwork(t: TestContext, scopes = '') {
 
 function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = owner, sent = holder) {
   const terms = { name: 'shop', root: logsRoot, untilAt: Date.now() + 60_000, holder }
-  const authorization = encodeGrant({ ...terms, holder: sent, signature: signer.signMessageSync(grantText(terms)) })
+  const authorization = encodeGrant({
+    ...terms,
+    holder: sent,
+    signature: signer.signMessageSync(grantText(terms)),
+  })
   return callEdge(edge, publisherApi.logs, { params: { name: 'shop' }, authorization })
 }
 
@@ -100,7 +119,8 @@ test('a grant works only for its holder and in its network', async t => {
 })
 
 test('a deploy key reads logs only with that scope, or if it is older than scopes', async t => {
-  for (const scopes of ['', 'publish logs']) await askLogs(await createNetwork(t, scopes).add(), undefined, deployKey)
+  for (const scopes of ['', 'publish logs'])
+    await askLogs(await createNetwork(t, scopes).add(), undefined, deployKey)
   const edge = await createNetwork(t, 'publish statistics').add()
   await assert.rejects(askLogs(edge, undefined, deployKey), /lacks the scope "logs"/)
   await askLogs(edge, undefined)

@@ -4,7 +4,12 @@ import { publisherApi } from '../base/api/publisher.ts'
 import { type Fault, isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import { encodeGrant, type GrantHolder, grantText, logsRoot } from '../registry-contract/signed/upload-grant.ts'
+import {
+  encodeGrant,
+  type GrantHolder,
+  grantText,
+  logsRoot,
+} from '../registry-contract/signed/upload-grant.ts'
 
 export interface FunctionLogLine {
   /** The edge is named by its IP address. */

@@ -59,7 +59,12 @@ export async function provenEdges(source: EdgeSource): Promise<readonly Register
   if (fromChain !== undefined) return fromChain
   const proven: RegisteredEdge[] = []
   for (const edge of await listEdges(source)) {
-    const { ipv4 } = await readEdgeEntry(rpc, addresses.contracts.EdgeRegistry.address, edge.peerKey, edge.owner)
+    const { ipv4 } = await readEdgeEntry(
+      rpc,
+      addresses.contracts.EdgeRegistry.address,
+      edge.peerKey,
+      edge.owner,
+    )
     if (ipv4 === edge.addresses[0]) proven.push(edge)
   }
   return proven

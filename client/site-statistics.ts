@@ -8,7 +8,12 @@ import { publisherApi } from '../base/api/publisher.ts'
 import { isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import { encodeGrant, type GrantHolder, grantText, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
+import {
+  encodeGrant,
+  type GrantHolder,
+  grantText,
+  statisticsRoot,
+} from '../registry-contract/signed/upload-grant.ts'
 
 export interface Traffic {
   readonly requests: number

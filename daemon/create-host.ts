@@ -73,7 +73,10 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     sites,
     tenures: parts.tenures,
     peers: createPeers(parts),
-    publishers: createGrantCheck({ publishersOf: sites.publishersOf, access: parts.access, now: Date.now }, limits),
+    publishers: createGrantCheck(
+      { publishersOf: sites.publishersOf, access: parts.access, now: Date.now },
+      limits,
+    ),
     access: parts.access,
     origins: parts.origins,
     certificates: parts.certificates,

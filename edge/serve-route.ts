@@ -14,7 +14,8 @@ import { collect } from './semantics/body.ts'
 import type { Tunnel } from './semantics/message.ts'
 
 /** What the check of a caller sees. */
-export interface UncheckedRequest extends Pick<RouteRequest, 'params' | 'query' | 'fields' | 'client' | 'peer'> {
+export interface UncheckedRequest
+  extends Pick<RouteRequest, 'params' | 'query' | 'fields' | 'client' | 'peer'> {
   readonly route: RouteDefinition
   /** Reads the whole body, for a signature that covers it. */
   readonly bytes: () => Promise<Uint8Array>
@@ -75,7 +76,8 @@ export function serve(
     let collected: Promise<Uint8Array> | undefined
     const bytes = (): Promise<Uint8Array> => (collected ??= collect(request.body, bytesMax))
     const caller =
-      callers && (await identify(callers, { route, params, query: request.query, fields, client, peer, bytes }))
+      callers &&
+      (await identify(callers, { route, params, query: request.query, fields, client, peer, bytes }))
     const query = readQuery(route, request.query)
     const body =
       typeof route.body === 'object'

@@ -2,17 +2,19 @@
 //
 // A devnet of the earlier program starts. One edge after the other is then stopped and started again by the program of
 // this checkout, with the same data folder, while readers look a site up at every edge and read it. The exit code is 1
-// if a reader met a failure. It installs the packages of the earlier commit, which takes a minute or two.
+// if a reader met a failure, or if old and new edges do not share their stored values. It installs the packages of the
+// earlier commit, which takes a minute or two.
 
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
 import type { IpcMessage } from '../cli/devnet/ipc-message.ts'
 import type { NetworkEdge } from '../client/network-profile.ts'
-import { projectRoot, reservePlace, startDevnet, until } from './e2e/devnet.ts'
+import { sendCommand } from './e2e/cache-load.ts'
+import { projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
 import { edgeView, fetchSite } from './e2e/reader.ts'
 import { digShort } from './e2e/tools.ts'
 
@@ -35,6 +37,10 @@ const { edges } = await devnet.network()
 console.log(`${edges.length} edges of ${values.from} serve`)
 
 const counts = { requests: 0, failures: [] as string[] }
+const programs = [earlier, projectRoot].map(root => join(root, 'cli', 'inxt.mjs')) as [string, string]
+/** The first release has no key-value store. */
+const hasValues = existsSync(join(earlier, 'services', 'cache'))
+const earlierUrls = hasValues ? await redisUrls(programs[0]) : []
 const over = new AbortController()
 const readers = edges.map(edge => readOn(edge, over.signal))
 for (const edge of edges) {
@@ -57,6 +63,7 @@ for (const edge of edges) {
     const named = await Promise.all(edges.map(({ address, dnsPort }) => digShort(address, dnsPort, site)))
     return named.every(addresses => addresses.includes(edge.address)) || undefined
   })
+  if (hasValues) await checkValues(edge.number)
   const { counts: own } = await edgeView(edge)
   console.log(`edge ${edge.number} is of this checkout now and serves (${Object.keys(own).length} counters)`)
 }
@@ -92,4 +99,30 @@ async function readOnce(order: readonly NetworkEdge[], problems: string[]): Prom
     }
   }
   return false
+}
+
+async function command(program: string, ...words: string[]): Promise<string> {
+  const data = ['--data', join(place.folder, '.inxt'), '--json']
+  const { code, stdout, stderr } = await ran(process.execPath, [program, ...words, ...data])
+  if (code !== 0) throw new Error(`${program} ${words.join(' ')} failed: ${stdout}${stderr}`)
+  return stdout
+}
+
+async function redisUrls(program: string): Promise<string[]> {
+  return JSON.parse(await command(program, 'redis', 'welcome')).urls
+}
+
+/** A counter must rise by one at each edge, with old and new passwords. Both programs must read statistics. */
+async function checkValues(step: number): Promise<void> {
+  const urls = [...earlierUrls, ...(await redisUrls(programs[1]))]
+  let attempt = 0
+  // Edges avoid a restarted edge for some seconds.
+  await until('all edges count together', 60_000, async () => {
+    const key = `step ${step}.${attempt++}`
+    const results: unknown[] = []
+    for (const url of urls) results.push(await sendCommand(url, 'INCR', key).catch(String))
+    return results.every((result, i) => result === i + 1) || undefined
+  })
+  for (const program of programs) await command(program, 'stats', 'welcome')
+  console.log(`${urls.length} Redis addresses count together`)
 }

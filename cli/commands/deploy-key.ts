@@ -6,12 +6,19 @@ import { Fault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { createKeystore } from '../../registry-contract/io/wallet/keystore.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
-import { allScopes, formatScopes, parseScopes, type Scope, scopesKey, scopeTexts } from '../../registry-contract/signed/access-rules.ts'
+import {
+  allScopes,
+  formatScopes,
+  parseScopes,
+  type Scope,
+  scopesKey,
+  scopeTexts,
+} from '../../registry-contract/signed/access-rules.ts'
 import { confirmExpenses } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
@@ -86,8 +93,18 @@ export async function deployKeyList(typed: string, options: KeyOptions): Promise
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const address = await delegateOf(chain, name)
-  const keys = address === undefined ? [] : [{ address, eth: (await chain.balancesOf(address)).eth, scopes: await scopesOf(chain, name, address) }]
-  if (options.json) return printJson(keys.map(({ address, eth, scopes }) => ({ address, ethWei: `${eth}`, scopes })))
+  const keys =
+    address === undefined
+      ? []
+      : [
+          {
+            address,
+            eth: (await chain.balancesOf(address)).eth,
+            scopes: await scopesOf(chain, name, address),
+          },
+        ]
+  if (options.json)
+    return printJson(keys.map(({ address, eth, scopes }) => ({ address, ethWei: `${eth}`, scopes })))
   const terminal = createTerminal()
   terminal.line()
   for (const { address, eth, scopes } of keys) {
@@ -134,7 +151,11 @@ function rightsLines(scopes: readonly Scope[]): string[] {
   ]
 }
 
-export async function scopesOf({ rpc, addresses }: OpenChain, name: string, address: string): Promise<readonly Scope[]> {
+export async function scopesOf(
+  { rpc, addresses }: OpenChain,
+  name: string,
+  address: string,
+): Promise<readonly Scope[]> {
   return parseScopes(await textRecordsAt(rpc, addresses).read(name, scopesKey(address)))
 }
 
@@ -143,14 +164,19 @@ async function delegateOf({ reader, addresses }: OpenChain, name: string): Promi
   return delegate === zeroAddress ? undefined : delegate
 }
 
-export async function requireOwner({ reader, addresses }: OpenChain, name: string, wallet: string): Promise<void> {
+export async function requireOwner(
+  { reader, addresses }: OpenChain,
+  name: string,
+  wallet: string,
+): Promise<void> {
   const { owner, expiresAt } = await readName(reader, addresses, name)
   if ((await reader.now()) * 1000 >= expiresAt) {
     throw new Fault('input/invalid', `the name ${name} is not registered`, {
       hint: `Register it first: inxt name register ${name}`,
     })
   }
-  if (owner !== wallet.toLowerCase()) throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet}`)
+  if (owner !== wallet.toLowerCase())
+    throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet}`)
 }
 
 interface Step {

@@ -2,8 +2,8 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'
-import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { openFunctionLog } from '../../client/function-log.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'

@@ -44,21 +44,37 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   const wallet = await chain.openWallet()
   const { owner, delegate, zonehash } = await readName(chain.reader, chain.addresses, name)
   const account = wallet.address.toLowerCase()
-  if (account !== owner && !(account === delegate && (await scopesOf(chain, name, account)).includes('values')))
-    throw new Fault('access/denied', `${wallet.address} neither owns ${name} nor is a deploy key with the scope "values"`)
+  if (
+    account !== owner &&
+    !(account === delegate && (await scopesOf(chain, name, account)).includes('values'))
+  )
+    throw new Fault(
+      'access/denied',
+      `${wallet.address} neither owns ${name} nor is a deploy key with the scope "values"`,
+    )
   const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
-  const edges = await redisEdges(chain, live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true))
+  const edges = await redisEdges(
+    chain,
+    live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true),
+  )
   const generation = await generationOf(chain, name)
   const untilAt = 1000 * (Math.floor(Date.now() / 1000) + options.days * dayS)
   const urlFor = async (authority: string, receivers: readonly RedisEdge[]): Promise<string> => {
     const edge = options.tls ? undefined : receivers[0]!.peer
     const binding = { network: networkIdOf(chain.addresses), edge, generation }
-    const terms = { name, untilAt, binding: receivers.some(one => one.isEarlier) && generation === 0 ? undefined : binding }
+    const terms = {
+      name,
+      untilAt,
+      binding: receivers.some(one => one.isEarlier) && generation === 0 ? undefined : binding,
+    }
     const password = encodePassword(terms, await wallet.sign(passwordText(terms)))
     return `${options.tls ? 'rediss' : 'redis'}://${name}:${password}@${authority}`
   }
   // The certificates of edges name the site, so an encrypted address leads to any admitted edge.
-  const byAuthority = Map.groupBy(edges, ({ address, port }) => `${options.tls ? `${name}.${suffix}` : address}:${port}`)
+  const byAuthority = Map.groupBy(
+    edges,
+    ({ address, port }) => `${options.tls ? `${name}.${suffix}` : address}:${port}`,
+  )
   const urls: string[] = []
   for (const [authority, receivers] of byAuthority) urls.push(await urlFor(authority, receivers))
   if (options.json) return printJson({ name, until: new Date(untilAt).toISOString(), urls })
@@ -73,7 +89,9 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
     const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 3000 })
     return port ? { ...(await channel.prove(edge)), address: edge.address, port } : undefined
   }
-  const edges = (await Promise.all(admitted.map(edge => ask(edge).catch(withoutFault)))).flatMap(one => one ?? [])
+  const edges = (await Promise.all(admitted.map(edge => ask(edge).catch(withoutFault)))).flatMap(
+    one => one ?? [],
+  )
   if (edges.length > 0) return edges
   throw new Fault('net/unreachable', 'no edge of this site accepts Redis clients', {
     hint: 'Operators switch it on with the setting redis.port. The command also needs the overlay port of the edge.',

@@ -43,7 +43,8 @@ const honest: Routes = createUsageRoute(
   { usage },
   createGrantCheck(
     {
-      access: { network: '1:0xaa', watchScope: async () => () => true }, publishersOf: label => (label === 'mysite' ? [owner.address.toLowerCase()] : undefined),
+      access: { network: '1:0xaa', watchScope: async () => () => true },
+      publishersOf: label => (label === 'mysite' ? [owner.address.toLowerCase()] : undefined),
       now: () => now,
     },
     { countSignature() {} },

@@ -135,7 +135,11 @@ function addDeployKeys(program: Command): void {
     .description('make a key that can publish one name, or change the scopes of the present key')
     .argument(...siteWords)
     .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
-    .option('--scope <scope>', 'further right: logs, statistics, secrets, values, command or all (repeatable)', collect)
+    .option(
+      '--scope <scope>',
+      'further right: logs, statistics, secrets, values, command or all (repeatable)',
+      collect,
+    )
     .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')
     .option(
       '--key-passphrase-file <file>',

@@ -94,7 +94,10 @@ export class PrivateEdges implements AsyncDisposable {
     const encrypted = (edge: E) => this.encrypted(edge)
     if (hasChannel || earlier.size === 0) return { edges: edges.map(encrypted), holder: this.holder }
     warn(`The edges run an earlier version, so this request is not encrypted: ${[...earlier].join(', ')}`)
-    return { edges: edges.map(edge => (earlier.has(edge.address) ? edge : encrypted(edge))), holder: undefined }
+    return {
+      edges: edges.map(edge => (earlier.has(edge.address) ? edge : encrypted(edge))),
+      holder: undefined,
+    }
   }
 
   encrypted<E extends Edge>(edge: E): E & { readonly connect: () => Promise<Duplex> } {

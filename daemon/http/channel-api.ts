@@ -25,7 +25,10 @@ export function serveApiOverChannel(
       server.serve(stream, request => {
         if (!limiter.take(networkOf(from.address, 24), performance.now())) return emptyResponse(429, [])
         if (!request.target.startsWith('/inxt/')) return emptyResponse(404, [])
-        const fields: Field[] = [['Host', address], ...request.fields.filter(([name]) => !/^host$/i.test(name))]
+        const fields: Field[] = [
+          ['Host', address],
+          ...request.fields.filter(([name]) => !/^host$/i.test(name)),
+        ]
         return ingress({ ...request, fields, secure: true, client: from.address, peer: from.peer })
       }),
   })

@@ -17,7 +17,11 @@ function setUp() {
   const routes = commandRoute({
     self: 'self',
     publishers: createGrantCheck(
-      { access: { network: '1:0xaa', watchScope: async () => () => true }, now: () => now, publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()] },
+      {
+        access: { network: '1:0xaa', watchScope: async () => () => true },
+        now: () => now,
+        publishersOf: name => [(name === 'myapp' ? owner : stranger).address.toLowerCase()],
+      },
       { countSignature() {} },
     ),
     async execute(name, service, command) {

@@ -3,6 +3,7 @@
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import type { GrantPurpose } from '../../base/api/route.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
@@ -16,7 +17,6 @@ import {
   signerOf,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
-import type { GrantPurpose } from '../../base/api/route.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
 

@@ -90,7 +90,8 @@ function openEdge() {
     siteBytesMax,
     uploadTtlMs: graceMs,
     blocks: store as unknown as Blocks,
-    access: { network: '1:0xaa', watchScope: async () => () => true }, publishersOf: () => [owner.address.toLowerCase(), delegate.address.toLowerCase()],
+    access: { network: '1:0xaa', watchScope: async () => () => true },
+    publishersOf: () => [owner.address.toLowerCase(), delegate.address.toLowerCase()],
     preview: (name, root) => ({ name, root, expiresAt: now + 1000 }),
     status: () => {
       edge.at += statusMs

@@ -20,7 +20,11 @@ test('only a grant for the logs of a site shows them, and only lines that are ne
   logs.add('other', { at: 1, level: 'log', text: 'secret' })
   const owner = Wallet.createRandom()
   const granted = createGrantCheck(
-    { access: { network: '1:0xaa', watchScope: async () => () => true }, publishersOf: () => [owner.address.toLowerCase()], now: () => 0 },
+    {
+      access: { network: '1:0xaa', watchScope: async () => () => true },
+      publishersOf: () => [owner.address.toLowerCase()],
+      now: () => 0,
+    },
     { countSignature() {} },
   )
   const routes = createLogRoute({ functionLog: (site, after) => logs.read(site, after) }, granted)

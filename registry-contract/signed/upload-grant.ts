@@ -41,7 +41,9 @@ const headerLengthMax = 1000
 
 export function grantText(grant: Omit<Grant, 'signature'>): string {
   const { holder } = grant
-  return termsText(grant) + (holder === undefined ? '' : `\nnetwork: ${holder.network}\nholder: ${holder.key}`)
+  return (
+    termsText(grant) + (holder === undefined ? '' : `\nnetwork: ${holder.network}\nholder: ${holder.key}`)
+  )
 }
 
 function termsText(grant: Omit<Grant, 'signature'>): string {

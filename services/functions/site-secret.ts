@@ -41,7 +41,9 @@ export function parseSecret(json: unknown): SiteSecret | undefined {
   if (typeof key !== 'string' || !isSecretKey(key) || !isValue || !isSigned) return undefined
   if (!Number.isSafeInteger(at) || at! < 0 || at! > 8.64e15) return undefined
   if (network === undefined) return { key, value, at: at!, signature }
-  return typeof network === 'string' && network.length <= 100 ? { key, value, at: at!, network, signature } : undefined
+  return typeof network === 'string' && network.length <= 100
+    ? { key, value, at: at!, network, signature }
+    : undefined
 }
 
 /** Address that signed, in lower case; undefined for an invalid signature. */

@@ -157,5 +157,8 @@ test('a secret that was signed for another network is refused', () => {
   }
   const other = secretFor('5:0xaa')
   const rows = [secretFor('1:0xaa'), other, { ...other, network: '1:0xaa' }, { ...other, network: undefined }]
-  assert.deepEqual(rows.map(secret => isSigned('mysite', secret)), [true, false, false, false])
+  assert.deepEqual(
+    rows.map(secret => isSigned('mysite', secret)),
+    [true, false, false, false],
+  )
 })

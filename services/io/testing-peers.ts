@@ -32,7 +32,14 @@ export async function addTestPeer(t: TestContext, edges: TestEdges, live: Peer[]
     const address = host.address.host
     const meter = createMeter()
     const sites = { find: () => 'unknown' as const }
-    const ingress = createIngress({ suffixes: ['inxt'], ownHosts: [address], routes, meter, sites, content: {} as Content })
+    const ingress = createIngress({
+      suffixes: ['inxt'],
+      ownHosts: [address],
+      routes,
+      meter,
+      sites,
+      content: {} as Content,
+    })
     const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter })
     t.after(() => server.close(0))
     const edge = { peer, address, httpPort: server.port } as Peer

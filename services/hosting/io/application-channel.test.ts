@@ -7,15 +7,17 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { TestEdges } from '../../../overlay/io/testing-channel.ts'
-import { addTestPeer } from '../../io/testing-peers.ts'
 import type { Peer } from '../../host.ts'
+import { addTestPeer } from '../../io/testing-peers.ts'
 import { acceptApplicationStreams, connectToApplication } from './application-channel.ts'
 
 test('an edge reaches an application on a current machine and on an earlier one', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-channel-'))
   t.after(() => rm(folder, { recursive: true }))
   const path = join(folder, 'app')
-  const application = createServer(socket => socket.on('data', bytes => socket.end(`got ${bytes}`))).listen(path)
+  const application = createServer(socket => socket.on('data', bytes => socket.end(`got ${bytes}`))).listen(
+    path,
+  )
   t.after(() => application.close())
   await once(application, 'listening')
   await using edges = new TestEdges()
