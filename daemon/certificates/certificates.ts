@@ -113,7 +113,7 @@ export interface CertificatePart extends Certificates {
   status(): EdgeStatus['certificates']
 }
 
-/** The wait is longer than that of a handshake, and shorter than the time limit of responses (edge/io/http-limits.ts). */
+/** The wait is longer than that of a handshake, and shorter than the time limit of a response. */
 const shareWaitMs = 25_000
 const problemsMax = 50
 
