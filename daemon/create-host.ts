@@ -14,6 +14,7 @@ import type { Zone } from '../resolver/zone/zone.ts'
 import type { Host, HostedSites, Peers } from '../services/host.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { ChainPart } from './chain/chain.ts'
+import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
 import {
@@ -37,7 +38,7 @@ export interface HostParts {
   readonly chain: ChainPart
   readonly events: EdgeEvents
   readonly network: Network
-  readonly access: Host['access']
+  readonly access: SiteAccess
   readonly content: ContentPart
   readonly health: Health
   readonly reputation: Reputation

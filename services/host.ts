@@ -117,8 +117,6 @@ export interface HostedSites {
 
 /** The rules by which owners limit their deploy keys and revoke passwords. The methods throw chain/unreachable. */
 export interface Access {
-  /** Signed texts name the network by this id. */
-  readonly network: string
   /** Returns a function that says whether `account` has the scope at the time of each call. */
   watchScope(label: string, account: string, scope: Scope): Promise<() => boolean>
   /** Returns a function that says whether passwords of this generation are still valid. */

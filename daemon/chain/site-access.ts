@@ -8,10 +8,10 @@ import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import {
   generationKey,
-  networkIdOf,
   parseGeneration,
   parseScopes,
   type Scope,

@@ -2,8 +2,6 @@
 //
 // They are text records of the name on chain (ENSIP-5), so no edge can withhold them, and a sale ends them.
 
-import type { Addresses } from '../deployment/contract-addresses.ts'
-
 /** What a deploy key may do in addition to publishing, which the contract allows every deploy key. */
 export const scopeTexts = {
   logs: 'read its logs',
@@ -32,9 +30,4 @@ export const generationKey = 'inxt.passwords'
 /** A record that is no number revokes every password. */
 export function parseGeneration(text: string): number {
   return /^\d{0,9}$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY
-}
-
-/** Names a network in signed texts, because a wallet may own the same name in several networks. */
-export function networkIdOf({ chainId, contracts }: Pick<Addresses, 'chainId' | 'contracts'>): string {
-  return `${chainId}:${contracts.NameRegistry.address.toLowerCase()}`
 }

@@ -86,11 +86,11 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('reaches too far ahead: is one of the two clocks wrong?')
   const terms = { name, root, untilAt: untilAt!, signature }
   if (holder === undefined) return terms
-  if (!isWord(holder?.network) || !isWord(holder.key)) return refuse('has no valid holder')
+  if (!isLine(holder?.network) || !isLine(holder.key)) return refuse('has no valid holder')
   return { ...terms, holder: { network: holder.network, key: holder.key } }
 }
 
-const isWord = (value: unknown): value is string => typeof value === 'string' && /^[\w:]{1,100}$/.test(value)
+const isLine = (value: unknown): value is string => typeof value === 'string' && /^[ -~]{1,100}$/.test(value)
 
 /** The address that signed, 0x… in lower case. Fault access/denied for an invalid signature. */
 export function signerOf(grant: Grant): string {

@@ -47,8 +47,8 @@ test('a connection ends with the date, the scope of the signer, or a revocation'
   const host = {
     date: () => state.now,
     peers: { self: here.edge },
+    networkId: here.network,
     access: {
-      network: here.network,
       watchScope: async (_: string, account: string) => () => account === signer && state.hasScope,
       watchGeneration: async (_: string, generation: number) => () => generation >= state.generation,
     },

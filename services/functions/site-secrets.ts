@@ -89,12 +89,12 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
 }
 
 /** Returns `withSecrets` for the keys and the names of an edge. */
-export function secretsInStore({ peers, sites, access }: Host): (store: ValueStore) => ValueStore {
+export function secretsInStore({ peers, sites, networkId }: Host): (store: ValueStore) => ValueStore {
   const seal: OwnSeal = {
     seal: text => peers.seal(peers.self, text, secretsPurpose),
     open: box => peers.open(box, secretsPurpose),
   }
-  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf, access.network))
+  return store => withSecrets(store, seal, createSecretCheck(sites.ownerOf, networkId))
 }
 
 /** Keeps the newer of two with the same name, and all that are in use before the dates of removed ones. */

@@ -35,12 +35,12 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
 
 /** Returns a function that says whether the password is still valid. Fault chain/unreachable. */
 export async function authenticate(
-  host: Pick<Host, 'access' | 'date'> & { readonly peers: Pick<Host['peers'], 'self'> },
+  host: Pick<Host, 'access' | 'date' | 'networkId'> & { readonly peers: Pick<Host['peers'], 'self'> },
   site: string,
   password: string,
 ): Promise<(() => boolean) | undefined> {
-  const { access, peers, date } = host
-  const found = decodePassword(site, password, { network: access.network, edge: peers.self })
+  const { access, networkId, peers, date } = host
+  const found = decodePassword(site, password, { network: networkId, edge: peers.self })
   if (found === undefined || found.untilAt <= date()) return undefined
   const hasScope = await access.watchScope(site, found.signer, 'values')
   if (!hasScope()) return undefined
