@@ -27,7 +27,9 @@ export async function serveRoutes(
       if (!isFault(error)) throw error
       return { status: 400, json: { code: error.code, what: error.message } }
     })
-    response.writeHead(answer.status).end(JSON.stringify('json' in answer ? answer.json : undefined))
+    response.writeHead(answer.status)
+    if ('encoded' in answer) response.end(answer.encoded)
+    else response.end(JSON.stringify('json' in answer ? answer.json : undefined))
   })
   server.listen(port, address)
   await once(server, 'listening')

@@ -60,10 +60,10 @@ describe('names', () => {
     return stdout
   }
 
-  /** Expects three lines of error and exit code 1. */
-  async function fails(args: readonly string[], says: RegExp): Promise<void> {
+  /** Expects three lines of error. */
+  async function fails(args: readonly string[], says: RegExp, exitCode = 1): Promise<void> {
     const { code, stderr } = await inxt(args)
-    assert.equal(code, 1, `${args.join(' ')}: ${stderr}`)
+    assert.equal(code, exitCode, `${args.join(' ')}: ${stderr}`)
     assert.match(stderr, says)
     const error = stderr.slice(stderr.indexOf('error: '))
     assert.equal(error.trim().split('\n').length, 3, stderr)
@@ -187,7 +187,7 @@ describe('names', () => {
     await fails(await withAddresses({ contracts }), /no code where NameRegistry was/)
     await fails(await withAddresses({ contracts: {} }), /no valid InxtToken/)
     const nowhere = ['name', 'show', 'welcome', '--data', data, '--rpc']
-    await fails([...nowhere, 'http://127.0.0.1:1'], /does not answer/)
+    await fails([...nowhere, 'http://127.0.0.1:1'], /does not answer/, 2)
     await fails([...nowhere, 'nonsense'], /not an http or https URL/)
   })
 
