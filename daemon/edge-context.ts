@@ -9,25 +9,24 @@ import type { Settings } from '../config/all-settings.ts'
 import type { UsageStore } from './usage/io/usage-store.ts'
 
 export interface EdgeContext {
-  /** SIGHUP changes those of `config/reloadable-settings.ts`: read them where they are used, or see `onReload`. */
+  /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
   /** Calls `apply` when `settings` have changed. */
   readonly onReload: (apply: () => void) => void
-  /** Data folder: identity, blocks and state. */
+  /** The data folder holds the identity, the blocks and the state. */
   readonly folder: string
   readonly log: Log
   readonly meter: Meter
-  /** Unwound in reverse order when the edge stops, or when a later part cannot be opened. */
+  /** The edge unwinds it in reverse order when it stops, or when a later part cannot be opened. */
   readonly stack: AsyncDisposableStack
 }
 
-/** For the parts that work for the visitors or the owners of sites. */
+/** The parts that work for the visitors or the owners of sites also report usage. */
 export interface ServiceContext extends EdgeContext {
-  /** What each site used (base/usage.ts). */
   readonly usage: UsageStore
 }
 
-/** The addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */
+/** Returns the addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */
 export function addressesOf(settings: Settings): readonly [string, ...string[]] {
   const [ipv4, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
   return ipv6 === '' ? [ipv4] : [ipv4, ipv6]
@@ -45,7 +44,7 @@ export function listenAddresses(settings: Settings): readonly string[] {
   throw new Fault('config/invalid', `edge.listen: ${invalid} is not an IP address`)
 }
 
-/** The IPv4 address where the edge listens for other edges. */
+/** Returns the IPv4 address where the edge listens for other edges. */
 export function overlayListenAddress(settings: Settings): string {
   const ipv4 = listenAddresses(settings).filter(address => !address.includes(':'))
   if (ipv4.includes(settings['edge.address'])) return settings['edge.address']

@@ -11,7 +11,7 @@ import { decodeProvider } from '../overlay/records/value-formats.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import { bandsOf, inProportion } from '../resolver/selection/distance-bands.ts'
 
-/** ALPN protocols at an edge's `httpsPort`. A site has an HTTPS record if all edges use the same port. */
+/** An edge offers these ALPN protocols at its `httpsPort`. */
 export const siteAlpn = ['h2', 'http/1.1']
 
 export interface LiveEdge extends EdgeEntry {
@@ -28,7 +28,7 @@ export function withPeer(edge: EdgeEntry): LiveEdge {
   return { ...edge, peer: peerIdOf(fromHex(edge.peerKey)!) }
 }
 
-/** In the order of the registry, which is the same on every edge. */
+/** The result has the order of the registry, which is the same on every edge. */
 export function liveEdges(registered: readonly EdgeEntry[], live: readonly LiveMember[]): LiveEdge[] {
   const members = new Map(live.map(member => [member.id, member]))
   return registered.map(withPeer).filter(({ peer, address, overlayPort }) => {
@@ -73,11 +73,11 @@ export function nearestFirst<T>(
   return inProportion(bandsOf(items, rttMsOf), turn, countMax)
 }
 
-/** Advantage of an item that is already in use; predicted round trips are not more accurate than this. */
+/** An item in use counts as this much nearer, because predicted round trips are no more accurate than that. */
 const inUseRatio = 1.5
 const unknownMs = 1e6
 
-/** The nearest `countMax` items without alternation. An item in use is only replaced by a much nearer one. */
+/** Returns the nearest `countMax` items without alternation. An item in use is only replaced by a much nearer one. */
 export function nearestStable<T>(
   items: readonly T[],
   rttMsOf: (item: T) => number | undefined,

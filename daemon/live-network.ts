@@ -21,7 +21,7 @@ import type { Overlay } from './overlay/overlay.ts'
 export interface Network {
   readonly follower: Follower
   readonly overlay: Overlay
-  /** Edges that serve now. Returns the same array until something changes. */
+  /** Returns the edges that serve now. The array is the same until something changes. */
   liveEdges(): readonly LiveEdge[]
   /**
    * All registered edges that are alive, also those whose ports clients cannot reach. Returns the same array until
@@ -30,28 +30,28 @@ export interface Network {
   members(): readonly LiveEdge[]
   /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
   exclude(reason: 'ports' | 'reputation', peers: ReadonlySet<PeerId>): void
-  /** What edges have given up, this one included. Whoever changes it calls `changed`. */
+  /** Records what edges have given up, this one included. Call `changed` after changing it. */
   readonly withdrawals: Withdrawals
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
-  /** The canonical CID that a name points to; undefined if it points to none. */
+  /** Returns the canonical CID that a name points to, if there is one. */
   rootOf(name: NameEntry): string | undefined
-  /** Roots that names currently point to. */
+  /** Tracks the roots that names point to. */
   readonly named: Omit<NamedRoots, 'refresh'>
-  /** Adds roots that names point to in other ways: their zones. */
+  /** Adds roots that names refer to in other ways, such as their zones. */
   addReferences(roots: () => Iterable<string>): void
   /** Returns the edges that should store a root. Edges with a full disk, and those that deny the root, are skipped. */
   responsibleEdges(root: string, countMax: number): readonly LiveEdge[]
-  /** Nearest first as seen from this edge, itself included. Edges with a similar round trip alternate. */
+  /** Sorts by the round trip from this edge. Edges with a similar round trip alternate. */
   nearest(edges: readonly LiveEdge[], countMax: number): readonly LiveEdge[]
   onChange(action: () => void): void
   /** Calls the subscribers of `onChange`. */
   changed(): void
   /** Calls `action` with each change of the registry. */
   onChain(action: (changes: Changes) => void): void
-  /** Load of edges as of the last exchange (selection/load-exchange.ts). */
+  /** The last exchange (selection/load-exchange.ts) reported these loads. */
   readonly loads: Map<PeerId, EdgeLoad>
-  /** Live edges that hold a complete root, this one included, nearest first. */
+  /** Returns the live edges that hold a complete root, this one included, nearest first. */
   providers(cid: string): Promise<readonly LiveEdge[]>
 }
 
@@ -151,7 +151,7 @@ function createExclusions() {
   }
 }
 
-/** The key of the provider records for a root. */
+/** Returns the key of the provider records for a root. */
 export const providerKey = (cid: string): string => `holder/${cid}`
 
 /**

@@ -18,7 +18,7 @@ export interface PartStatus {
   readonly problems: () => readonly EdgeProblem[]
   readonly domains: () => EdgeStatus['domains']
   readonly zones: () => readonly ZoneStatus[]
-  /** Undefined without HTTPS. */
+  /** It is undefined if HTTPS is off. */
   readonly certificates: (() => EdgeStatus['certificates']) | undefined
 }
 
@@ -87,7 +87,7 @@ function zonesOf(zones: readonly ZoneStatus[]): EdgeStatus['zones'] {
 
 const rateIntervalMs = 5000
 
-/** Frames of gossip and grid in a second, over the last whole interval. */
+/** Measures the frames per second of gossip and P-Grid, over the last whole interval. */
 function createRateMeter({ meter, stack }: EdgeContext): () => EdgeStatus['frames'] {
   const read = () => {
     const counts = meter.read()

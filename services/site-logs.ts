@@ -5,16 +5,16 @@ import { LRUCache } from 'lru-cache'
 export interface SiteLogLine {
   /** Rises with each line of the edge. */
   readonly id: number
-  /** ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly at: number
-  /** log, info, warn, error … */
+  /** Examples are `log`, `warn` and `error`. */
   readonly level: string
   readonly text: string
 }
 
 const sitesMax = 1000
 const linesMax = 200
-/** Limit for all lines of a site, so that logs take at most 64 MB. */
+/** The limit applies to all lines of a site, so that logs take at most 64 MB. */
 const charactersMax = 32_000
 
 export class SiteLogs {
@@ -28,7 +28,7 @@ export class SiteLogs {
     this.#linesOf.set(tenure, lines)
   }
 
-  /** The lines after the line `after`. After a restart of the edge, ids begin again: then all lines are new. */
+  /** Returns the lines after the line `after`. Ids begin again when the edge restarts, and then all lines are new. */
   read(tenure: string, after: number): readonly SiteLogLine[] {
     const lines = this.#linesOf.get(tenure) ?? []
     return after > this.#id ? lines : lines.filter(({ id }) => id > after)

@@ -9,14 +9,14 @@ export interface HandoverOffer {
   readonly from: string
   /** It is null if the owner withdrew the offer. */
   readonly to: string | null
-  /** When the owner signed it, in ms since the epoch. */
+  /** The owner signed the offer at this time, in ms since the epoch. */
   readonly at: number
 }
 
-/** What an edge records about a name. */
+/** An edge has a record only for names with an exception. */
 export interface TenureRecord {
   readonly label: string
-  /** The keys that do not follow from the address of their owner. */
+  /** Holds the keys that do not follow from the address of their owner. */
   readonly keys: Readonly<Record<string, string>>
   readonly offer?: HandoverOffer | undefined
 }

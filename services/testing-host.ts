@@ -39,14 +39,14 @@ export class TestNetwork {
   readonly clock = new TestClock()
   readonly owners = new Map<string, string>()
   readonly unpaid = new Set<string>()
-  /** What services logged as errors, which are bugs. */
+  /** Collects what services logged as errors, which are bugs. */
   readonly errors: unknown[] = []
   #members: readonly Peer[] = []
   readonly #running = new Map<
     string,
     { readonly stack: AsyncDisposableStack; readonly listeners: (() => void)[] }
   >()
-  /** The state files of all edges, which survive a restart. */
+  /** The state files of an edge survive a restart. */
   readonly #files = new Map<string, unknown>()
 
   static peerOf(number: number): string {

@@ -4,6 +4,6 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
-  /** Set once all parts run. */
+  /** It is set once all parts run. */
   status: (() => EdgeStatus) | undefined
 }

@@ -7,7 +7,7 @@ import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { renamedMetrics } from './renamed-metrics.ts'
 
-/** Gauges without labels. Null leaves out the sample. */
+/** These gauges have no labels. A null value leaves the sample out. */
 const gauges: readonly [name: string, help: string, value: (status: EdgeStatus) => number | null][] = [
   ['inxt_chain_block', 'Latest known block', ({ chain }) => chain.height ?? null],
   ['inxt_chain_healthy', '1 if the chain is followed without delay', ({ chain }) => Number(chain.healthy)],

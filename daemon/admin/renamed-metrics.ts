@@ -1,7 +1,7 @@
 // Counters that were renamed: `counts` in /inxt/status has them under both names, since released programs read the old
 // ones.
 
-/** Old name → new name. One that ends with a dot stands for all names that begin with it. */
+/** Maps old names to new ones. A name that ends with a dot stands for all names that begin with it. */
 export const renamedMetrics: Readonly<Record<string, string>> = {
   'blocks.brought': 'blocks.prefetched',
   'blocks.given': 'blocks.served',

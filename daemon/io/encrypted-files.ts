@@ -12,7 +12,7 @@ import { readBytes, writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 
 export interface EncryptedFiles {
-  /** Every value that can be decrypted, by name. Throws Fault `config/unreadable` for the folder. */
+  /** Returns every value that can be decrypted, by name. Throws Fault `config/unreadable` for the folder. */
   read(): Promise<ReadonlyMap<string, unknown>>
   write(name: string, value: unknown): Promise<void>
   remove(name: string): Promise<void>
@@ -27,7 +27,7 @@ export interface Seal {
 const extension = '.sealed'
 const fileBytesMax = 64 * 1024
 
-/** Creates `folder` if it is missing. Names are host names or words: without a slash and a leading dot. */
+/** Creates `folder` if it is missing. A name must have no slash and no leading dot. */
 export function openEncryptedFiles(folder: string, seal: Seal, log: Log): EncryptedFiles {
   const pathOf = (name: string): string => join(folder, `${name}${extension}`)
   return {

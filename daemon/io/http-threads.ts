@@ -12,7 +12,7 @@ import {
 /** More would wait for the main thread, which answers all but known files. */
 const workersMax = 8
 
-/** The number of threads that the settings mean, on a machine with `cores`. The main thread needs one for itself. */
+/** Returns the number of HTTP threads for a machine with `cores`. The main thread needs one core for itself. */
 export function httpThreadsFrom(
   settings: Pick<Settings, 'http.workers'>,
   cores = availableParallelism(),

@@ -18,7 +18,7 @@ interface MappedPort {
   readonly protocol: 'tcp' | 'udp'
 }
 
-/** The router of the default route in /proc/net/route, whose addresses are little-endian hexadecimal. */
+/** Returns the router of the default route in /proc/net/route, whose addresses are little-endian hexadecimal. */
 export function defaultGateway(routes: string): string | undefined {
   const row = routes.split('\n').map(line => line.split('\t'))
   const [, , gateway] =

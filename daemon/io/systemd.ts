@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process'
 
-/** `ready` when the service answers, `stopping` when it no longer accepts work. Does nothing without systemd. */
+/** Send `ready` when the service answers, and `stopping` when it accepts no more work. Does nothing without systemd. */
 export function notifySystemd(state: 'ready' | 'stopping'): void {
   if (process.env['NOTIFY_SOCKET'] === undefined) return
   const notify = spawn('systemd-notify', [`${state.toUpperCase()}=1`], { stdio: 'ignore' })

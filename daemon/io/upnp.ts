@@ -9,14 +9,14 @@ import { createHttpClient, type HttpClient } from '../../base/io/http-client.ts'
 
 const [group, groupPort] = ['239.255.255.250', 1900]
 const deviceType = 'urn:schemas-upnp-org:device:InternetGatewayDevice:1'
-/** Services that forward ports, for routers with an Ethernet connection and for those that dial by PPP. */
+/** These services forward ports: one for routers with an Ethernet connection, and one for those that use PPP. */
 const connectionTypes = /^urn:schemas-upnp-org:service:(WANIPConnection|WANPPPConnection):[12]$/
 /** A datagram may be lost, so the search is repeated. */
 const searchEveryMs = 1_000
 const leaseSeconds = 3_600
 const bytesMax = 256 * 1024
 const totalMs = 5_000
-/** Error of routers that do not support mappings that end. */
+/** A router returns this error code if it supports only permanent mappings. */
 const onlyPermanent = 725
 
 interface Mapping {
@@ -42,12 +42,12 @@ interface Control {
   readonly service: string
 }
 
-/** Text of the first element of this name, without markup. */
+/** Returns the text of the first element with this name, without markup. */
 function elementText(xml: string, name: string): string | undefined {
   return new RegExp(`<(?:\\w+:)?${name}>\\s*([^<]*?)\\s*</`).exec(xml)?.[1]
 }
 
-/** The service of a device description that forwards ports. Its address must be on the router itself. */
+/** Returns the service of a device description that forwards ports. Its address must be on the router itself. */
 export function controlOf(description: string, location: string): Control | undefined {
   const base = elementText(description, 'URLBase') || location
   for (const [service] of description.matchAll(/<service>.*?<\/service>/gs)) {
@@ -59,7 +59,7 @@ export function controlOf(description: string, location: string): Control | unde
   return undefined
 }
 
-/** Address of the device description, if the response is that of a router at the sender's own address. */
+/** Returns the URL of the device description, if the response comes from a router at the sender's own address. */
 export function locationOf(response: string, sender: string): string | undefined {
   if (!/^HTTP\/1\.1 200\b/.test(response) || !/^st:.*:InternetGatewayDevice:[12]\s*$/im.test(response))
     return undefined
@@ -67,7 +67,7 @@ export function locationOf(response: string, sender: string): string | undefined
   return url?.protocol === 'http:' && url.hostname === sender ? url.href : undefined
 }
 
-/** Locations of the routers that answer at this address of the machine; each is tried in turn. */
+/** Yields the locations of the routers that answer at this address of the machine. */
 async function* search(localAddress: string, signal: AbortSignal): AsyncGenerator<string> {
   const socket = createSocket('udp4')
   const found = new Set<string>()
@@ -108,7 +108,7 @@ async function* search(localAddress: string, signal: AbortSignal): AsyncGenerato
   }
 }
 
-/** Error code of UPnP in a refusal, or the status of HTTP. */
+/** Carries the UPnP error code of a refusal, or else the HTTP status. */
 class Refused extends Error {
   readonly code: number
   constructor(code: number) {
@@ -180,7 +180,7 @@ function openRouter(control: Control, client: HttpClient): UpnpRouter {
   }
 }
 
-/** The first router that answers at `localAddress` and can forward ports. */
+/** Returns the first router that answers at `localAddress` and can forward ports. */
 export async function findUpnpRouter(
   localAddress: string,
   signal: AbortSignal,

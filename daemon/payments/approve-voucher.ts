@@ -12,10 +12,10 @@ export interface VoucherRequest {
   readonly voucher: Voucher
 }
 
-/** Longest span of a voucher: about how long accounts keep an allowance. */
+/** A voucher spans at most this many days, which is about how long accounts keep an allowance. */
 const spanDaysMax = 45
 
-/** What each account owes an edge for a span. `reportsOf` returns the reports of one period. */
+/** Returns what each account owes an edge for a span. `reportsOf` returns the reports of one period. */
 export function owedTo(
   peerKey: string,
   { start, end }: Pick<Voucher, 'start' | 'end'>,
@@ -32,10 +32,10 @@ export function owedTo(
 
 export interface ApprovalSources {
   readonly terms: PaymentTerms
-  /** The system's clock, in seconds. */
+  /** It is the system time in seconds. */
   readonly now: number
   readonly self: string
-  /** The entry that counts for this edge now. */
+  /** Returns the entry that counts for this edge now. */
   readonly entryOf: (peerKey: string) => Promise<EntryOnChain | undefined>
   readonly reportsOf: (start: number) => readonly UsageReport[]
 }

@@ -1,13 +1,13 @@
 // Which edges were alive during a period. Samples are taken all the time: an edge could be there for a single one.
 
-/** Share of the samples. An edge that is restarted, or cut off for a moment, counts as present. */
+/** An edge counts as present if it is in this share of the samples, so a restart costs it nothing. */
 const shareMin = 0.75
 
 export class Presence {
   #counts = new Map<string, number>()
   #samples = 0
 
-  /** Keys of the edges that are alive now. */
+  /** Records the keys of the edges that are alive now. */
   add(peerKeys: Iterable<string>): void {
     this.#samples++
     for (const key of new Set(peerKeys)) this.#counts.set(key, 1 + (this.#counts.get(key) ?? 0))

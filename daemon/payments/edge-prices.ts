@@ -7,10 +7,10 @@ type PriceLists = ReadonlyMap<string, Readonly<Record<string, bigint>>>
 export class ReportedPrices {
   #lists: PriceLists = new Map()
 
-  /** INXT wei by the key of the edge. */
+  /** Returns the prices in INXT wei, by the key of the edge. */
   readonly current = (): PriceLists => this.#lists
 
-  /** `reports` of one period; without any, the former prices stay. */
+  /** Takes the reports of one period. If there are none, the former prices stay. */
   update(reports: readonly UsageReport[]): void {
     if (reports.length === 0) return
     this.#lists = new Map(

@@ -30,7 +30,7 @@ export interface PaymentPart {
   readonly routes: Routes
   /** Whether this edge refuses the sites of an owner. */
   readonly isRefused: (owner: string) => boolean
-  /** The prices in the last reports of all edges. It is the same map until they are read again. */
+  /** Returns the prices in the last reports of all edges. It is the same map until they are read again. */
   readonly prices: EdgePrices
   /** Calls `action` when other owners are refused. */
   readonly onChange: (action: () => void) => void

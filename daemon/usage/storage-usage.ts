@@ -10,7 +10,7 @@ import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
 const lookMs = 60_000
-/** Reading a million names takes seconds of a processor, so it is done once an hour. */
+/** Reading a million names takes seconds of CPU time, so it is done once an hour. */
 const msPerName = 4
 const hourMs = 3_600_000
 

@@ -25,7 +25,7 @@ interface Entry {
   readonly site: string
   readonly country: string
   requests: number
-  /** Undefined when there were enough. */
+  /** It becomes undefined once enough visitors were seen. */
   visitors: Set<string> | undefined
 }
 
@@ -41,7 +41,7 @@ export function countCountries(
   now: () => number,
   random: Random,
 ): CountryCount {
-  /** 128 bits. */
+  /** A key has 128 bits. */
   const newKey = (): string => Array.from({ length: 4 }, () => random.next()).join()
   const clients = new LRUCache<string, Client>({ max: clientsMax })
   const entries = new Map<string, Entry>()

@@ -14,9 +14,8 @@ import { inTenure, isSpaceOf, labelOfSpace, sharedNameOf, spaceOf, tenureOfSpace
 import type { ValueStore } from './value-store.ts'
 
 export interface Cache extends Service {
-  /** The values at this edge. */
+  /** `store` has the values at this edge, and `values` those at all edges of a site. */
   readonly store: ValueStore
-  /** The values at all edges of a site. */
   readonly values: ReplicatedValues
 }
 

@@ -14,7 +14,7 @@ interface Waiting {
 }
 
 export class CombinedWrites {
-  /** Changes that wait until the running write of their key has ended. */
+  /** These changes wait until the running write of their key has ended. */
   readonly #waiting = new Map<string, Waiting[]>()
 
   /** Rejects with what `change` throws, which concerns no other change, or with the error of `write`. */

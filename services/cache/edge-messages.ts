@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export type Question = {
-  /** The owner of the name, as the asking edge sees it. Edges of earlier versions send none. */
+  /** The asking edge sees this owner of the name. Edges of earlier versions send none. */
   readonly owner?: string | undefined
 } & (
   | { readonly kind: 'get'; readonly site: string; readonly key: string }
@@ -17,7 +17,7 @@ export type Question = {
 export type KeyedValue = readonly [key: string, value: StoredValue]
 
 export interface Answer {
-  /** Answer to a swap that replaced nothing: the other value that is stored. */
+  /** After a swap that replaced nothing, it is the value that is stored instead. */
   readonly value?: StoredValue | undefined
   readonly isSwapped?: boolean
   readonly keys?: readonly ListedKey[]

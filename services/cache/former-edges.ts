@@ -7,16 +7,16 @@ import { isFault } from '../../base/fault.ts'
 import type { Answer, Question } from './edge-messages.ts'
 import type { ValueStore } from './value-store.ts'
 
-/** A site of which this edge lacks values that former homes may have. */
+/** This edge lacks values of the site that its former homes may have. */
 export interface IncompleteSite {
   readonly site: string
-  /** When they ceased to be its homes; ms since the epoch. */
+  /** The homes were replaced at this time, in ms since the epoch. */
   readonly since: number
   readonly homes: readonly string[]
 }
 
 export interface FormerHomesOptions {
-  /** The incomplete sites of an earlier run. */
+  /** An earlier run left these sites incomplete. */
   readonly restored?: readonly IncompleteSite[]
   /** `incomplete` has changed. */
   readonly onChange?: () => void
@@ -30,9 +30,8 @@ export interface FormerHomesOptions {
 
 interface Handover {
   readonly since: number
-  /** Former homes whose values are not all here. */
+  /** The values of these former homes are not all here yet. */
   readonly missing: Set<string>
-  /** The last attempt to copy all values. */
   attempt: Promise<void> | undefined
 }
 
@@ -121,7 +120,7 @@ export function formatIncomplete(sites: readonly IncompleteSite[]): string {
   return JSON.stringify({ version: formatVersion, sites })
 }
 
-/** Undefined for another format. */
+/** Returns undefined for another format. */
 export function parseIncomplete(json: unknown): IncompleteSite[] | undefined {
   const { version, sites } = (json ?? {}) as { version?: unknown; sites?: unknown }
   const isValid = (one: Partial<IncompleteSite> | null): one is IncompleteSite =>

@@ -17,7 +17,7 @@ export async function removeFormerValues(host: Host, store: ValueStore): Promise
     parse: json => (v.is(stateFile, json) ? json.since : undefined),
     text: () => JSON.stringify({ version: 1, since: [...since] }),
   })
-  /** When each space of a former owner was first noticed. */
+  /** Records when each space of a former owner was first noticed. */
   let since: ReadonlyMap<string, number> = new Map(file.restored)
   host.every(intervalMs, 'deleting the values of former owners', async () => {
     const former = store.sites().filter(space => !tenures.isCurrent(tenureOfSpace(space)))

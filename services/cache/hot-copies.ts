@@ -7,15 +7,15 @@ import { sizeOf } from './memory-cache.ts'
 import type { StoredValue } from './value-store.ts'
 
 interface Entry {
-  /** Reads since `sinceAt`. */
+  /** Counts the reads since `sinceAt`. */
   reads: number
   sinceAt: number
   copy: StoredValue | undefined
 }
 
-/** How old a copy may be. */
+/** A copy is used for this long. */
 const copyMs = 1000
-/** Reads within that time that make a key hot. */
+/** A key is hot if it is read this often within `copyMs`. */
 const hotReads = 20
 const bytesMax = 16 * 1024 * 1024
 

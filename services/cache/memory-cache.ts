@@ -17,7 +17,7 @@ export class MemoryStore implements ValueStore {
   readonly #store: ValueStore
   readonly #now: () => number
   readonly #values = createSieve<StoredValue>({ bytesMax, bytesOf: sizeOf })
-  /** Number of changes that began or ended: a value that was read meanwhile may be old. */
+  /** Counts the changes that began or ended. A value that was read during a change may be old. */
   #changes = 0
 
   constructor(store: ValueStore, now: () => number) {
@@ -25,7 +25,7 @@ export class MemoryStore implements ValueStore {
     this.#now = now
   }
 
-  /** The value if it is in memory. */
+  /** Returns the value if it is in memory. */
   peek(site: string, key: string): StoredValue | undefined {
     const found = this.#values.get(valueId(site, key))
     return found?.expiresAt !== undefined && found.expiresAt <= this.#now() ? undefined : found

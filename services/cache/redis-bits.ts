@@ -3,7 +3,7 @@
 import { integerOf, RedisError } from './redis-options.ts'
 import { type CommandRow, change, keyOf, plain, type Run, textOf, valueBytesMax } from './redis-values.ts'
 
-function placeOf(text: Buffer | undefined): { readonly byte: number; readonly mask: number } {
+function bitAt(text: Buffer | undefined): { readonly byte: number; readonly mask: number } {
   const error = new RedisError('ERR bit offset is not an integer or out of range')
   if (!/^\d{1,10}$/.test(text!.toString())) throw error
   const offset = Number(integerOf(text!.toString()))
@@ -12,7 +12,7 @@ function placeOf(text: Buffer | undefined): { readonly byte: number; readonly ma
 }
 
 const setBit: Run = (context, [key, offset, bit]) => {
-  const { byte, mask } = placeOf(offset)
+  const { byte, mask } = bitAt(offset)
   const wanted = bit!.toString()
   if (!/^[01]$/.test(wanted)) throw new RedisError('ERR bit is not an integer or out of range')
   return change(context, key, current => {
@@ -25,7 +25,7 @@ const setBit: Run = (context, [key, offset, bit]) => {
 }
 
 const getBit: Run = async ({ values, site }, [key, offset]) => {
-  const { byte, mask } = placeOf(offset)
+  const { byte, mask } = bitAt(offset)
   const value = textOf(await values.get(site, keyOf(key)))
   return ((value?.[byte] ?? 0) & mask) === 0 ? 0 : 1
 }

@@ -5,7 +5,7 @@
 export interface CommandLimits {
   readonly argumentsMax: number
   readonly argumentBytesMax: number
-  /** Limit for all arguments of one command together. */
+  /** This limit applies to all arguments of one command together. */
   readonly commandBytesMax: number
   /** Takes memory for an argument. Returns false if there is none. */
   reserve(bytes: number): boolean
@@ -17,7 +17,7 @@ export type ReadCommand =
   | { readonly error: string }
 
 const lineBytesMax = 64 * 1024
-/** The memory of an argument beside its bytes. */
+/** An argument takes this much memory in addition to its bytes. */
 const argumentOverheadBytes = 100
 const numberDigitsMax = 10
 const [lineFeed, carriageReturn, asterisk, dollar, minus] = [0x0a, 0x0d, 0x2a, 0x24, 0x2d]
@@ -29,7 +29,7 @@ export class CommandReader {
   #start = 0
   #end = 0
   #searched = 0
-  /** The command that is being read: its arguments so far, how many are missing, and the length of the next one. */
+  /** These describe the current command: its arguments so far, how many are missing, and the next one's length. */
   #words: Buffer[] = []
   #bytes = 0
   #missing = 0

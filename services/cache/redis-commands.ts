@@ -74,7 +74,7 @@ const remove: Run = async (context, keys) => {
   return found.reduce((sum, one) => sum + one, 0)
 }
 
-/** `unit` as in the options of SET. */
+/** `unit` is an option of SET, such as `ex`. */
 const expire =
   (unit: string, name: string): Run =>
   async (context, [key, amount, ...options]) => {
@@ -112,7 +112,7 @@ async function listKeys({ values, site }: CommandContext, pattern: string): Prom
   return found
 }
 
-/** The keys of this site only. */
+/** Removes the keys of this site only. */
 const removeAll: Run = async ({ values, site }, [mode]) => {
   if (mode !== undefined && !/^(a?sync)$/i.test(mode.toString())) throw syntaxError()
   for (let after: string | undefined = ''; after !== undefined; ) {
@@ -204,7 +204,7 @@ const setRange: Run = async (context, [key, offset, part]) => {
   })
 }
 
-/** MGET says nothing of the type of a key. */
+/** MGET returns null for a key of another type, and no error. */
 async function textOrNull(value: Promise<StoredValue | undefined>): Promise<Reply> {
   const found = await value
   return typeOf(found) === 'string' ? found!.value! : null

@@ -16,17 +16,17 @@ import {
 } from './redis-values.ts'
 import type { StoredValue } from './value-store.ts'
 
-/** By field, as latin1 text of its bytes, because Buffers are no keys. */
+/** A field is keyed by its bytes as latin1 text, because a Map compares Buffers by identity. */
 type Fields = Map<string, Uint8Array>
 type ReadonlyFields = ReadonlyMap<string, Uint8Array>
 
-/** Fields that one command may repeat. */
+/** HRANDFIELD returns at most this many repeated fields. */
 const randomMax = 10_000
 
 const fieldOf = (word: Buffer | undefined): string => word!.toString('latin1')
 const bytesOf = (field: string): Buffer => Buffer.from(field, 'latin1')
 
-/** Text, or other bytes than UTF-8 as base64. */
+/** Bytes that are not UTF-8 are stored as base64. */
 type Stored = string | { readonly base64: string }
 
 const storedOf = (bytes: Uint8Array): Stored =>
@@ -34,10 +34,10 @@ const storedOf = (bytes: Uint8Array): Stored =>
 const bytesIn = (stored: Stored): Buffer =>
   typeof stored === 'string' ? Buffer.from(stored) : Buffer.from(`${stored.base64}`, 'base64')
 
-/** By their stored form, because a large hash is often read field by field. */
+/** Decoded hashes are cached, because a large hash is often read field by field. */
 const decoded = new WeakMap<Uint8Array, ReadonlyFields>()
 
-/** An object from fields to values, or a list of both if a field is not UTF-8. */
+/** The stored form is a JSON object, or a list of pairs if a field is not UTF-8. */
 function decode(stored: StoredValue | undefined): ReadonlyFields {
   if (stored === undefined) return new Map()
   if (typeOf(stored) !== 'hash') throw wrongType()
@@ -70,7 +70,7 @@ function encode(fields: Fields): Uint8Array {
 const read = async ({ values, site }: CommandContext, key: Buffer | undefined): Promise<ReadonlyFields> =>
   decode(await values.get(site, keyOf(key)))
 
-/** `edit` changes the fields; with the result undefined nothing is written. A hash without fields is deleted. */
+/** `apply` changes the fields. Nothing is written if it changes none. A hash without fields is deleted. */
 const edit = (
   context: CommandContext,
   key: Buffer | undefined,
@@ -137,7 +137,7 @@ function hashFloatSum(before: string, by: string): string {
   return floatSum(before, by)
 }
 
-/** All fields at once: a hash has at most 1 MB. */
+/** Returns all fields at once, because a hash has at most 1 MB. */
 const scan: Run = async (context, [key, cursor, ...words]) => {
   if (!/^\d{1,20}$/.test(cursor!.toString())) throw new RedisError('ERR invalid cursor')
   let pattern = '*'
@@ -177,7 +177,7 @@ const pickRandom: Run = async (context, [key, count, ...options]) => {
   return isWithValues ? { rows: entries } : entries.map(([field]) => field)
 }
 
-/** A command that only looks at the fields. */
+/** Makes a command that only reads the fields. */
 const look =
   (result: (fields: ReadonlyFields, names: readonly Buffer[]) => Reply): Run =>
   async (context, [key, ...names]) =>

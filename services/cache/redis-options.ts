@@ -1,6 +1,6 @@
 // The options of SET, GETEX and EXPIRE, and the errors of Redis for wrong ones.
 
-/** An error whose text begins with its code, such as ERR. */
+/** The message begins with the code of the error, such as ERR. */
 export class RedisError extends Error {}
 
 export const syntaxError = (): RedisError => new RedisError('ERR syntax error')
@@ -9,7 +9,7 @@ export const notInteger = (): RedisError => new RedisError('ERR value is not an 
 const patternCharactersMax = 1024
 const int64Max = 2n ** 63n - 1n
 
-/** As strict as Redis: no spaces, no plus sign, no leading zeros, 64 bits. */
+/** Parses as strictly as Redis does: 64 bits, and no spaces, plus sign or leading zeros. */
 export function integerOf(text: string): bigint {
   if (!/^(0|-?[1-9]\d{0,18})$/.test(text)) throw notInteger()
   const value = BigInt(text)
@@ -24,7 +24,7 @@ function fail(error: Error): never {
   throw error
 }
 
-/** Without spaces; may be infinite. */
+/** Refuses spaces, and accepts infinity. */
 function floatOf(text: string): number {
   const value = /^[+-]?inf(inity)?$/i.test(text)
     ? Number(`${text[0] === '-' ? '-' : ''}Infinity`)
@@ -40,7 +40,7 @@ export function floatSum(before: string, by: string): string {
   return `${Number(Number(sum.toFixed(15)).toPrecision(15))}`
 }
 
-/** Point in time for an amount of seconds or milliseconds, from now or since the epoch. */
+/** Converts seconds or milliseconds, from now or since the epoch, to a point in time. */
 export function timeOf(unit: string, text: string, now: number, command: string): number {
   const amount = integerOf(text)
   const ms = /^p/i.test(unit) ? amount : amount * 1000n
@@ -49,13 +49,13 @@ export function timeOf(unit: string, text: string, now: number, command: string)
   return Number(at)
 }
 
-/** As `timeOf`, for commands that refuse times in the past. */
+/** Works like `timeOf`, but refuses an amount that is not positive. */
 export function expiryOf(unit: string, text: string, now: number, command: string): number {
   if (integerOf(text) <= 0n) throw new RedisError(`ERR invalid expire time in '${command}' command`)
   return timeOf(unit, text, now, command)
 }
 
-/** The options of EXPIRE: whether a key that expires at `before` may get the time `at`. */
+/** Parses the options of EXPIRE. The result says whether a key that expires at `before` may get the time `at`. */
 export function parseCondition(
   words: readonly string[],
 ): (before: number | undefined, at: number) => boolean {
@@ -119,7 +119,7 @@ export function globOf(pattern: string): (text: string) => boolean {
   return text => matches(tokens, text)
 }
 
-/** The characters between square brackets. */
+/** Parses the characters between square brackets. */
 function setOf(set: string): (character: string) => boolean {
   const ranges = [...set.matchAll(/\\?([\s\S])(?:-\\?([\s\S]))?/g)].map(([, from, to = from!]) =>
     from! <= to ? [from!, to] : [to, from!],
@@ -140,7 +140,7 @@ function matches(tokens: readonly ('*' | ((character: string) => boolean))[], te
   return tokens.slice(token).every(rest => rest === '*')
 }
 
-/** The text that all keys of a pattern begin with. */
+/** Returns the text that all keys of a pattern begin with. */
 export function prefixOf(pattern: string): string {
   return /^[^*?[\\]*/.exec(pattern)![0]
 }

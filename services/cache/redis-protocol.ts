@@ -1,6 +1,6 @@
 // Writes the replies to Redis clients (redis.io, "Redis serialization protocol specification"), versions 2 and 3.
 
-/** What a command answers. Texts in `status` are written as they are, those in `error` after a minus sign. */
+/** A `status` is written as it is, and an `error` after a minus sign. */
 export type Reply =
   | { readonly status: string }
   | { readonly error: string }
@@ -10,13 +10,13 @@ export type Reply =
   | Uint8Array
   | null
   | readonly Reply[]
-  /** A map; version 2 has lists in place of maps. */
+  /** Version 2 has no maps, and sends a flat list. */
   | { readonly pairs: readonly (readonly [Reply, Reply])[] }
-  /** A list of pairs; version 2 has one list of all parts. */
+  /** Version 2 sends one flat list instead of a list of pairs. */
   | { readonly rows: readonly (readonly [Reply, Reply])[] }
 
 const crlf = Buffer.from('\r\n')
-/** The first lines of short texts. */
+/** The length lines of short strings are made once. */
 const lengths = Array.from({ length: 1024 }, (_, i) => Buffer.from(`$${i}\r\n`))
 
 /** Adds the bytes of a reply to `parts`; `version` is 2 or 3. */

@@ -10,17 +10,17 @@ export interface CommandContext {
   readonly values: ReplicatedValues
   readonly site: string
   readonly now: () => number
-  /** From 0 to 1, without 1. */
+  /** Returns a number from 0 to below 1. */
   readonly random: () => number
   /** Remembers where a SCAN continues, and returns its cursor. */
   readonly cursorOf: (after: string) => number
-  /** The key behind a cursor; undefined if it was forgotten. */
+  /** Returns the key of a cursor, or undefined if it was forgotten. */
   readonly afterOf: (cursor: string) => string | undefined
 }
 
 /** A 'change' writes keys by `change` only, which keeps the order of the writes to each key. */
 export interface Command {
-  /** Number of words with the name; negative for at least as many. */
+  /** Counts the words, the name included. A negative number is a minimum. */
   readonly arity: number
   readonly kind: 'read' | 'change' | 'other'
   run(context: CommandContext, words: readonly Buffer[]): Promise<Reply>
@@ -52,7 +52,7 @@ export function typeOf(value: Pick<StoredValue, 'metadata'> | undefined): 'none'
   return value.metadata === hashMetadata ? 'hash' : 'string'
 }
 
-/** The bytes of a string; undefined for a missing key. */
+/** Returns the bytes of a string, or undefined for a missing key. */
 export function textOf(value: StoredValue | undefined): Uint8Array | undefined {
   if (typeOf(value) === 'hash') throw wrongType()
   return value?.value

@@ -288,7 +288,7 @@ test('a third of nine edges dies under load: no error, and every value is right'
 
 test('many changes of a key at once take few writes, and one that fails fails alone', async () => {
   const { names, edges, asked, textAt } = await network(5)
-  const outside = edges.get(names.find(name => edges.get(name)!.placeOf('site') < 0)!)!
+  const outside = edges.get(names.find(name => edges.get(name)!.rankOf('site') < 0)!)!
   const results: number[] = []
   const changes = Array.from({ length: 100 }, (_, i) =>
     outside.change('site', 'count', now => {

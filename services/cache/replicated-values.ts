@@ -18,23 +18,25 @@ import type { ListedKey, StoredValue, ValueStore } from './value-store.ts'
 export interface ReplicatedValuesOptions {
   readonly store: ValueStore
   readonly self: string
-  /** The edges that serve a site; may change at any time. */
+  /** Returns the edges that serve a site. They may change at any time. */
   readonly edgesOf: (site: string) => readonly string[]
-  /** False for an edge that has withdrawn from storing the values of a site. It still uses them through the homes. */
+  /**
+   * Returns false for an edge that has withdrawn from storing a site's values. It still uses them through the homes.
+   */
   readonly stores?: (edge: string, site: string) => boolean
   /** With a wrong clock, this edge would write versions that are out of order, so it refuses every request. */
   readonly isClockRight?: () => boolean
   /** Whether values belong to a former owner. They are not copied. */
   readonly isFormer?: (site: string) => boolean
-  /** Round trip to an edge in ms; undefined if unknown. */
+  /** Returns undefined if the round trip is unknown. */
   readonly rttMs?: (edge: string) => number | undefined
   /** Called when a home has missed a value of this edge: `copyToNewHomes` gives it to that home. */
   readonly onReplaced?: () => void
-  /** Where `incompleteSites` are kept while the process does not run. */
+  /** Stores `incompleteSites` across a restart. */
   readonly formerHomes?: Pick<FormerHomesOptions, 'restored' | 'onChange'>
   /** Faults: net/unreachable, store/full. */
   readonly ask: (edge: string, question: Question) => Promise<Answer>
-  /** ms since the epoch, the same on all edges within seconds. */
+  /** Returns the system time, which is the same on all edges within seconds. */
   readonly now: () => number
 }
 
@@ -42,7 +44,7 @@ export type ValueOptions = Pick<StoredValue, 'metadata' | 'expiresAt'>
 
 interface KeyPage {
   readonly keys: readonly ListedKey[]
-  /** Where the next page begins; undefined at the end. */
+  /** The next page begins after this key. It is undefined on the last page. */
   readonly next: string | undefined
 }
 
@@ -55,7 +57,7 @@ const attemptsMax = 100
 const silentMs = 10_000
 /** Longer than any edge is likely to miss a deletion. */
 const deletionMs = 7 * 86_400_000
-/** Keys that are compared at once when homes change. */
+/** This many keys are compared at once when homes change. */
 const copiedMax = 500
 
 export class ReplicatedValues {
@@ -63,11 +65,11 @@ export class ReplicatedValues {
   readonly #store: MemoryStore
   readonly #former: FormerHomes
   readonly #copies: HotCopies
-  /** Reads from other edges that are under way, so that many askers cost one question. */
+  /** Concurrent reads of a key share one question to another edge. */
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
   readonly #changes = new CombinedWrites()
   readonly #silentUntil = new Map<string, number>()
-  /** The homes that have all values of a site from this edge. */
+  /** These homes have received all values of a site from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
     max: sitesMax,
@@ -87,10 +89,10 @@ export class ReplicatedValues {
     this.#copies = new HotCopies(options.now)
   }
 
-  /** The value if it is in the memory of this edge. */
+  /** Returns the value if it is in the memory of this edge. */
   peek(site: string, key: string): StoredValue | undefined {
     if (this.#options.isClockRight?.() === false) return undefined
-    if (this.placeOf(site) < 0) return this.#copies.get(valueId(site, key))
+    if (this.rankOf(site) < 0) return this.#copies.get(valueId(site, key))
     return this.#store.peek(site, key)
   }
 
@@ -119,7 +121,7 @@ export class ReplicatedValues {
     return found?.value && found
   }
 
-  /** Also a deleted value. */
+  /** The result may be a deletion. */
   async #read(site: string, key: string): Promise<StoredValue | undefined> {
     this.#requireClock()
     let isAnswered = false
@@ -139,7 +141,7 @@ export class ReplicatedValues {
     }
     if (isAnswered) return undefined
     if (!this.#isOwn(site)) throw fault ?? noHome(site)
-    return this.placeOf(site) < 0 ? this.#store.get(site, key) : undefined
+    return this.rankOf(site) < 0 ? this.#store.get(site, key) : undefined
   }
 
   /** Returns when every home that answers has the value. Faults: net/unreachable, store/full. */
@@ -164,7 +166,7 @@ export class ReplicatedValues {
 
   async #change(site: string, key: string, next: Change): Promise<void> {
     // What another edge stores may have changed since it was copied.
-    const known = this.placeOf(site) < 0 ? undefined : this.#store.peek(site, key)
+    const known = this.rankOf(site) < 0 ? undefined : this.#store.peek(site, key)
     let current = known ?? (await this.#read(site, key))
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const wanted = next(current?.value === undefined ? undefined : current)
@@ -183,12 +185,12 @@ export class ReplicatedValues {
     throw new Fault('net/unreachable', `too many edges change ${key} at once`)
   }
 
-  /** Place of this edge among those that store the values of a site; -1 if it is none of them. */
-  placeOf(site: string): number {
+  /** Returns the rank of this edge among the homes of a site, or -1 if it is no home. */
+  rankOf(site: string): number {
     return this.#rankedHomesOf(site).indexOf(this.#options.self)
   }
 
-  /** Keys without deleted ones. Fault net/unreachable. */
+  /** Leaves deleted keys out. Fault net/unreachable. */
   async list(site: string, range: { prefix: string; after: string; countMax: number }): Promise<KeyPage> {
     this.#requireClock()
     const answers = await this.#askAll(site, { kind: 'list', site, range })
@@ -218,11 +220,11 @@ export class ReplicatedValues {
     this.#homes.delete(site)
     const former = rendezvous(sharedNameOf(site), edges, homesMax)
     const admitted = this.#options.edgesOf(site)
-    if (this.placeOf(site) >= 0 && !former.some(home => admitted.includes(home)))
+    if (this.rankOf(site) >= 0 && !former.some(home => admitted.includes(home)))
       this.#former.add(site, former)
   }
 
-  /** The sites whose former edges may have values that this edge lacks. */
+  /** Returns the sites whose former edges may have values that this edge lacks. */
   incompleteSites(): IncompleteSite[] {
     return this.#former.incomplete()
   }
@@ -283,7 +285,7 @@ export class ReplicatedValues {
     forget()
   }
 
-  /** The first home that answers, in an order that is the same on all edges that reach the same homes. */
+  /** Asks the first home that answers. The order is the same on all edges that reach the same homes. */
   async #askFirst(site: string, question: Question): Promise<{ home: string; answer: Answer }> {
     let fault: unknown
     const ranked = this.#rankedHomesOf(site)
@@ -300,7 +302,7 @@ export class ReplicatedValues {
     return { home: this.#options.self, answer: await this.#replaceHomes(site, question, fault) }
   }
 
-  /** The answers of all homes that answer; the fault of one if there is none. */
+  /** Returns the answers of all homes that answer. If none does, it throws the fault of one. */
   async #askAll(site: string, question: Question, except?: string): Promise<Answer[]> {
     const homes = this.#homesOf(site).filter(home => home !== except)
     if (homes.length === 0 && except !== undefined) return []
@@ -322,7 +324,7 @@ export class ReplicatedValues {
 
   /** Answers from the store of this edge because no home answers. Throws `fault` if it does not serve the site. */
   async #replaceHomes(site: string, question: Question, fault: unknown): Promise<Answer> {
-    if (!this.#isOwn(site) || this.placeOf(site) >= 0) throw fault ?? noHome(site)
+    if (!this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
     const answer = await answerFrom(this.#store, question)
     if (question.kind === 'put' || question.kind === 'swap') {
       this.#copiedTo.delete(site)
@@ -383,7 +385,7 @@ export class ReplicatedValues {
     return expiresAt !== undefined && expiresAt <= this.#options.now()
   }
 
-  /** In the order that all edges agree on. Computed once a second, because it takes a hash for each edge. */
+  /** All edges agree on this order. It is computed once a second, because it takes a hash for each edge. */
   #rankedHomesOf(site: string): readonly string[] {
     const { edgesOf, stores, now } = this.#options
     const known = this.#homes.get(site)
@@ -398,7 +400,7 @@ export class ReplicatedValues {
     return homes
   }
 
-  /** Microseconds, so that two writes of one edge never have the same version. */
+  /** A version counts microseconds, so that two writes of one edge never have the same one. */
   #nextVersion(): number {
     this.#requireClock()
     this.#lastVersion = Math.max(this.#lastVersion + 1, Math.floor(1000 * this.#options.now()))

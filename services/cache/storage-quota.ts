@@ -4,10 +4,10 @@
 import { labelOfSpace } from './value-spaces.ts'
 
 interface ShareOptions {
-  /** Space for all owners together. */
+  /** All owners share this space. */
   readonly bytesMax: number
   readonly ownerOf: (label: string) => string | undefined
-  /** Sites that store something here. */
+  /** Returns the sites that store something here. */
   readonly sites: () => readonly string[]
   readonly now: () => number
 }

@@ -10,7 +10,7 @@ import { openSqliteStore } from './io/sqlite-store.ts'
 import type { ValueStore } from './value-store.ts'
 
 export class TestStores extends TestNetwork {
-  /** The disk of each edge, which survives a restart. */
+  /** The disk of an edge survives a restart. */
   readonly #disks = new Map<number, ValueStore>()
   readonly #answers = new Map<string, (question: Question) => Promise<Answer>>()
 

@@ -3,11 +3,11 @@
 import { Fault } from '../../base/fault.ts'
 
 export interface StoredValue {
-  /** Undefined for a deleted key: the deletion is kept for a while, so that an old copy does not bring the key back. */
+  /** It is undefined for a deleted key. The deletion is kept for a while, so that no old copy brings the key back. */
   readonly value: Uint8Array | undefined
-  /** JSON text that belongs to the value. */
+  /** It is JSON text. */
   readonly metadata: string | undefined
-  /** ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly expiresAt: number | undefined
   /** The higher version of a key replaces the lower one, in whichever order they arrive. */
   readonly version: number
@@ -20,7 +20,7 @@ export interface ListedKey extends Omit<StoredValue, 'value'> {
 
 export interface KeyRange {
   readonly prefix: string
-  /** Only keys behind this one. */
+  /** The range begins after this key. */
   readonly after: string
   readonly countMax: number
 }
@@ -30,7 +30,7 @@ export type Eventual<Value> = Value | Promise<Value>
 
 /** Every method fails with Fault net/unreachable while the store does not answer. */
 export interface ValueStore {
-  /** Deleted keys too, but no expired ones. */
+  /** Returns deleted keys too, but no expired ones. */
   get(site: string, key: string): Eventual<StoredValue | undefined>
   /** Keeps the newer version. Fault store/full if the site has used up its share. */
   put(site: string, key: string, value: StoredValue): Eventual<void>
@@ -39,9 +39,9 @@ export interface ValueStore {
    * Fault store/full.
    */
   swap(site: string, key: string, expected: number, value: StoredValue): Eventual<boolean>
-  /** In the order of their bytes; deleted ones too. */
+  /** Lists keys in the order of their bytes, deleted ones included. */
   list(site: string, range: KeyRange): Eventual<ListedKey[]>
-  /** All sites with values. */
+  /** Returns all sites with values. */
   sites(): string[]
   close(): Eventual<void>
 }

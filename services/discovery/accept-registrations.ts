@@ -16,13 +16,13 @@ export interface AcceptanceOptions {
   readonly table: ServiceTable<RegisteredInstance>
   readonly reports: FailureReports
   readonly changes: Changes
-  /** Accounts that may register services of a site; undefined for an unregistered name. */
+  /** Returns the accounts that may register services of a site, or undefined for an unregistered name. */
   readonly publishersOf: (site: string) => readonly string[] | undefined
   /** Whether a peer is a live edge. */
   readonly isEdge: (peer: string) => boolean
   /** Passes a record on to other edges. */
   readonly send: (record: SignedRecord) => void
-  /** The system clock in ms. */
+  /** Returns the system time in ms. */
   readonly date: () => number
 }
 
@@ -41,7 +41,7 @@ const idBytes = 8
 const reportedMax = 3000
 /** Other edges may know a name a second before this one. */
 const unownedMax = 1000
-/** Two days, and a clock that is five minutes ahead. */
+/** A lease lasts at most two days, and the sender's clock may be five minutes ahead. */
 const expiryMsMax = 2 * 24 * 3_600_000 + 300_000
 
 export function createAcceptance(options: AcceptanceOptions): Acceptance {
@@ -115,7 +115,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
   }
 }
 
-/** A signed report with the ids of all services that fail the checks of an edge. */
+/** Returns a signed report with the ids of all services that fail the checks of an edge. */
 export function failureRecord(
   failing: ReadonlySet<string>,
   { peer, sign }: { readonly peer: string; readonly sign: Sign },

@@ -13,26 +13,26 @@ import type { RegisteredInstance } from './read-registration.ts'
 export interface CatalogueOptions {
   readonly table: Pick<ServiceTable<RegisteredInstance>, 'ofSite'>
   readonly reports: Pick<FailureReports, 'count'>
-  /** Accounts that may register services of a site; undefined for an unregistered name. */
+  /** Returns the accounts that may register services of a site, or undefined for an unregistered name. */
   readonly publishersOf: (site: string) => readonly string[] | undefined
-  /** Peer ids of the live edges; the same array until one changes. */
+  /** The array is the same until an edge joins or leaves. */
   readonly livePeers: () => readonly string[]
-  /** Round trip in ms between an edge and a client, or this edge without one; undefined if unknown. */
+  /** Returns the round trip from `client`, or else from this edge. It is undefined if unknown. */
   readonly rttMs: (edge: string, client: ClientPrefix | undefined) => number | undefined
 }
 
 export interface Catalogue {
-  /** Services of a site that may be answered, in the order of their keys. */
+  /** Returns the instances that may appear in answers, in the order of their keys. */
   available(site: string): readonly RegisteredInstance[]
-  /** Nearest first. Equally near ones take turns in proportion to their weights. */
+  /** Sorts by distance. Equally near instances take turns in proportion to their weights. */
   nearest<T extends RegisteredInstance>(instances: readonly T[], client: ClientPrefix | undefined): T[]
-  /** Groups of about the same distance to this edge, the nearest first. */
+  /** Groups the instances by their distance to this edge, the nearest first. */
   bands(instances: readonly RegisteredInstance[]): readonly (readonly RegisteredInstance[])[]
-  /** All registered services of a site with their states. */
+  /** Returns all registered services of a site with their states. */
   entries(site: string): readonly { readonly instance: RegisteredInstance; readonly state: ServiceState }[]
   observersOf(id: string): readonly string[]
-  /** Services that an edge carries requests for (io/tunnels.ts), by host: `demo.lab.mysite`. */
-  carried(host: string): readonly RegisteredInstance[]
+  /** Returns the instances behind a tunnel (io/tunnels.ts) for a host such as `demo.lab.mysite`. */
+  tunnelled(host: string): readonly RegisteredInstance[]
 }
 
 export function createCatalogue(options: CatalogueOptions): Catalogue {
@@ -60,7 +60,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   return {
     available,
     observersOf,
-    carried: host =>
+    tunnelled: host =>
       registered(host.slice(host.lastIndexOf('.') + 1)).filter(
         ({ check, state }) =>
           check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}` && state === 'passing',
@@ -85,7 +85,7 @@ function identityOf({ domain, type, id }: RegisteredInstance): string {
   return `${domain} ${type} ${id}`
 }
 
-/** Without the copies of other publishers: two discovery proxies in one network find the same devices. */
+/** Removes duplicates, because two discovery proxies in one network find the same devices. */
 export function uniqueInstances(instances: readonly RegisteredInstance[]): RegisteredInstance[] {
   return [...new Map(instances.map(instance => [identityOf(instance), instance])).values()]
 }

@@ -4,9 +4,9 @@
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
 export interface Admission {
-  /** Milliseconds since the Unix epoch; the key registers nothing from then on. */
+  /** The key registers nothing from this time on, in ms since the epoch. */
   readonly untilAt: number
-  /** 65 bytes as 0x… hexadecimal. */
+  /** Its 65 bytes are written as 0x and hexadecimal digits. */
   readonly signature: string
 }
 
@@ -15,7 +15,7 @@ export function admissionText(name: string, key: string, untilAt: number): strin
   return `INXT services\nname: ${name}\nkey: ${key}\nuntil: ${new Date(untilAt).toISOString()}`
 }
 
-/** The account that admitted the key, 0x… in lower case; undefined for an invalid signature. */
+/** Returns the account that admitted the key, in lower case, or undefined for an invalid signature. */
 export function admittedBy(name: string, key: string, { untilAt, signature }: Admission): string | undefined {
   return signerOfText(admissionText(name, key, untilAt), signature)
 }

@@ -15,7 +15,7 @@ import type { Changes } from './wait-for-changes.ts'
 
 export interface DiscoveryRoutesOptions {
   readonly suffix: string
-  /** Peer id of this edge. */
+  /** It is the peer id of this edge. */
   readonly edge: string
   readonly catalogue: Catalogue
   readonly changes: Changes
@@ -23,14 +23,14 @@ export interface DiscoveryRoutesOptions {
   readonly accept: (record: SignedRecord, isForwarded: boolean) => boolean
   /** Stores the record in the P-Grid, and returns the number of nodes that have it. */
   readonly store: (record: SignedRecord) => Promise<number>
-  /** A steady clock. */
+  /** Returns the time of a monotonic clock in ms. */
   readonly now: () => number
   readonly after: (delayMs: number, action: () => void) => () => void
 }
 
 /** Each record costs the check of two signatures, about 2 ms. Edges send theirs in groups. */
 const registrations = { perS: 50, burst: 2000, clientsMax: 8192 }
-/** Below the time limit for responses. */
+/** A long poll must end before the timeout of the HTTP server. */
 const waitMsMax = 25_000
 const waitingMax = 5000
 
@@ -101,7 +101,7 @@ async function listServices(
   }
 }
 
-/** `lab.mysite`, also with the suffix. */
+/** Accepts a domain such as `lab.mysite`, with or without the suffix. */
 function domainOf(text: string, suffix: string): string {
   const name = text.toLowerCase().replace(/\.$/, '')
   return name.endsWith(`.${suffix}`) ? name.slice(0, -1 - suffix.length) : name

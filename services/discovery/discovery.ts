@@ -47,7 +47,7 @@ export async function openDiscovery(host: Host): Promise<Service> {
   const discovery = new Discovery(host)
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
-  const { routes, tunnels } = openTunnels(host, catalogue.carried)
+  const { routes, tunnels } = openTunnels(host, catalogue.tunnelled)
   return {
     tunnels,
     dns: {
@@ -71,7 +71,7 @@ export async function openDiscovery(host: Host): Promise<Service> {
   }
 }
 
-/** The registered services. Leases expire, health checks run and missed records are read in the background. */
+/** Holds the registered services. It ends leases, runs health checks and reads missed records in the background. */
 export class Discovery {
   readonly changes: Changes
   readonly catalogue: Catalogue

@@ -17,9 +17,9 @@ interface Answered extends ServiceInstance {
   readonly instance: RegisteredInstance
 }
 
-/** Names of sites whose records are kept; the others are made again for each query. */
+/** The records of this many sites are cached. Those of other sites are built for each query. */
 const sitesMax = 1000
-/** Between two classes of distance, so that operators of a client can tell them apart. */
+/** The SRV priority rises by this step with each class of distance. */
 const priorityStep = 10
 
 interface Made {
@@ -29,10 +29,10 @@ interface Made {
   readonly renewAt: number
 }
 
-/** A site with thousands of services that change all the time takes at most a twentieth of the processor. */
+/** A site with thousands of services that change all the time takes at most a twentieth of the CPU time. */
 const pausePerWork = 20
 
-/** `indexOf` changes with the services of a site; `now` is a steady clock in ms. */
+/** `indexOf` changes with the services of a site. `now` is a monotonic clock in ms. */
 export function createServiceAnswers(
   catalogue: Pick<Catalogue, 'available' | 'bands' | 'nearest'>,
   indexOf: (site: string) => number,

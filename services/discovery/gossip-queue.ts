@@ -4,11 +4,11 @@
 // change. The values are from `npm run sim -- services`.
 
 export const spreading = {
-  /** Edges that receive each message. */
+  /** Each message goes to this many edges. */
   receivers: 4,
   /** Messages to that many edges in which each edge repeats an item. */
   repeats: 2,
-  /** Between two messages. The first item after a pause does not wait. */
+  /** Messages are this far apart. The first item after a pause does not wait. */
   intervalMs: 200,
 }
 
@@ -23,7 +23,7 @@ export class GossipQueue<Item> {
     this.#waiting.push({ item, left: spreading.repeats })
   }
 
-  /** The content of the next message. */
+  /** Returns the content of the next message. */
   take(): Item[] {
     const items = this.#waiting.map(({ item }) => item)
     this.#waiting = this.#waiting.flatMap(({ item, left }) => (left > 1 ? [{ item, left: left - 1 }] : []))

@@ -12,13 +12,13 @@ export const observersMax = 3
 export interface FailureReport {
   readonly observer: string
   readonly sequence: number
-  /** Date in ms. A report without failures is the end of all earlier ones. */
+  /** The time is in ms since the epoch. A report without failures ends all earlier ones. */
   readonly expiresAt: number
-  /** Ids of instances. */
+  /** It holds the ids of instances. */
   readonly failing: ReadonlySet<string>
 }
 
-/** The edges that check an instance; all edges agree on them. */
+/** The returned function names the edges that check an instance. All edges agree on them. */
 export function createObservers(): (id: string, edges: readonly string[]) => readonly string[] {
   let known: readonly string[] = []
   let observers = new Map<string, readonly string[]>()
@@ -55,7 +55,7 @@ export class FailureReports {
     return expired.some(({ failing }) => failing.size > 0)
   }
 
-  /** Number of `observers` for which the instance fails. */
+  /** Counts the `observers` for which the instance fails. */
   count(id: string, observers: readonly string[]): number {
     return observers.filter(observer => this.#reports.get(observer)?.failing.has(id)).length
   }
@@ -84,10 +84,10 @@ const failuresMax = 2
 const successesMin = 2
 /** A service that flaps must pass more often, up to this many checks. */
 const successesMax = 32
-/** Passed checks after which earlier failures are forgotten. */
+/** Earlier failures are forgotten after this many passed checks. */
 const steadyAfter = 60
 
-/** The result of repeated checks of one instance by one edge. */
+/** Combines the repeated checks of one instance by one edge. */
 export class CheckResults {
   #isFailing = false
   #streak = 0

@@ -7,7 +7,7 @@ import type { Instance } from './instance.ts'
 
 export interface TableOptions {
   readonly instancesMax: number
-  /** So that one site cannot use all of the table. */
+  /** This limit keeps one site from filling the table. */
   readonly perSiteMax: number
   /** Called when the services of a site changed. */
   readonly onChange: (site: string) => void
@@ -53,7 +53,7 @@ export class ServiceTable<Kept extends Instance = Instance> {
     return (this.#sites.get(site)?.get(key)?.sequence ?? -1) >= sequence
   }
 
-  /** The registered services of a site, in the order of their keys. */
+  /** Returns the registered services of a site, in the order of their keys. */
   ofSite(site: string): Kept[] {
     const entries = [...(this.#sites.get(site)?.values() ?? [])]
     return entries.filter(isInstance).sort((a, b) => (a.key < b.key ? -1 : 1))

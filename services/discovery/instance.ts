@@ -1,34 +1,34 @@
 // One machine that offers a service, as every edge knows it.
 
 export interface Instance {
-  /** Differs between all instances and publishers. */
+  /** It is unique for each instance and publisher. */
   readonly key: string
-  /** The registered name: the last label of `domain`. */
+  /** It is the registered name, which is the last label of `domain`. */
   readonly site: string
-  /** Without the suffix: `lab.mysite`. */
+  /** It has no suffix, as in `lab.mysite`. */
   readonly domain: string
-  /** Such as `_http._tcp`. */
+  /** An example is `_http._tcp`. */
   readonly type: string
-  /** Hash of name, addresses and port, in hexadecimal digits. */
+  /** It is a hexadecimal hash of name, addresses and port. */
   readonly id: string
   readonly publisher: string
-  /** The account that admitted the publisher. */
+  /** This account admitted the publisher. */
   readonly signer: string
   /** Grows with each registration of the same key. */
   readonly sequence: number
-  /** Date in ms. */
+  /** The time is in ms since the epoch. */
   readonly expiresAt: number
   readonly name: string
   readonly hosts: readonly string[]
   readonly port: number
   readonly weight: number
   readonly subtypes: readonly string[]
-  /** `none`, `tcp`, `udp`, or `http:` with a path. */
+  /** It is `none`, `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
-  /** Networks whose clients find it; none for everybody. */
+  /** Only clients in these networks find it. An empty list allows everybody. */
   readonly allow: readonly string[]
   readonly state: 'passing' | 'critical' | 'maintenance'
-  /** The nearest edge; empty if unknown. */
+  /** It is the nearest edge, or empty if that is unknown. */
   readonly edge: string
   /** Whether the instance is unreachable without that edge. */
   readonly isTied: boolean

@@ -9,23 +9,23 @@ import type { LinkService } from '../../resolver/multicast/find-local-services.t
 export type Offer = Omit<Registration, 'admission'>
 
 export interface LinkPublisherOptions {
-  /** Peer id of the nearest edge; undefined while none is known. */
+  /** Returns the nearest edge, or undefined while none is known. */
   readonly edge: () => string | undefined
   /** Whether that edge is the proxy, so that its services end with it. */
   readonly isTied: boolean
-  /** Networks whose clients find the services; none for everybody. */
+  /** Only clients in these networks find it. An empty list allows everybody. */
   readonly allow: readonly string[]
   /** Rejects with a Fault. */
   readonly register: (type: string, offer: Offer, leaseMs: number) => Promise<SignedRecord>
   readonly withdraw: (record: SignedRecord) => Promise<void>
   /** Called when a service cannot be registered, once for each. */
   readonly onRefused: (name: string, what: string) => void
-  /** A steady clock in ms. */
+  /** Returns the time of a monotonic clock in ms. */
   readonly now: () => number
 }
 
 interface Published {
-  /** Undefined while the first attempt runs, and after a failed one. */
+  /** It is undefined while the first attempt runs, and after a failed one. */
   record?: SignedRecord
   renewAt: number
   isRefused: boolean
@@ -109,7 +109,7 @@ function offerOf(
   }
 }
 
-/** Strings that fit into a registration. The first ones matter most (RFC 6763 §6.2). */
+/** Keeps the strings that fit into a registration. The first ones matter most (RFC 6763 §6.2). */
 function textOf(strings: readonly Uint8Array[]): string {
   let size = 0
   const fitting = strings.filter(({ length }) => (size += 1 + length) <= textBytesMax)

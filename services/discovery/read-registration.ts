@@ -13,7 +13,6 @@ import { type Admission, admittedBy } from './discovery-admission.ts'
 import type { Instance } from './instance.ts'
 import type { Withdrawal } from './instance-table.ts'
 
-/** An instance with the record that proves it. */
 export interface RegisteredInstance extends Instance {
   readonly text: readonly Uint8Array[]
   readonly record: SignedRecord
@@ -22,7 +21,7 @@ export interface RegisteredInstance extends Instance {
 /** A machine sends the same admission with all of its services, and the check takes about a millisecond. */
 const signers = new LRUCache<string, string>({ max: 5000 })
 
-/** The account that admitted the publisher; undefined for an invalid signature. */
+/** Returns the account that admitted the publisher, or undefined for an invalid signature. */
 function signerOf(site: string, publisher: string, admission: Admission): string | undefined {
   const key = `${site} ${publisher} ${admission.untilAt} ${admission.signature}`
   const signer = signers.get(key) ?? admittedBy(site, publisher, admission)
@@ -30,7 +29,7 @@ function signerOf(site: string, publisher: string, admission: Admission): string
   return signer
 }
 
-/** What the key of the record says; undefined if it is not that of a service. */
+/** Parses the key of a record. Returns undefined if it is not the key of a service. */
 export function registrationPlace(record: SignedRecord): (Withdrawal & RegistrationKey) | undefined {
   const place = parseRegistrationKey(record.key)
   if (place === undefined) return undefined
@@ -39,7 +38,7 @@ export function registrationPlace(record: SignedRecord): (Withdrawal & Registrat
   return { ...place, key: `${record.key} ${publisher}`, site, sequence, expiresAt }
 }
 
-/** Undefined unless the record is a registration, or its withdrawal. The signature of the record is not checked. */
+/** Returns undefined unless the record is a registration or a withdrawal. It does not check the record's signature. */
 export function registrationEntry(record: SignedRecord): RegisteredInstance | Withdrawal | undefined {
   const place = registrationPlace(record)
   if (place === undefined || record.value.length === 0) return place

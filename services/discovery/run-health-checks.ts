@@ -7,7 +7,7 @@ import { CheckResults } from './health-reports.ts'
 import type { Instance } from './instance.ts'
 
 export interface ChecksOptions {
-  /** Registered services that this edge observes. */
+  /** Returns the instances that this edge checks. */
   readonly observed: () => readonly Instance[]
   /** Whether this edge may connect to an address. */
   readonly permits: (address: string) => boolean
@@ -17,13 +17,13 @@ export interface ChecksOptions {
   ) => Promise<boolean>
   /** Called with all failing ids when they changed, and at intervals while there are some. */
   readonly onReport: (failing: ReadonlySet<string>) => void
-  /** A steady clock in ms. */
+  /** Returns the time of a monotonic clock in ms. */
   readonly now: () => number
 }
 
 const timeoutMs = 1000
 const repeatMs = 10_000
-/** Checks that run at a time. With more services, each is checked less often. */
+/** At most this many checks run at a time. With more instances, each is checked less often. */
 const runningMax = 512
 
 export interface Checks {

@@ -5,13 +5,13 @@ import { isFault } from '../../base/fault.ts'
 import { decodeRecord, encodeRecord, type SignedRecord } from '../../overlay/records/record.ts'
 
 export interface SrpName {
-  /** Domain and name of a host or an instance. */
+  /** It consists of the domain and the name of a host or an instance. */
   readonly name: string
-  /** The device's key in hexadecimal digits. */
+  /** The device's key is in hexadecimal digits. */
   readonly key: string
-  /** End of the lease of the key, in ms since the epoch. */
+  /** The lease of the key ends at this time, in ms since the epoch. */
   readonly untilAt: number
-  /** The registration of an instance. */
+  /** Only the name of an instance has a registration. */
   readonly record?: SignedRecord | undefined
 }
 
@@ -26,7 +26,7 @@ export class SrpNames {
     this.#changed = changed
   }
 
-  /** Takes names for a key; false if another key has one of them, or if there are too many names. */
+  /** Takes names for a key. Returns false if another key has one of them, or if there are too many names. */
   claim(names: readonly string[], key: string, untilAt: number, date: number): boolean {
     for (const [name, { untilAt: endsAt }] of this.#names) if (endsAt <= date) this.#names.delete(name)
     if (names.some(name => (this.#names.get(name)?.key ?? key) !== key)) return false
@@ -41,7 +41,7 @@ export class SrpNames {
     return this.#names.get(name)?.record
   }
 
-  /** Names of registered instances of a device. */
+  /** Returns the names of the instances that a device has registered. */
   registeredBy(key: string, domain: string): string[] {
     const own = [...this.#names.values()].filter(one => one.key === key && one.record !== undefined)
     return own.map(({ name }) => name).filter(name => name.startsWith(`${domain} `))
@@ -53,7 +53,7 @@ export class SrpNames {
     this.#changed()
   }
 
-  /** For `parseSrpNames`. */
+  /** Returns the text that `parseSrpNames` reads. */
   text(): string {
     const names = [...this.#names.values()].map(({ record, ...name }) => ({
       ...name,
@@ -63,7 +63,7 @@ export class SrpNames {
   }
 }
 
-/** Undefined for an unknown format. */
+/** Returns undefined for an unknown format. */
 export function parseSrpNames(json: unknown): readonly SrpName[] | undefined {
   const { version, names } = (json ?? {}) as { version?: unknown; names?: unknown }
   if (version !== 1 || !Array.isArray(names)) return undefined

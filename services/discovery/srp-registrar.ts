@@ -24,12 +24,12 @@ import type { SrpNames } from './srp-names.ts'
 export interface SrpOptions {
   readonly names: SrpNames
   readonly suffix: string
-  /** Peer id of this edge. */
+  /** It is the peer id of this edge. */
   readonly edge: string
   readonly registrars: () => readonly DomainRegistrar[]
   /** Whether a client is in a network of this machine. */
   readonly isLocal: (address: string) => boolean
-  /** The system clock in ms. */
+  /** Returns the system time in ms. */
   readonly now: () => number
   readonly log: Log
 }
@@ -37,7 +37,7 @@ export interface SrpOptions {
 /** RFC 9664 §6: usual leases, and the least and the most that is granted. */
 const leaseS = { min: 30, max: 86_400 }
 const keyLeaseSMax = 14 * 86_400
-/** Updates whose registrations wait for the network. A device sends its update again later. */
+/** At most this many updates wait for the network. A device sends a refused update again later. */
 const waitingMax = 200
 /** Devices without another zone use this one (RFC 9665 §3.1.1). */
 const defaultZone = parseName('default.service.arpa')
@@ -45,7 +45,7 @@ const defaultZone = parseName('default.service.arpa')
 /** Answers DNS UPDATE messages of devices; all others go to `respond`. */
 export function withSrp(respond: Respond, options: SrpOptions): Respond {
   const { suffix, registrars, isLocal, now, names } = options
-  // One after the other: a device that moves twice would otherwise leave its first place registered.
+  // One after the other: a device that moves twice would otherwise leave its first address registered.
   let last: Promise<void> = Promise.resolve()
   let waiting = 0
   return (packet, client, transport) => {

@@ -16,7 +16,7 @@ const accountOf = (digit: string) => {
 }
 export const owner = accountOf('1')
 export const stranger = accountOf('2')
-/** Keys that the owner admitted, such as those of two discovery proxies. */
+/** The owner admitted these keys, which stand for two discovery proxies. */
 const machines = [testKey(9), testKey(10)] as const
 
 export interface SignOptions {
@@ -28,7 +28,7 @@ export interface SignOptions {
   readonly expiresAt?: number
 }
 
-/** The registration of a web server below `lab.mysite`, until 100 s after the epoch. */
+/** Returns the registration of a web server below `lab.mysite`, until 100 s after the epoch. */
 export async function signedRegistration(
   changes: Partial<Registration> = {},
   options: SignOptions = {},

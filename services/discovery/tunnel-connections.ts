@@ -8,7 +8,7 @@ export interface Waiting {
 
 /** A browser uses six connections at a time; a machine opens another one when one is used. */
 const perNameMax = 16
-/** A machine replaces those that are not used before that. */
+/** A machine replaces an unused connection before this time has passed. */
 const unusedMs = 60_000
 
 interface Entry<Connection> {
@@ -29,7 +29,7 @@ export class TunnelConnections<Connection extends Waiting> {
     return this.#names.has(name)
   }
 
-  /** Number of names with a connection. */
+  /** Counts the names that have a connection. */
   get size(): number {
     return this.#names.size
   }
@@ -54,7 +54,7 @@ export class TunnelConnections<Connection extends Waiting> {
     }
   }
 
-  /** Also if it was taken or removed before. */
+  /** Does nothing if the connection was taken or removed before. */
   remove(name: string, connection: Connection): void {
     const entries = this.#names.get(name) ?? []
     const at = entries.findIndex(entry => entry.connection === connection)

@@ -1,7 +1,7 @@
 // A number for each site that changes with its services, and waiting for the next one.
 
 export class Changes {
-  /** Changes of the network or the chain, which can affect every site. */
+  /** Counts the changes of the network or the chain, which can affect every site. */
   #common: number
   readonly #sites = new Map<string, number>()
   readonly #waiting = new Map<string, Set<() => void>>()

@@ -4,13 +4,13 @@ import { type Name, nameBytesMax } from '../../resolver/wire/name.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 
 export interface ZonesBelowOptions {
-  /** All zones beside that of the suffix; the same array until one changes. */
+  /** Returns all zones except that of the suffix. The array is the same until one changes. */
   readonly zones: () => readonly Zone[]
-  /** The registered name of the site that a zone belongs to. */
+  /** Returns the registered name of the site that a zone belongs to. */
   readonly labelOf: (apex: Name) => string | undefined
   /** Domains with services of a site: `lab.mysite`. */
   readonly domainsOf: (label: string) => readonly string[]
-  /** Changes when `domainsOf` may return others. */
+  /** The result changes whenever that of `domainsOf` may. */
   readonly version: () => number
   readonly create: (site: Name, label: string, domain: string) => Zone
 }
@@ -47,7 +47,7 @@ export function withZonesBelow(options: ZonesBelowOptions): () => readonly Zone[
   }
 }
 
-/** The label below the site; none for services of the site itself. */
+/** Returns the label directly below the site, or none for a service of the site itself. */
 function firstBelow(domain: string): string[] {
   const labels = domain.split('.')
   return labels.length < 2 ? [] : [labels.at(-2)!]

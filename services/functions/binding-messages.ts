@@ -4,9 +4,9 @@ export type Field = readonly [name: string, value: string]
 
 export interface BindingRequest {
   readonly method: string
-  /** A path for KV, a whole URL for the cache and the Internet. */
+  /** It is a path for KV, and a whole URL for the cache and the Internet. */
   readonly url: string
-  /** Without those that the sandbox adds. */
+  /** The fields that the sandbox adds are left out. */
   readonly fields: readonly Field[]
   readonly body: AsyncIterable<Uint8Array>
   readonly signal: AbortSignal
@@ -24,7 +24,7 @@ export type Binding = (request: BindingRequest) => Promise<BindingResponse>
 export interface Bindings {
   readonly kv: Binding
   readonly cache: Binding
-  /** The files of the site. */
+  /** Serves the files of the site. */
   readonly assets: Binding
   readonly internet: Binding
   /** Keys with a name of their own (`keysBinding`). */

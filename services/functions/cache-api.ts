@@ -21,7 +21,7 @@ export type ResponseCache = LRUCache<string, CachedResponse>
 const responseBytesMax = 4 * 1024 * 1024
 const sharedKeyBytesMax = 512
 const sharedFieldsBytesMax = 8192
-/** The memory of a response and of a field, beside their texts. */
+/** A response and a field take this much memory in addition to their texts. */
 const overheadBytes = 500
 const fieldOverheadBytes = 100
 
@@ -72,7 +72,7 @@ export function cacheBinding(
   }
 }
 
-/** A miss if no edge answers. */
+/** If no edge answers, the result is a miss. */
 async function readShared(
   shared: KeyValues,
   url: string,
@@ -105,7 +105,7 @@ async function writeShared(
   }
 }
 
-/** Undefined if it may not be stored. */
+/** Returns undefined if the response may not be stored. */
 function parseResponse(message: Uint8Array, now: number): CachedResponse | undefined {
   const bytes = Buffer.from(message.buffer, message.byteOffset, message.length)
   const end = bytes.indexOf('\r\n\r\n')

@@ -12,12 +12,12 @@ export interface ResultCheckOptions<Edge> {
   readonly clock: Clock
   /** Whether the next request is part of the sample. */
   readonly isSampled: () => boolean
-  /** Two other edges of the site, chosen at random. */
+  /** Returns two other edges of the site, chosen at random. */
   readonly otherEdges: (label: string) => readonly Edge[]
-  /** Digest of a response; undefined for one that cannot be compared. */
+  /** Returns the digest of a response, or undefined if it cannot be compared. */
   readonly runHere: (label: string, path: string, client: string) => Promise<string | undefined>
   readonly runThere: (edge: Edge, label: string, path: string) => Promise<string | undefined>
-  /** How many requests the functions of a site have sent at this edge, to their store or to others. */
+  /** Counts the requests that the functions of a site have sent at this edge, to their store or to other servers. */
   readonly sentBy: (label: string) => number
   readonly onDifference: (edge: Edge, label: string, path: string) => void
   readonly onBug: (error: unknown) => void
@@ -40,9 +40,9 @@ export interface ResultCheck {
 
 export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): ResultCheck {
   const { clock, isSampled, otherEdges, runHere, runThere, sentBy, onDifference, onBug } = options
-  /** One at a time, so that checks cost little. */
+  /** Only one check runs at a time, so that checks cost little. */
   let isChecking = false
-  /** Undefined if the responses cannot be compared. */
+  /** Returns undefined if the responses cannot be compared. */
   const isSame = async (edge: Edge, label: string, path: string): Promise<boolean | undefined> => {
     const sent = sentBy(label)
     const first = await runHere(label, path, clients[0])

@@ -4,9 +4,9 @@
 // within a second or two, and then the process ends.
 
 export interface CpuLimits {
-  /** CPU time of a request on average. */
+  /** A request may use this much CPU time on average. */
   readonly requestMs: number
-  /** The most that can be used at once. */
+  /** A site may use at most this much CPU time at once. */
   readonly reserveMs: number
 }
 

@@ -12,11 +12,11 @@ test('one edge runs a schedule at its minutes, and another one takes over', asyn
   const claims = new Map<string, number>()
   const runs: string[] = []
   const failing = new Set<string>()
-  const edge = (name: string, place: number): (() => void) =>
+  const edge = (name: string, rank: number): (() => void) =>
     runSchedules({
       clock,
       date: () => start + clock.now(),
-      sites: () => [{ label: 'mysite', place }],
+      sites: () => [{ label: 'mysite', rank }],
       async cronsOf() {
         if (failing.has(name)) throw new Fault('function/unavailable', 'no sandbox')
         return ['*/2 * * * *']

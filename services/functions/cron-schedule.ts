@@ -8,10 +8,10 @@ import type { Clock } from '../../base/io/clock.ts'
 
 export interface ScheduleOptions {
   readonly clock: Clock
-  /** The system's time, in ms since the epoch. */
+  /** Returns the system time in ms since the epoch. */
   readonly date: () => number
-  /** Sites whose schedules this edge keeps, and its place among the edges that do; 0 is the first. */
-  readonly sites: () => Iterable<{ readonly label: string; readonly place: number }>
+  /** Returns the sites whose schedules this edge keeps, each with this edge's rank among the homes. The first is 0. */
+  readonly sites: () => Iterable<{ readonly label: string; readonly rank: number }>
   readonly cronsOf: (label: string) => Promise<readonly string[]>
   /** Whether this edge is the first to run `cron` at this time. */
   readonly claim: (label: string, cron: string, at: number) => Promise<boolean>
@@ -42,8 +42,8 @@ export function runSchedules(options: ScheduleOptions): () => void {
     cancel = clock.after(minuteMs - (date() % minuteMs), () => {
       // Two clocks differ by some ms.
       const at = Math.round(date() / minuteMs) * minuteMs
-      for (const { label, place } of sites())
-        clock.after(place * takeoverMs, () => void runDue(label, at).catch(error => onError(label, error)))
+      for (const { label, rank } of sites())
+        clock.after(rank * takeoverMs, () => void runDue(label, at).catch(error => onError(label, error)))
       cancel = clock.after(minuteMs / 2, wait)
     })
   }

@@ -6,29 +6,29 @@ import { type Binding, type BindingRequest, type BindingResponse, textResponse }
 
 export interface KeyValue {
   readonly value: Uint8Array
-  /** JSON text. */
+  /** It is JSON text. */
   readonly metadata: string | undefined
 }
 
 export interface KeyOptions {
   readonly metadata: string | undefined
-  /** ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly expiresAt: number | undefined
 }
 
-/** The keys of one site, in the whole network. Faults: net/unreachable, store/full. */
+/** Gives access to the keys of one site at all its edges. Faults: net/unreachable, store/full. */
 export interface KeyValues {
   get(key: string): Promise<KeyValue | undefined>
   put(key: string, value: Uint8Array, options: KeyOptions): Promise<void>
   delete(key: string): Promise<void>
-  /** In order, beginning behind `after`; `next` is the `after` of the next page, if there is one. */
+  /** Lists the keys that follow `after`. If there are more, `next` is the `after` of the next page. */
   list(range: { readonly prefix: string; readonly after: string; readonly countMax: number }): Promise<{
     readonly keys: readonly (KeyOptions & { readonly key: string })[]
     readonly next: string | undefined
   }>
 }
 
-/** The keys that begin with `start`, without it. */
+/** Returns a view of the keys that begin with `start`, without that prefix. */
 export function keysBelow(keys: KeyValues, start: string): KeyValues {
   return {
     get: key => keys.get(start + key),
@@ -45,7 +45,7 @@ export function keysBelow(keys: KeyValues, start: string): KeyValues {
 const keyBytesMax = 512
 export const valueBytesMax = 1024 * 1024
 const metadataBytesMax = 1024
-/** Keys of one answer, and of one question for several. */
+/** A list returns at most `listMax` keys, and a bulk read takes at most `bulkMax`. */
 const listMax = 1000
 const bulkMax = 100
 const metadataField = 'CF-KV-Metadata'
@@ -110,7 +110,7 @@ async function list(keys: KeyValues, query: URLSearchParams): Promise<BindingRes
   return json({ keys: names, list_complete: false, cursor: Buffer.from(next).toString('base64url') })
 }
 
-/** `get` with a list of keys. */
+/** Implements `get` with a list of keys. */
 async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<BindingResponse> {
   const question = JSON.parse(fromUtf8(await readAll(body, bulkMax * 2 * keyBytesMax)) ?? '{}')
   const { keys: names = [], type, withMetadata } = question as Record<string, unknown> & { keys?: string[] }

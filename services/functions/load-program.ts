@@ -29,17 +29,17 @@ export type StripTypes = (sources: ReadonlyMap<string, string>) => Promise<Reado
 
 export interface Program extends RouteTable {
   readonly options: FunctionOptions
-  /** JavaScript, also under names that end in `.ts`, and other files. */
+  /** Holds JavaScript and other files. A name may end in `.ts`, although its types are stripped. */
   readonly modules: ReadonlyMap<string, Uint8Array>
-  /** The module that answers requests for which the site has no file. */
+  /** This module answers the requests for which the site has no file. */
   readonly worker: string | undefined
-  /** The paths for which functions run; undefined without a file that names them. */
+  /** Says for which paths functions run. It is undefined if the site has no `_routes.json`. */
   readonly invokes?: Invokes | undefined
 }
 
-/** The name that Cloudflare Pages, and frameworks that build for it, give to a program for the whole site. */
+/** Cloudflare Pages, and frameworks that build for it, give this name to a program for the whole site. */
 const workerName = '_worker.js'
-/** Until the code is loaded. */
+/** Loading the code may take this much CPU time. */
 export const startCpuMs = 2000
 export const codeLimits = { bytesMax: 10 * 1024 * 1024, filesMax: 500 }
 
@@ -109,10 +109,10 @@ export function isSource([first = '']: readonly string[]): boolean {
   return [functionsFolder, workerName, optionsFile, routesFile].includes(first)
 }
 
-/** What a site's functions do with its requests. */
+/** Routes the requests of a site to its functions. */
 export class ProgramTable {
   readonly program: Program | undefined
-  /** The error of the author because of which no function runs. */
+  /** If the author has made this error, no function runs. */
   readonly problem: Fault | undefined
 
   constructor(program: Program | Fault) {
@@ -120,14 +120,13 @@ export class ProgramTable {
     this.problem = isFault(program) ? program : undefined
   }
 
-  /** Size of the code. */
   get bytes(): number {
     let bytes = 0
     for (const module of this.program?.modules.values() ?? []) bytes += module.length
     return bytes
   }
 
-  /** The function that answers a path, whatever files the site has. */
+  /** Returns the function that answers a path, whatever files the site has. */
   match(path: readonly string[]): RouteMatch | 'source' | undefined {
     const { program } = this
     if (program === undefined || program.invokes?.(`/${path.join('/')}`) === false)

@@ -5,16 +5,16 @@ import { Fault } from '../../base/fault.ts'
 
 export interface MemoryLimits {
   readonly memoryBytesMax: number
-  /** What the runtime needs beside that. */
+  /** The runtime needs this much memory in addition. */
   readonly runtimeBytes: number
 }
 
-/** A fault if a process of the site `label` uses more than its limit. */
+/** Returns a fault if a process of the site `label` uses more than its limit. */
 export function exceededMemory(label: string, usedBytes: number, limits: MemoryLimits): Fault | undefined {
   return usedBytes > limits.memoryBytesMax + limits.runtimeBytes ? outOfMemory(label, limits) : undefined
 }
 
-/** As `exceededMemory`, for a process that has ended with the error `text`. V8 ends when its heap is full. */
+/** Returns a fault if `text`, the last error of a process, says that V8's heap was full. */
 export function endedForMemory(label: string, text: string, limits: MemoryLimits): Fault | undefined {
   return /heap/i.test(text) ? outOfMemory(label, limits) : undefined
 }

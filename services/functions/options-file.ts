@@ -10,22 +10,22 @@ export const optionsFile = '_functions.json'
 export const optionsBytesMax = 64 * 1024
 
 export interface FunctionOptions {
-  /** The behaviour of the runtime that the code was written for, as YYYY-MM-DD. */
+  /** The code was written for the behaviour of the runtime at this date, as YYYY-MM-DD. */
   readonly compatibilityDate: string | undefined
   readonly compatibilityFlags: readonly string[]
-  /** When the `scheduled` handlers run, as cron expressions in UTC. */
+  /** The `scheduled` handlers run at these cron expressions, in UTC. */
   readonly crons: readonly string[]
   /** Texts and other JSON values that functions receive in `env`. */
   readonly env: Readonly<Record<string, unknown>>
-  /** More names in `env` for keys and values, each with keys of its own. */
+  /** Each of these names in `env` is a key-value store with keys of its own. */
   readonly kv: readonly string[]
-  /** Secrets without which the functions do not start. */
+  /** The functions do not start without these secrets. */
   readonly secrets: readonly string[]
 }
 
 /** Values in `env` that are not published. */
 export interface SecretValues {
-  /** Another one for other values. */
+  /** It changes whenever a value does. */
   readonly version: string
   readonly values: Readonly<Record<string, string>>
 }

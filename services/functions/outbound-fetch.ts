@@ -10,7 +10,7 @@ import type { Binding } from './binding-messages.ts'
 
 const serversMax = 16
 
-/** For one site; sites share no connections. Faults function/limited, net/unreachable. */
+/** Each site gets its own client, so sites share no connections. Faults: function/limited, net/unreachable. */
 export function createOutbound(
   settings: Settings,
   { guard, refuses }: OriginRules,

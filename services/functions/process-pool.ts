@@ -1,7 +1,7 @@
 // The running processes of functions: one for each site, started by a request, ended when idle or over a limit.
 //
 // An owner who exceeds a limit loses the process and has to wait, longer each time. Nobody else notices: processes
-// share nothing, and one owner never takes the last free places of an edge.
+// share nothing, and one owner never takes the last free slots of an edge.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -24,14 +24,14 @@ export interface FunctionSite {
   readonly label: string
   readonly root: string
   readonly owner: string
-  /** The key of the owner's data. It changes only with `owner`. */
+  /** The owner's data is stored under this key. It changes only with `owner`. */
   readonly tenure: string
   readonly secrets: SecretValues
 }
 
 export interface PoolLimits extends CpuLimits, MemoryLimits {
   readonly processesMax: number
-  /** Concurrent requests of a site. */
+  /** A site may have this many concurrent requests. */
   readonly requestsMax: number
   readonly idleMs: number
 }
@@ -40,36 +40,36 @@ export interface PoolOptions<Process extends PooledProcess> {
   readonly start: (site: FunctionSite) => Promise<Process>
   readonly limits: PoolLimits
   readonly clock: Clock
-  /** What a site used since the last call. */
+  /** Receives what a site has used since the last call. */
   readonly onUsage: (site: string, usage: { readonly cpuMs: number; readonly byteHours: number }) => void
   /** A site has exceeded a limit. */
   readonly onLimit?: (site: string, fault: Fault) => void
 }
 
-/** One request at a process. */
+/** A request holds a lease on its process. */
 export interface Lease<Process> {
   readonly running: Process
   release(): void
-  /** Why the process ended during the request. */
+  /** Returns why the process ended during the request. */
   failure(): Promise<Fault>
 }
 
 interface Entry<Process> {
   readonly site: FunctionSite
   readonly started: Promise<Process>
-  /** Undefined until then. */
+  /** It is undefined until `started` has resolved. */
   running: Process | undefined
   active: number
-  /** Since the last measurement. */
+  /** Counts the requests since the last measurement. */
   answered: number
-  /** By client network, so that one client cannot take all places. */
+  /** The slots are shared by client network, so that one client cannot take all of them. */
   readonly requests: RequestQueue
   usedAt: number
-  /** When the process is measured next, and a function that does it soon. */
+  /** The process is measured next at this time. `measureSoon` brings that forward. */
   sampleAt: number
   measureSoon: () => void
   budget: CpuBudget | undefined
-  /** Set when it is over a limit. */
+  /** It is set when the process exceeds a limit. */
   fault: Fault | undefined
 }
 
@@ -83,9 +83,9 @@ interface Pause {
 
 const activeSampleMs = 100
 const idleSampleMs = 1000
-/** Share of a core. An endless loop takes all of it. */
+/** A process is busy above this share of a core. An endless loop takes all of it. */
 const busyShare = 0.8
-/** CPU time of a request. Many requests that take less may use a core without giving way. */
+/** Requests that take less CPU time than this may fill a core without losing priority. */
 const shortMs = 1
 const pauseMs = 1000
 const pauseMsMax = 60_000
@@ -93,9 +93,9 @@ const pausesMax = 1000
 
 export class ProcessPool<Process extends PooledProcess> {
   readonly #options: PoolOptions<Process>
-  /** The current process of each site. */
+  /** Holds the current process of each site. */
   readonly #entries = new Map<string, Entry<Process>>()
-  /** Also those that answer the last requests of an old version. */
+  /** Also holds the processes that answer the last requests of an old version. */
   readonly #running = new Set<Entry<Process>>()
   readonly #pauses = new Map<string, Pause>()
 
@@ -103,11 +103,11 @@ export class ProcessPool<Process extends PooledProcess> {
     this.#options = options
   }
 
-  /** Synchronous if the process runs and has a place. Faults function/limited, function/failed. */
+  /** Returns at once if the process runs and has a free slot. Faults: function/limited, function/failed. */
   acquire(site: FunctionSite, client: string): Lease<Process> | Promise<Lease<Process>> {
     const entry = this.#find(site) ?? this.#start(site)
     const network = networkOf(client, 32)
-    const hasPlace = entry.requests.acquire(network)
+    const hasSlot = entry.requests.acquire(network)
     entry.active++
     entry.usedAt = this.#options.clock.now()
     if (entry.sampleAt - entry.usedAt > activeSampleMs) entry.measureSoon()
@@ -121,17 +121,17 @@ export class ProcessPool<Process extends PooledProcess> {
       entry.budget?.addRequest()
       return { running, release, failure: () => this.#failureOf(entry, running) }
     }
-    if (hasPlace === true && entry.running !== undefined) return lease(entry.running)
-    return this.#awaitLease(entry, hasPlace, lease, release)
+    if (hasSlot === true && entry.running !== undefined) return lease(entry.running)
+    return this.#awaitLease(entry, hasSlot, lease, release)
   }
 
   async #awaitLease(
     entry: Entry<Process>,
-    hasPlace: true | Promise<boolean>,
+    hasSlot: true | Promise<boolean>,
     lease: (running: Process) => Lease<Process>,
     release: () => void,
   ): Promise<Lease<Process>> {
-    if (!(await hasPlace)) {
+    if (!(await hasSlot)) {
       entry.active--
       const { requestsMax } = this.#options.limits
       throw limited(`${entry.site.label} answers ${requestsMax} requests at once, which all clients share`)
@@ -256,7 +256,7 @@ export class ProcessPool<Process extends PooledProcess> {
     }
   }
 
-  /** Until the next measurement; a request to an idle process shortens it. */
+  /** Waits until the next measurement is due. A request to an idle process shortens the wait. */
   #awaitSample(entry: Entry<Process>): Promise<void> {
     const { clock } = this.#options
     return new Promise(resolve => {
@@ -287,7 +287,7 @@ export class ProcessPool<Process extends PooledProcess> {
     await running?.ended
   }
 
-  /** Twice as long as the last time, unless that was long ago. */
+  /** Each pause is twice as long as the last one, unless that was long ago. */
   #pause(site: FunctionSite, fault: Fault): void {
     const { label } = site
     const now = this.#options.clock.now()
@@ -300,7 +300,7 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 }
 
-/** The version of code, owner and secrets. A process keeps those that it was started with. */
+/** A process keeps the code, the owner and the secrets that it was started with. */
 function versionOf({ root, owner, secrets }: FunctionSite): string {
   return `${root} ${owner} ${secrets.version}`
 }

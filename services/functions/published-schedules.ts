@@ -26,7 +26,7 @@ const pauseMs = 5000
 /** Returns the function to call with the names that changed on chain. */
 export function followPublications(options: PublishedOptions): (labels: Iterable<string>) => void {
   const { clock, rootOf, schedules, onBug } = options
-  /** Attempts so far, by label. */
+  /** Counts the attempts so far, by label. */
   const waiting = new Map<string, number>()
   let isRunning = false
   const run = async (): Promise<void> => {

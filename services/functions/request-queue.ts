@@ -1,11 +1,11 @@
-// The places for requests to the functions of a site, shared fairly among its clients. Requests beyond them wait.
+// The slots for requests to the functions of a site, shared fairly among its clients. Requests beyond them wait.
 //
 // A burst is normal: a page may ask for a hundred answers at once, and all visitors in an office have one address.
 
 import type { Clock } from '../../base/io/clock.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 
-/** A visitor rather waits than reads an error, but not for long. */
+/** A request waits this long for a slot before it gets an error. */
 const waitMsMax = 5000
 const waitingPerPlace = 16
 
@@ -13,7 +13,7 @@ export class RequestQueue {
   readonly #places: FairShare
   readonly #waitingPlaces: FairShare
   readonly #clock: Clock
-  /** By client, those who waited longest first. */
+  /** The requests are grouped by client, the oldest first. */
   readonly #waiting = new Map<string, Set<() => void>>()
 
   constructor(placesMax: number, clock: Clock) {
@@ -22,7 +22,7 @@ export class RequestQueue {
     this.#clock = clock
   }
 
-  /** True if there is a place now, else resolves to whether there was one in time. `release` must follow if so. */
+  /** Returns true if a slot is free, or else resolves to whether one became free in time. Then call `release`. */
   acquire(client: string): true | Promise<boolean> {
     if (this.#places.acquire(client)) return true
     if (!this.#waitingPlaces.acquire(client)) return Promise.resolve(false)

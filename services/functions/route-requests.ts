@@ -12,7 +12,7 @@
 type Part = { readonly kind: 'text' | 'one' | 'rest'; readonly name: string }
 
 export interface FunctionRoute {
-  /** Path of the module within the site. */
+  /** The path is relative to the site. */
   readonly module: string
   readonly parts: readonly Part[]
 }
@@ -20,7 +20,7 @@ export interface FunctionRoute {
 type Params = Readonly<Record<string, string | readonly string[]>>
 
 export interface RouteMatch {
-  /** Position in the list of routes; undefined if a file of the site answers, behind middleware. */
+  /** It is an index into the routes. It is undefined if a file of the site answers, behind middleware. */
   readonly route?: number
   /** Positions in the list of middleware, outermost first; undefined for none. */
   readonly middleware?: readonly number[]

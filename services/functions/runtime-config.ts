@@ -6,32 +6,32 @@
 import { utf8 } from '../../base/bytes.ts'
 import type { Program } from './load-program.ts'
 
-/** Which binding a request of the process belongs to: one of `Bindings`. */
+/** This field names the member of `Bindings` that a request of the process belongs to. */
 export const bindingField = 'inxt-binding'
 /** Tells the entry module which function answers; workerd removes it and offers the value as `request.cf`. */
 export const routeField = 'inxt-route'
 
 export interface RuntimeOptions {
-  /** Paths within the sandbox. */
+  /** These paths are those within the sandbox. */
   readonly edgeSocket: string
   readonly siteSocket: string
   readonly heapMb: number
-  /** Used if the site names none. */
+  /** This date applies if the site names none. */
   readonly compatibilityDate: string
 }
 
-/** In the response to a request whose function threw an error: the text of the error, percent-encoded. */
+/** If a function threw an error, this field of the response has its text, percent-encoded. */
 export const errorField = 'inxt-function-error'
 
 const ownBindings = ['(name = "KV", kvNamespace = "kv")', '(name = "ASSETS", service = "assets")']
 
-/** The binding of a name in `kv` of the options. */
+/** Returns the binding of a name in `kv` of the options. */
 export const keysBinding = (name: string): `kv:${string}` => `kv:${name}`
 
 export interface RuntimeInput {
   /** Contains secrets, and so is never written to a disk. It belongs beside the folder `code`. */
   readonly config: Uint8Array
-  /** Files of that folder, by name. */
+  /** Holds the files of that folder, by name. */
   readonly code: ReadonlyMap<string, Uint8Array>
 }
 

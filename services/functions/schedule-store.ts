@@ -6,11 +6,11 @@ import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
 import type { ValueStore } from '../cache/value-store.ts'
 
 export interface ScheduleStore {
-  /** A site with schedules was found. */
+  /** Records that a site has schedules. */
   register(label: string): Promise<void>
   /** Whether this edge is one of those that keep the schedules of a site. */
   keeps(label: string): boolean
-  sites(): { readonly label: string; readonly place: number }[]
+  sites(): { readonly label: string; readonly rank: number }[]
   claim(label: string, cron: string, at: number): Promise<boolean>
 }
 
@@ -31,11 +31,11 @@ export function scheduleStore(
         ...expiring,
         expiresAt: now() + keptMs,
       }),
-    keeps: label => values.placeOf(spaceFor(label)) >= 0,
+    keeps: label => values.rankOf(spaceFor(label)) >= 0,
     sites: () =>
       store.sites().flatMap(site => {
-        const place = isSpaceOf('schedules', site) ? values.placeOf(site) : -1
-        return place < 0 ? [] : [{ label: labelOfSpace(site), place }]
+        const rank = isSpaceOf('schedules', site) ? values.rankOf(site) : -1
+        return rank < 0 ? [] : [{ label: labelOfSpace(site), rank }]
       }),
     async claim(label, cron, at) {
       let isFirst = false

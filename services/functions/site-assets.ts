@@ -6,7 +6,7 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import { type Binding, textResponse } from './binding-messages.ts'
 
 export interface Pipeline {
-  /** Set before the first request. */
+  /** It is set before the first request. */
   handler: Handler | undefined
 }
 

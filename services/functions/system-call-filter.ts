@@ -4,7 +4,7 @@
 // out of a sandbox from there are in the calls of this list. Threads are possible; processes and network sockets are
 // not.
 
-/** Numbers on x86-64 and on ARM64 (asm/unistd.h); 0 for a call that the processor does not have. */
+/** Each call has its numbers on x86-64 and on ARM64 (asm/unistd.h). It is 0 if an architecture lacks the call. */
 const refused: Readonly<Record<string, readonly [x64: number, arm64: number]>> = {
   acct: [163, 89],
   add_key: [248, 217],
@@ -76,10 +76,10 @@ const unixFamily = 1
 /** Calls of the x32 interface, which have numbers of their own. */
 const x32 = 0x40000000
 
-/** linux/filter.h: load a word, compare, test bits, return. */
+/** These opcodes of linux/filter.h load a word, compare, test bits and return. */
 const code = { load: 0x20, equal: 0x15, atLeast: 0x35, hasBits: 0x45, end: 0x06 } as const
-/** Places in `struct seccomp_data`. */
-const place = { call: 0, processor: 4, firstArgument: 16 } as const
+/** These are offsets in `struct seccomp_data`. */
+const place = { call: 0, architecture: 4, firstArgument: 16 } as const
 const allow = 0x7fff0000
 const failWith = (errno: number): number => 0x50000 | errno
 const [notPermitted, notImplemented, noFamily] = [1, 38, 97].map(failWith) as [number, number, number]
@@ -91,13 +91,13 @@ const end = (result: number): Instruction => [code.end, 0, 0, result]
 /** Ends with `result` if the loaded word is `value`. */
 const endIf = (value: number, result: number): Instruction[] => [[code.equal, 0, 1, value], end(result)]
 
-/** Undefined for a processor without a list. */
-export function systemCallFilter(processor: string): Uint8Array | undefined {
-  if (processor !== 'x64' && processor !== 'arm64') return undefined
-  const { column, audit, clone, socket } = processors[processor]
+/** Returns undefined for an architecture without a list. */
+export function systemCallFilter(architecture: string): Uint8Array | undefined {
+  if (architecture !== 'x64' && architecture !== 'arm64') return undefined
+  const { column, audit, clone, socket } = processors[architecture]
   const numbers = Object.values(refused).map(row => row[column]!)
   return encode([
-    load(place.processor),
+    load(place.architecture),
     [code.equal, 1, 0, audit],
     end(notPermitted),
     load(place.call),

@@ -6,41 +6,41 @@
 import { Fault } from '../../base/fault.ts'
 
 export interface Application {
-  /** 2 with volumes, which earlier edges would lose. */
+  /** It is 2 if there are volumes, so that earlier edges, which would lose them, refuse the application. */
   readonly version: 1 | 2
   /** Changes with each deployment, but not when the number of machines does: then nothing starts again. */
   readonly build: string
-  /** Peer ids of the machines that may run it. The first ones that can do so run it. */
+  /** These peers may run the application. The first ones that are able to do so run it. */
   readonly machines: readonly string[]
-  /** Machines that run it at a time. */
+  /** This many machines run it at a time. */
   readonly count: number
-  /** Machines that run it at most, while there is much to do; `count` if absent. */
+  /** At most this many machines run it under high load. The default is `count`. */
   readonly countMax?: number
-  /** What answers requests. `health` is a path; without one, an open port is enough. */
+  /** This port answers requests. `health` is a path; without one, an open port is enough. */
   readonly entrance: { readonly port: number; readonly health: string }
   /** The services share a private network, in which each can be reached by its name. */
   readonly services: readonly Service[]
-  /** With volumes: the key of their snapshots, encrypted for each machine, by peer id. */
+  /** Holds the key of the volumes' copies, encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
 }
 
 export interface Service {
   readonly name: string
-  /** Below the published folder, as Podman names it: `oci:images/web` or `docker-archive:images/web.tar`. */
+  /** It is relative to the published folder, in Podman's form: `oci:images/web` or `docker-archive:images/web.tar`. */
   readonly image: string
   /** Empty lists keep what the image says. */
   readonly entrypoint: readonly string[]
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** Empty for that of the image. */
+  /** If it is empty, the image's user applies. */
   readonly user: string
   readonly workingFolder: string
-  /** Processors, such as 0.5. */
+  /** Counts CPU cores, and may be a fraction. */
   readonly processors: number
   readonly memoryBytes: number
   /** Folders for temporary files, beside /tmp, /run and /var/tmp. They count as memory. */
   readonly temporary: readonly string[]
-  /** Folders whose content outlives containers and machines. */
+  /** The content of these folders outlives containers and machines. */
   readonly volumes?: readonly Volume[]
 }
 
@@ -52,7 +52,7 @@ export interface Volume {
 export const applicationFile = '_app.json'
 export const applicationBytesMax = 64 * 1024
 export const countMax = 16
-/** Machines that replace others. */
+/** This many standby machines can replace failed ones. */
 export const sparesMax = 8
 const machinesMax = countMax + sparesMax
 const servicesMax = 8
@@ -159,7 +159,7 @@ function isList(value: readonly string[], countMax: number): boolean {
   return Array.isArray(value) && value.length <= countMax && value.every(isText)
 }
 
-/** Names of all volumes. */
+/** Returns the names of all volumes. */
 export function volumesOf({
   services,
 }: {
@@ -168,12 +168,12 @@ export function volumesOf({
   return [...new Set(services.flatMap(({ volumes = [] }) => volumes.map(({ name }) => name)))]
 }
 
-/** What the key of the copies is encrypted for. */
+/** Returns the purpose with which the key of the copies is sealed. */
 export function volumePurpose(name: string): string {
   return `volumes of ${name}`
 }
 
-/** What all services need together. */
+/** Returns what all services need together. */
 export function needsOf({ services }: Pick<Application, 'services'>): {
   processors: number
   memoryBytes: number

@@ -7,12 +7,12 @@ import type { SiteFiles } from '../site-files.ts'
 import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
 
 export interface PublishedApplication {
-  /** CID of the published folder. */
+  /** It is the CID of the published folder. */
   readonly root: string
   readonly application: Application
 }
 
-/** Undefined for a name without an application. Faults of reading content. */
+/** Returns undefined for a name without an application. Faults: content/*, net/unreachable. */
 export type FindApplication = (name: string, signal: AbortSignal) => Promise<PublishedApplication | undefined>
 
 const applicationsMax = 1000

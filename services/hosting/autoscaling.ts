@@ -5,15 +5,15 @@
 // others could do all of the work at half of their power. Between the two limits nothing changes.
 
 export interface AutoscalingView {
-  /** Loads of the running machines before this one in `autoscalingOrder`; 1 if they cannot handle more. */
+  /** Holds the loads of the running machines before this one in `autoscalingOrder`. A load of 1 is the limit. */
   readonly loads: readonly number[]
-  /** That of this machine; undefined if it does not run the application. */
+  /** It is the load of this machine, or undefined if it does not run the application. */
   readonly own: number | undefined
   /** A machine before this one could start instead. */
   readonly isPreceded: boolean
   /** A machine after this one runs the application too. */
   readonly isFollowed: boolean
-  /** Machines that run it at most. */
+  /** At most this many machines run the application. */
   readonly countMax: number
 }
 
@@ -42,9 +42,9 @@ export function autoscalingOrder(
 }
 
 export interface AutoscalingTimes {
-  /** How long the others must be busy before this machine starts. */
+  /** The others must be busy for this long before this machine starts. */
   readonly growMs: number
-  /** How long the others must be able to do all of the work before this machine ends. */
+  /** The others must be able to do all the work for this long before this machine stops. */
   readonly shrinkMs: number
 }
 

@@ -8,7 +8,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 
 export interface CommandRouteOptions {
-  /** Peer id of this machine. */
+  /** It is the peer id of this machine. */
   readonly self: string
   readonly publishers: Host['publishers']
   readonly execute: (name: string, service: string, command: readonly string[]) => Promise<CommandResponse>

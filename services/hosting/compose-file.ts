@@ -29,15 +29,15 @@ import { parseComposeYaml } from './compose-yaml.ts'
 
 export interface ComposeApplication extends Omit<Application, 'build' | 'machines' | 'services'> {
   readonly services: readonly (Omit<Service, 'image'> & {
-    /** Name of an image, or a folder to build it from. */
+    /** Names an image, or a folder to build it from. */
     readonly source: { readonly image: string } | { readonly folder: string; readonly file: string }
   })[]
-  /** Price limit for a machine and a month. */
+  /** The limit applies to one machine for one month. */
   readonly priceMaxInxt: number | undefined
-  /** Countries of the machines; none for all. */
+  /** An empty list allows all countries. */
   readonly countries: readonly string[]
   readonly bytesPerS: number | undefined
-  /** Architecture of the machines, as images name it; undefined if the file names no platform. */
+  /** It has the form that images use. It is undefined if the file names no platform. */
   readonly architecture: string | undefined
 }
 
@@ -308,7 +308,7 @@ function readOptions(value: unknown, problems: string[]): Options {
   }
 }
 
-/** From `platform`, such as `linux/arm64`. All services run on the same machine. */
+/** Reads `platform`, such as `linux/arm64`. All services run on the same machine. */
 function findArchitecture(services: readonly unknown[], problems: string[]): string | undefined {
   const platforms = services.flatMap(service =>
     isObject(service) ? (textOf(service['platform']) ?? []) : [],
@@ -319,7 +319,7 @@ function findArchitecture(services: readonly unknown[], problems: string[]): str
   return [...found][0]
 }
 
-/** The port that answers requests: the first one that a service publishes, unless `x-inxt` names another. */
+/** The first port that a service publishes answers requests, unless `x-inxt` names another. */
 function findEntrance(
   services: readonly ReadService[],
   { service: name, port, health }: Options,

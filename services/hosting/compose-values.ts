@@ -11,13 +11,13 @@ export function textOf(value: unknown): string | undefined {
   return ['string', 'number', 'boolean'].includes(typeof value) ? `${value}` : undefined
 }
 
-/** Undefined unless it is a list of texts. */
+/** Returns undefined unless the value is a list of texts. */
 export function listOf(value: unknown): string[] | undefined {
   const texts = Array.isArray(value) ? value.map(textOf) : undefined
   return texts?.every(text => text !== undefined) ? texts : undefined
 }
 
-/** A table, or a list of `NAME=VALUE`. Undefined for other values. */
+/** Accepts a map, or a list of `NAME=VALUE`. Returns undefined for other values. */
 export function pairsOf(value: unknown): Record<string, string> | undefined {
   if (value === undefined || value === null) return {}
   if (isObject(value))
@@ -36,7 +36,7 @@ export function pairsOf(value: unknown): Record<string, string> | undefined {
 
 const units: Readonly<Record<string, number>> = { b: 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3, t: 1024 ** 4 }
 
-/** `256m`, `1g` or a number of bytes. */
+/** Accepts `256m`, `1g` or a number of bytes. */
 export function sizeBytes(value: unknown): number | undefined {
   const [, amount, unit = 'b'] = /^(\d+(?:\.\d+)?)\s*([bkmgt]?)i?b?$/i.exec(`${value}`) ?? []
   if (amount === undefined) return undefined

@@ -3,10 +3,10 @@
 import type { PublishedApplication } from './applications.ts'
 import type { Instance } from './io/run-application.ts'
 
-/** A published version, with the owner whose data it uses. */
+/** A deployment is a published version together with the owner whose data it uses. */
 export interface Deployment extends PublishedApplication {
   readonly name: string
-  /** The key of services/tenures.ts. */
+  /** The owner's data is stored under this key (services/tenures.ts). */
   readonly tenure: string
 }
 

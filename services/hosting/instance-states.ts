@@ -13,10 +13,10 @@ import type { InstanceState } from './placement.ts'
 export interface InstanceStates {
   /** Queries the machines that are alive, each at most once a second. Never rejects. */
   refresh(name: string, machines: readonly string[]): Promise<void>
-  /** Undefined for machines that are not alive or do not answer. */
+  /** Returns undefined for machines that are not alive or do not answer. */
   answerOf(name: string, peer: string): AppResponse | undefined
   stateOf(name: string, peer: string): InstanceState | undefined
-  /** A request to the machine failed. */
+  /** Forgets the state of a machine after a request to it has failed. */
   failed(name: string, peer: string): void
 }
 

@@ -8,10 +8,10 @@ import type { ComposeApplication } from './compose-file.ts'
 
 type Service = ComposeApplication['services'][number]
 
-/** Folders that are writable here too. */
+/** These folders are writable in a cluster too. */
 const temporary = ['/tmp', '/run', '/var/tmp']
 
-/** A Deployment and a Service. Images that are built need a registry of the cluster: `registry/NAME-SERVICE`. */
+/** Returns a Deployment and a Service. A built image must be in the cluster's registry as `registry/NAME-SERVICE`. */
 export function manifestsOf(
   name: string,
   application: ComposeApplication,

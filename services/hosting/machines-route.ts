@@ -23,9 +23,9 @@ const answerMs = 1000
 const answersMax = 10
 /** A question costs other edges up to some 60 requests. */
 const requests = { perS: 5, burst: 50, clientsMax: 8192 }
-/** Nearest machines whose measurements are read. */
+/** Measurements are read for this many of the nearest machines. */
 const measuredMax = 24
-/** Edges that store a site, for the distance to it. */
+/** The distance to a site is measured from this many of the edges that store it. */
 const nearMax = 3
 
 export function machinesRoute(host: MachineHost, measured: Measured): Routes {
@@ -127,7 +127,7 @@ export function nearestCountries(
   return [...times].sort(([, a], [, b]) => a - b).map(([country]) => country)
 }
 
-/** To the nearest of the edges that store the site, or from this edge if none is given. Null if unknown. */
+/** Measures from the nearest edge that stores the site, or from this edge if no site is given. Null means unknown. */
 function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer: string) => number | null {
   if (site === null) return peer => peers.rttMs(peer) ?? null
   const root = sites.rootOf(site)
@@ -143,7 +143,7 @@ function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer
 const earlierMax = 1000
 const earlierPerS = 100
 
-/** By peer. Read again after a time in proportion to their number. */
+/** Returns the offers by peer. They are read again after a time in proportion to their number. */
 function createEarlierOffers(peers: Peers, now: () => number) {
   let [offers, nextAt] = [
     Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map()),

@@ -11,12 +11,12 @@ export type Machine = MachinesResponse['machines'][number]
 export interface Needs {
   readonly processors: number
   readonly memoryBytes: number
-  /** For a month and one machine. */
+  /** The limit applies to one machine for one month. */
   readonly priceMaxInxt?: number | undefined
-  /** Two capital letters each; none for all. */
+  /** Each country has two capital letters. An empty list allows all. */
   readonly countries?: readonly string[]
   readonly bytesPerS?: number | undefined
-  /** As container images name it, such as `amd64`. */
+  /** It has the form that images use, such as `amd64`. */
   readonly architecture?: string | undefined
 }
 
@@ -52,12 +52,12 @@ function mibOf(bytes: number): number {
   return Math.round(bytes / 1024 ** 2)
 }
 
-/** The name that container images have for an architecture of Node.js. */
+/** Returns the name that container images have for an architecture of Node.js. */
 export function imageArchitecture(architecture: string): string {
   return { x64: 'amd64', ia32: '386' }[architecture] ?? architecture
 }
 
-/** INXT for a month of 730 hours in which everything is used. What is used less costs less. */
+/** Returns the INXT for a month of 730 hours at full use. Less use costs less. */
 export function monthlyPrice(
   { cpuHourInxt, gbMonthInxt }: Machine,
   { processors, memoryBytes }: Pick<Needs, 'processors' | 'memoryBytes'>,
@@ -66,10 +66,10 @@ export function monthlyPrice(
   return Math.round(price * 1e6) / 1e6
 }
 
-/** That of an edge that nobody knows (docs/internals/reputation.md). */
+/** An unknown edge has this reputation (docs/internals/reputation.md). */
 const neutralReputation = 0.6
 
-/** Nearest first, then the cheapest. With half of the usual reputation, a machine counts as twice as far away. */
+/** Sorts by distance, and then by price. With half the usual reputation, a machine counts as twice as far away. */
 export function byDistance(a: Machine, b: Machine): number {
   const [near, far] = [a, b].map(({ rttMs, reputation = neutralReputation }) =>
     rttMs === null

@@ -37,17 +37,17 @@ export interface ReconcilerOptions {
   readonly onChange: (names: readonly string[], free: Room) => Promise<void>
 }
 
-/** What this machine knows about one name. */
+/** Holds what this machine knows about one name. */
 class Hosted {
   running: Running | undefined
   /** A new version takes room until it has replaced the old one. */
   starting: Deployment | undefined
-  /** The version that should run, and why it does not. */
+  /** This version should run. If it does not, `why` has the reason. */
   root = ''
   why = ''
   tenure = ''
   retryAt = 0
-  /** When the other machines are asked again. */
+  /** The other machines are asked again at this time. */
   lookAt = 0
   isBusy = false
   /** Until this machine has decided, the next machines must not start the application. */
@@ -61,7 +61,7 @@ const intervalMs = 1000
 /** A machine that does not run an application checks this often whether it has to. */
 const spareIntervalMs = 3000
 const decisionMs = 15_000
-/** The pause after a failed start, and after failed health checks. */
+/** This pause follows a failed start, and failed health checks. */
 const retryMs = 30_000
 /** This many machines keep copies of volumes, beside the one that runs the application. */
 const copiesMax = 3

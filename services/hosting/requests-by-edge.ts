@@ -4,8 +4,8 @@ import { LRUCache } from 'lru-cache'
 
 const appsMax = 1000
 const edgesMax = 1000
-/** Number of edges that are listed, those with the most requests. */
-const toldMax = 8
+/** A report lists this many edges, those with the most requests. */
+const listedMax = 8
 const halfLifeMs = 30_000
 
 interface Counts {
@@ -22,13 +22,13 @@ export class Visitors {
     byEdge.set(edge, 1 + (byEdge.get(edge) ?? 0))
   }
 
-  /** Recent requests by edge. */
+  /** Returns the recent requests by edge. */
   of(name: string, now: number): Readonly<Record<string, number>> {
     const all = [...this.#countsOf(name, now).byEdge.entries()].filter(([, count]) => count >= 1)
     return Object.fromEntries(
       all
         .sort(([, a], [, b]) => b - a)
-        .slice(0, toldMax)
+        .slice(0, listedMax)
         .map(([edge, count]) => [edge, Math.round(count)]),
     )
   }

@@ -12,14 +12,14 @@ import type { Log } from '../../../base/io/log.ts'
 import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'
 
 export interface ReportStore {
-  /** Reports of the period that begins at `start`, in the order of their edges. */
+  /** Returns the reports of the period that begins at `start`, ordered by edge. */
   of(start: number): UsageReport[]
   /** Returns the encoded response of `paymentApi.reports`. Fault bytes/too-large. */
   page(query: QueryOf<typeof paymentApi.reports>): Uint8Array
   has(start: number, peerKey: string): boolean
   /** Keeps the first report of each edge for a period. False if it cannot be written. */
   add(report: UsageReport): boolean
-  /** The usage that was reported already, by day and kind of usage. */
+  /** Returns the usage that was reported already, by day and kind of usage. */
   counted(): Counted
   /** Adds an own report and replaces `counted`. */
   addOwn(report: UsageReport, counted: Counted): boolean

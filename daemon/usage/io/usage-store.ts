@@ -19,7 +19,7 @@ export interface UsageStoreOptions {
   readonly folder: string
   readonly log: Pick<Log, 'warn'>
   readonly meter: Meter
-  /** The system's clock, in ms. */
+  /** Returns the system time in ms. */
   readonly now?: () => number
   /** Smaller limits are for tests. */
   readonly bytesMax?: number
@@ -39,11 +39,11 @@ const daysMaxDefault = 400
 const bytesMaxDefault = 256 * 1024 * 1024
 /** Sites with reports that are not written yet. More exist only while the disk fails. */
 const unwrittenMax = 100_000
-/** Sites of one transaction. */
+/** One transaction writes the sums of this many sites. */
 const batch = 100
 
 interface SiteSums {
-  /** The key of the tenure at the first report. It is stored in the column `site`. */
+  /** The first report fixes this key. It is stored in the column `site`. */
   readonly tenure: string
   readonly services: Map<UsageService, Map<string, number>>
 }
@@ -125,7 +125,7 @@ function firstOf<T>(items: Iterable<T>, count: number): T[] {
   return first
 }
 
-/** The day in UTC, as in `2026-12-23`. */
+/** Returns the day in UTC, as in `2026-12-23`. */
 function dayOf(at: number): string {
   return new Date(at).toISOString().slice(0, 10)
 }
@@ -155,7 +155,7 @@ function createTable(database: DatabaseSync, daysMax: number) {
     return found
   }
   let newestDay: string | undefined
-  /** By their number: a system clock that was wrong for a moment must not delete all days. */
+  /** Days are removed by count and not by age, so that a clock that was wrong for a moment deletes none. */
   const removeOldDays = (day: string): void => {
     if (newestDay === day) return
     for (const old of days().slice(0, -daysMax)) drop.run(old)

@@ -13,7 +13,7 @@ export function encryptBytes(secret: KeyObject, bytes: Uint8Array, bound: Uint8A
   return Buffer.concat([nonce, cipher.update(bytes), cipher.final(), cipher.getAuthTag()])
 }
 
-/** Undefined for bytes that were not sealed with this secret and `bound`. */
+/** Returns undefined for bytes that were not sealed with this secret and `bound`. */
 export function decryptBytes(secret: KeyObject, box: Buffer, bound: Uint8Array): Buffer | undefined {
   if (box.length < nonceBytes + tagBytes) return undefined
   const decipher = createDecipheriv('aes-256-gcm', secret, box.subarray(0, nonceBytes))

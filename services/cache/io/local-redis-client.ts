@@ -11,7 +11,7 @@ export interface LocalRedisClient {
 }
 
 const reconnectMs = 50
-/** How long the first connection may take: the server reads its file. */
+/** The first connection may take this long, because the server reads its file first. */
 const startMsMax = 30_000
 /** A server that does not answer for this time counts as gone. */
 const silentMs = 3000

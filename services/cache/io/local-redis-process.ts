@@ -10,7 +10,6 @@ import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 
 export interface LocalRedisOptions {
-  /** Path of the program. */
   readonly program: string
   readonly folder: string
   readonly bytesMax: number
@@ -20,7 +19,7 @@ export interface LocalRedisOptions {
 
 export interface LocalRedis {
   readonly socket: string
-  /** The process that runs now; changes when it starts again. */
+  /** The process id changes when the server starts again. */
   pid(): number | undefined
   close(): Promise<void>
 }
@@ -36,7 +35,7 @@ const script = `"$0" "$1" 3<&- & server=$!; echo "pid $server"
 { cat <&3 > /dev/null; kill "$server"; } 2> /dev/null &
 exec 3<&-; wait "$server"`
 
-/** The path of a program: `wanted` itself, or the first one in PATH if it is empty. Undefined if there is none. */
+/** Returns `wanted` if it is a program, or the first server in PATH if it is empty. Else it returns undefined. */
 export async function findRedisServer(wanted: string): Promise<string | undefined> {
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter(Boolean)
   const names = wanted === '' ? programs : [wanted]

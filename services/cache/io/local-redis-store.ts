@@ -20,16 +20,16 @@ import { connectLocalRedis, type LocalRedisClient } from './local-redis-client.t
 
 export interface LocalRedisStoreOptions {
   readonly socket: string
-  /** 32 bytes that only this edge knows, equal after a restart. */
+  /** Only this edge knows these 32 bytes. They are the same after a restart. */
   readonly secret: KeyObject
   readonly siteBytesMax: number
-  /** A lower limit for some sites. */
+  /** Returns a lower limit for some sites. */
   readonly shareOf?: (site: string) => number
   readonly now: () => number
 }
 
 type Head = Omit<StoredValue, 'value'>
-/** The texts of the fields `version`, `expires` and `metadata`. */
+/** Holds the fields `version`, `expires` and `metadata`. */
 type HeadTexts = readonly (Buffer | null)[]
 
 const noKey = new Uint8Array()
@@ -54,7 +54,7 @@ local after = size(KEYS[1], ARGV[4])
 if ARGV[3] ~= '' then redis.call('PEXPIREAT', KEYS[1], ARGV[3]) end
 redis.call('ZADD', KEYS[2], 0, ARGV[4])
 return {1, after - before}`
-/** Arguments: start, prefix, count. Keys that are gone leave the index. */
+/** Takes a start, a prefix and a count. Keys that are gone leave the index. */
 const listScript = `local found, start, prefix, count = {}, ARGV[1], ARGV[2], tonumber(ARGV[3])
 while #found < count do
   local keys = redis.call('ZRANGEBYLEX', KEYS[2], start, '+', 'LIMIT', 0, count)
@@ -70,7 +70,7 @@ while #found < count do
   start = '(' .. keys[#keys]
 end
 return found`
-/** Argument: a key. Returns the bytes of the site, and of this key. Keys that are gone leave the index. */
+/** Takes a key, and returns the bytes of the site and of this key. Keys that are gone leave the index. */
 const spaceScript = `${sizeOf}local sum = 0
 for _, key in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1)) do
   local bytes = size(KEYS[1] .. key, key)
@@ -195,7 +195,7 @@ class EngineStore implements ValueStore {
 
 const nameOf = (site: string, key: Uint8Array): Buffer => Buffer.concat([utf8(`v:${site}\0`), key])
 
-/** What is authenticated with a part of a value. */
+/** Returns the associated data that is authenticated with a part of a value. */
 function boundTo(
   part: 'value' | 'metadata',
   site: string,

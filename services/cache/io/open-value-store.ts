@@ -58,7 +58,7 @@ function openFile({ settings, log, folder }: StoreHost, limits: Limits): Promise
   })
 }
 
-/** Undefined if the operator wants none, and if it does not start, which is logged. */
+/** Returns undefined if the operator wants no server, or if it does not start, which is logged. */
 async function openWantedServer(host: StoreHost, limits: Limits): Promise<ValueStore | undefined> {
   const { settings, log } = host
   const wanted = settings['functions.storage']

@@ -28,7 +28,7 @@ export class RedisConnection {
   #unsentBytes = 0
   #pending = 0
   #pendingBytes = 0
-  /** The memory that commands have taken from the share of a site, or of an address before the password. */
+  /** Commands have taken this memory from the share of a site, or of an address before the password. */
   #reserved = { user: '', bytes: 0 }
   /** Commands after a password wait for its reply, because it changes the limits. */
   #isGreeting = false

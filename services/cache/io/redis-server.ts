@@ -12,16 +12,16 @@ import { RedisConnection } from './redis-connection.ts'
 type Provided = Pick<SessionOptions, 'cursorOf' | 'afterOf' | 'random'>
 
 export interface RedisServerOptions extends Omit<SessionOptions, keyof Provided> {
-  /** For the server name that a TLS client wants; undefined refuses the client. */
+  /** Returns the certificate for the name that a TLS client asks for. Undefined refuses the client. */
   readonly certificateFor?: (serverName: string | undefined) => Promise<Certificate | undefined>
   readonly onBug: (error: unknown) => void
 }
 
 const cursorsMax = 10_000
-/** Limit for the commands of all connections that are being read or wait for their replies. */
+/** The commands of all connections may take this much memory while they are read or wait for their replies. */
 const commandMemoryBytes = 256 * 1024 * 1024
 const handshakeMs = 10_000
-/** TLS 1.3 (RFC 8446 §5.1): the type of a record with a handshake. No command begins with it. */
+/** A TLS handshake record begins with this byte (RFC 8446 §5.1), and no command does. */
 const handshakeRecord = 22
 const connections = { connectionsMax: 1000, connectionsPerNetworkMax: 250, ipv4Bits: 32 } as const
 

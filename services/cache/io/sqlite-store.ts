@@ -20,7 +20,7 @@ import { GroupCommit } from './group-commit.ts'
 /** With the path ':memory:' nothing is kept. */
 export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'bytesMax' | 'onBroken'> {
   readonly siteBytesMax: number
-  /** A lower limit for some sites. */
+  /** Returns a lower limit for some sites. */
   readonly shareOf?: (site: string) => number
   readonly now: () => number
 }
@@ -43,7 +43,7 @@ const schema = `
 `
 /** Written after this many values, expired ones are removed. */
 const cleaningInterval = 100
-/** Removed at once, so that nothing waits long. */
+/** At most this many expired values are removed at once, so that nothing waits long. */
 const removedMax = 1000
 const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(octet_length(metadata), 0)'
 
@@ -141,7 +141,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
   return file
 }
 
-/** Bytes of each site, counted when they are needed first and then kept up to date. */
+/** Counts the bytes of a site when they are first needed, and then keeps the count up to date. */
 function measureSpace(database: DatabaseSync) {
   const all = database.prepare(`SELECT total(${bytesOfRow}) AS bytes FROM value1 WHERE site = ?`)
   const one = database.prepare(
@@ -160,7 +160,7 @@ function measureSpace(database: DatabaseSync) {
       known.set(site, bytes)
       return bytes
     },
-    /** Also of one that has expired and was not removed yet. */
+    /** The result includes a key that has expired and was not removed yet. */
     ofKey: (site: string, key: Uint8Array) => (one.get(site, key) ?? missing) as typeof missing,
     add(site: string, bytes: number): void {
       const before = known.get(site)

@@ -22,10 +22,10 @@ import type { Admission } from '../discovery-admission.ts'
 import { createLinkPublisher, type LinkPublisher, type Offer } from '../publish-local-devices.ts'
 
 export interface ProxyDomain {
-  /** Below the suffix: `lab.mysite`. */
+  /** It has no suffix, as in `lab.mysite`. */
   readonly domain: string
   readonly admission: Admission
-  /** Networks whose clients find the services; everybody if absent. */
+  /** Only clients in these networks find the services. Without it, everybody does. */
   readonly allow?: readonly string[]
 }
 
@@ -35,20 +35,20 @@ export interface ProxyIdentity {
 }
 
 export interface ProxyOptions {
-  /** Written by `inxt discovery`; it need not exist. */
+  /** `inxt discovery` writes this file. It need not exist. */
   readonly file: string
-  /** The key that the owner admitted. Called when there is a domain. */
+  /** Returns the key that the owner admitted. It is called only if there is a domain. */
   readonly identity: () => Promise<ProxyIdentity>
-  /** Peer id of the nearest edge; undefined while none is known. */
+  /** Returns the nearest edge, or undefined while none is known. */
   readonly edge: () => PeerId | undefined
   /** Whether this process is that edge. */
   readonly isTied: boolean
   /** Sends a registration to the network; rejects with a Fault. */
   readonly submit: (record: SignedRecord) => Promise<void>
-  /** Services of this process, which are registered as well. */
+  /** These services of the process itself are registered too. */
   readonly own?: readonly LinkService[]
   readonly log: Log
-  /** As for `browseLinks`. */
+  /** It is passed on to `browseLinks`. */
   readonly addresses?: readonly string[]
   readonly port?: number
 }
@@ -86,7 +86,7 @@ export interface DomainRegistrar {
 }
 
 export interface Proxy extends AsyncDisposable {
-  /** One for each domain; the same array until they change. */
+  /** Returns one registrar for each domain. The array is the same until they change. */
   registrars(): readonly DomainRegistrar[]
 }
 

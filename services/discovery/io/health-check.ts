@@ -7,7 +7,7 @@ import { createHttpClient } from '../../../base/io/http-client.ts'
 export interface ProbeTarget {
   readonly host: string
   readonly port: number
-  /** `tcp`, `udp`, or `http:` with a path. */
+  /** It is `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
 }
 

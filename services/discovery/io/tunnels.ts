@@ -32,7 +32,7 @@ type Client = ReturnType<typeof createOrigin>
 
 export function openTunnels(
   edge: Host,
-  registered: Catalogue['carried'],
+  registered: Catalogue['tunnelled'],
 ): Required<Pick<Service, 'routes' | 'tunnels'>> {
   const { settings, stack, meter, sites, clock } = edge
   const suffix = `.${settings['edge.suffix']}`
@@ -97,7 +97,7 @@ function refuse(what: string): () => Promise<IngressResponse> {
 /** Accepts connections of machines that have registered the service. Faults access/denied, bytes/malformed. */
 function acceptConnections(
   { self, open, verify: isValid }: Peers,
-  registered: Catalogue['carried'],
+  registered: Catalogue['tunnelled'],
 ): (host: string, authorization: string) => ReturnType<typeof acceptConnection> {
   return (host, authorization) => {
     const isPublisher = (peer: string) => registered(host).some(one => one.publisher === peer)

@@ -23,9 +23,9 @@ export interface LogLine {
 }
 
 export interface FunctionProcess {
-  /** Where it answers HTTP. */
+  /** The process answers HTTP at this Unix socket. */
   readonly socket: string
-  /** Undefined if it has ended. */
+  /** Returns undefined if the process has ended. */
   usage(): ProcessUsage | undefined
   /** A busy process has a lower priority than the edge itself and the functions of others. */
   setBusy(isBusy: boolean): void
@@ -39,7 +39,7 @@ export interface ProcessOptions {
   readonly program: Program
   readonly bindings: Bindings
   readonly heapMb: number
-  /** CPU time until it listens. A busy machine may take much longer for that. */
+  /** The process may use this much CPU time until it listens. On a busy machine that takes much longer. */
   readonly startCpuMs: number
   readonly onLog: (line: LogLine) => void
   readonly onBug: (error: unknown) => void
@@ -47,13 +47,13 @@ export interface ProcessOptions {
 
 const filterFile = 'system-calls'
 const folderStart = 'inxt-function-'
-/** Niceness of a process that uses much CPU time, compared with the edge (man 7 sched). */
+/** A process that uses much CPU time gets this niceness, relative to the edge (sched(7)). */
 const busyNiceness = 15
 const startMsMax = 60_000
 const checkMs = 100
 /** The last lines of an error explain it. */
 const errorsMax = 5
-/** What workerd says in every sandbox without /proc. */
+/** workerd prints this in every sandbox without /proc. */
 const isNoise = /program executable/
 
 /** Fault function/failed with the error of the runtime if the code does not load. */
@@ -174,7 +174,7 @@ async function awaitLimit(pid: Promise<number>, cpuMs: number, done: AbortSignal
   return ''
 }
 
-/** Lines of a stack in our own module, and the folder of all others. */
+/** Matches the stack lines of our own module, and the folder in all other lines. */
 const notOfSite = /\n +at [^\n]*inxt-entry\.js[^\n]*|file:\/\/\/bundle\//g
 
 /** workerd writes one JSON object a line; what V8 prints before it gives up is plain text. */

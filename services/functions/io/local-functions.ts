@@ -24,7 +24,7 @@ const secretsMs = 1000
 export async function openLocalFunctions(
   context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
     readonly onFunctionLog?: (line: LogLine) => void
-    /** The version that is served. */
+    /** Returns the version that is served. */
     readonly root: () => string
     readonly folder: string
     readonly label: string
@@ -56,7 +56,7 @@ export async function openLocalFunctions(
     secretsOf: cacheSecrets(() => readSecretFile(context.folder), realClock.now, secretsMs).of,
     schedules: {
       ...scheduleStore(values, store, label => label, Date.now),
-      sites: () => [{ label: context.label, place: 0 }],
+      sites: () => [{ label: context.label, rank: 0 }],
     },
     rootOf: context.root,
     rules: createOriginRules(

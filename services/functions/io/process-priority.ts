@@ -16,6 +16,6 @@ export function setRelativePriority(pid: number, niceness: number): void {
     const session = /nice (-?\d+)/.exec(readFileSync('/proc/self/autogroup', 'latin1'))?.[1]
     if (session !== undefined) writeFileSync(`/proc/${pid}/autogroup`, `${from(Number(session))}`)
   } catch {
-    // Functions then share the processor with the edge as all other processes do.
+    // Functions then share the CPU with the edge as all other processes do.
   }
 }

@@ -13,7 +13,7 @@ export interface ProcessUsage {
 /** Linux counts in hundredths of a second for programs, whatever the kernel uses itself (man 5 proc_pid_stat). */
 const tickMs = 10
 
-/** Undefined if the process has ended. */
+/** Returns undefined if the process has ended. */
 export function usageOf(pid: number): ProcessUsage | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')

@@ -15,9 +15,9 @@ const run = promisify(execFile)
 const require = createRequire(import.meta.url)
 
 export interface Sandbox {
-  /** The newest behaviour that this runtime knows, as YYYY-MM-DD. */
+  /** It is the newest date that this runtime knows, as YYYY-MM-DD. */
   readonly compatibilityDate: string
-  /** What `bwrap` expects in its file descriptor 5. */
+  /** `bwrap` reads this seccomp filter from its file descriptor 5. */
   readonly systemCalls: Uint8Array
   /**
    * Arguments of `bwrap`. The program sees `codeFolder` as /code, `socketFolder` as /run, and what file descriptor 6
@@ -42,7 +42,7 @@ const isolation = [
   '/',
 ]
 /**
- * The memory allocator of workerd has a cache for each processor, which takes a fifth less CPU time for a request
+ * The memory allocator of workerd has a cache for each CPU core, which takes a fifth less CPU time for a request
  * than one for each thread. It needs the number of processors, and a feature of the kernel (rseq) that the C library
  * would take for itself. Outside of a sandbox, workerd starts itself again with this variable.
  */
@@ -115,7 +115,7 @@ function runtime(): { binary: string; compatibilityDate: string } {
   }
 }
 
-/** The shared libraries of a program: real path and the path where it looks for them. */
+/** Returns the shared libraries of a program, each with its real path and the path where the program expects it. */
 async function librariesOf(binary: string): Promise<(readonly [from: string, to: string])[]> {
   const { stdout } = await run('ldd', [binary], { timeout: trialMs }).catch(() => {
     throw unavailable(`workerd does not run on this machine`, 'It needs glibc 2.35 or later.')

@@ -12,7 +12,7 @@ const heapMbMax = 256
 
 let last: Promise<unknown> = Promise.resolve()
 
-/** One site after the other, so that strangers never take more than one thread. */
+/** Handles one site at a time, so that strangers never take more than one thread. */
 export const stripTypes: StripTypes = sources => {
   const next = last.then(() => stripAll(sources))
   last = next.catch(() => {})

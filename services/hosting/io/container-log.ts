@@ -3,7 +3,7 @@
 import { open } from 'node:fs/promises'
 
 const intervalMs = 1000
-/** What a container prints faster than this is left out. */
+/** If a container prints more than this between two reads, the rest is left out. */
 const bytesPerReadMax = 64 * 1024
 
 /** `onLine` receives the name of the stream and the text. The returned function ends it. */

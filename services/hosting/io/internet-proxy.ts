@@ -15,7 +15,7 @@ export interface Internet {
   readonly refuses: (origin: string) => string | undefined
 }
 
-/** Where programs in the containers find the proxy. */
+/** Programs in the containers find the proxy at this port. */
 export const proxyPort = 3128
 const connectionsMax = 100
 const connectMs = 10_000
@@ -23,7 +23,7 @@ const idleMs = 600_000
 /** Fields for the proxy itself (RFC 9110 §7.6.1). */
 const ownFields = /^(proxy-.*|connection|keep-alive|te|trailer|transfer-encoding|upgrade)$/i
 
-/** Variables that most programs know. Servers of the application itself are queried directly. */
+/** Returns the variables that most programs know. The application's own services are reached directly. */
 export function proxyVariables(services: readonly string[]): Readonly<Record<string, string>> {
   const url = `http://127.0.0.1:${proxyPort}`
   const direct = ['localhost', '127.0.0.1', ...services].join()
@@ -52,14 +52,14 @@ export async function serveInternet(path: string, internet: Internet): Promise<(
   }
 }
 
-/** Undefined for a server that the application may ask. */
+/** Returns undefined if the application may connect to the server. */
 function refusal({ refuses, permits }: Internet, url: URL): string | undefined {
   const host = url.hostname.replace(/^\[|\]$/g, '')
   // Names are checked when they are looked up.
   return refuses(url.origin) ?? (isIP(host) !== 0 && !permits(host) ? 'it has no public address' : undefined)
 }
 
-/** CONNECT, for HTTPS and other protocols. */
+/** Handles CONNECT, for HTTPS and other protocols. */
 function tunnel(internet: Internet, authority: string, socket: Duplex, head: Buffer): void {
   socket.on('error', () => {})
   const url = /:\d+$/.test(authority) ? URL.parse(`https://${authority}`) : null
@@ -88,7 +88,7 @@ function tunnel(internet: Internet, authority: string, socket: Duplex, head: Buf
   socket.on('close', () => server.destroy())
 }
 
-/** A request with a whole URL, for plain HTTP. */
+/** Handles a request with an absolute URL, for plain HTTP. */
 function forward(internet: Internet, request: IncomingMessage, response: ServerResponse): void {
   const refuse = (status: number, why: string): void => {
     if (response.headersSent) response.destroy()

@@ -1,7 +1,7 @@
 // Runs containers by Podman, in a store of their own beside the operator's containers.
 //
 // The containers of an application share one network that has a loopback interface only. They have no capabilities, no
-// devices, a read-only file system, an own range of users, and limits for processor, memory and processes. What they
+// devices, a read-only file system, an own range of users, and limits for CPU, memory and processes. What they
 // write to temporary folders counts as memory, so they use no disk but for their images and logs.
 
 import { execFile } from 'node:child_process'
@@ -16,20 +16,20 @@ const run = promisify(execFile)
 
 export interface Pod {
   readonly name: string
-  /** A file with the names of the services (hosts(5)). */
+  /** This file has the names of the services (hosts(5)). */
   readonly hostsFile: string
   readonly services: readonly (Omit<Service, 'image'> & {
     readonly imageId: string
     readonly logFile: string
   })[]
-  /** Before the names of volumes, so that those of applications differ. */
+  /** It precedes the names of volumes, so that applications and owners share none. */
   readonly volumePrefix: string
   /** Called before the programs start, with a process in their user namespace. */
   readonly prepare?: ((pid: number) => Promise<void>) | undefined
 }
 
 export interface ContainerUsage {
-  /** The names of its pod and of its service, separated by a dot. */
+  /** The name consists of the pod and the service, separated by a dot. */
   readonly container: string
   readonly cpuMs: number
   readonly memoryBytes: number
@@ -40,26 +40,26 @@ export interface Podman {
   importImage(folder: string, reference: string, bytesMax: number): Promise<string>
   /** Returns the process whose network is that of the application. */
   start(pod: Pod): Promise<number>
-  /** Also if it does not exist. */
+  /** Succeeds also if the pod does not exist. */
   remove(pod: string): Promise<void>
-  /** A command that does the same when this process is gone, and then removes Podman's state beside the store. */
+  /** Returns a command that removes the pod after this process has ended, and then Podman's runtime state. */
   removal(pod: string): { readonly words: readonly string[]; readonly env: NodeJS.ProcessEnv }
   /** Runs a command in the container of a service. */
   execute(pod: string, service: string, command: readonly string[]): Promise<ExecuteResult>
   /** Stops all programs of a pod for the time of `action`. */
   paused<T>(pod: string, action: () => Promise<T>): Promise<T>
-  /** The folder of a volume, which is made if it does not exist. With `isNew` it is empty, for files of a copy. */
+  /** Creates a volume if it is missing, and returns its folder. With `isNew`, the volume is emptied first. */
   volume(name: string, options?: { readonly isNew?: boolean }): Promise<string>
-  /** Names of the volumes on this machine. */
+  /** Returns the names of the volumes on this machine. */
   volumes(): Promise<readonly string[]>
   removeVolumes(names: readonly string[]): Promise<void>
-  /** Since the start of each container. */
+  /** The figures count from the start of each container. */
   usage(): Promise<ContainerUsage[]>
-  /** Removes images that no container uses, and without pods Podman's state beside the store. */
+  /** Removes the images that no container uses. If no pod is left, it also removes Podman's runtime state. */
   prune(): Promise<void>
   /** Removes all containers, such as those of an edge that was killed, and Podman's state beside the store. */
   removeAll(): Promise<void>
-  /** As `removeAll`, when running commands have ended. Later ones fail. */
+  /** Waits for running commands, and then calls `removeAll`. Later commands fail. */
   close(): Promise<void>
 }
 
@@ -72,7 +72,7 @@ export interface ExecuteResult {
 const commandMs = 120_000
 const outputBytesMax = 4 * 1024 * 1024
 const processesMax = 256
-/** Time limit of a command that an owner runs in a container. */
+/** A command that an owner runs in a container may take this long. */
 const executeMs = 60_000
 const executeBytesMax = 1024 * 1024
 const removalWords = ['pod', 'rm', '--force', '--ignore', '--time', '2']
@@ -141,7 +141,7 @@ async function pathOf(program: string): Promise<string | undefined> {
   return undefined
 }
 
-/** Where Podman keeps what ends with the machine; it accepts at most 50 characters. */
+/** Podman keeps its runtime state in this folder, and accepts at most 50 characters for the path. */
 export function runningFolder(folder: string): string {
   return `/run/inxt-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`
 }
@@ -159,7 +159,7 @@ export async function openPodman(folder: string): Promise<Podman> {
   const common = ['--root', join(folder, 'store'), '--runroot', running, ...runtime]
   const env = { PATH: process.env['PATH'], HOME: folder, CONTAINERS_CONF: file }
   const store = join(folder, 'store')
-  /** One at a time, or the state that one removes would be in use by another. */
+  /** These scripts run one at a time, or one would remove state that another uses. */
   const scriptOf = (script: string, words: readonly string[]) => ({
     words: ['flock', join(folder, 'lock'), 'sh', '-c', script, running, store, ...words, ...common],
     env,
@@ -267,7 +267,6 @@ async function importImage(
   }
 }
 
-/** What volumes need. */
 function volumeCommands(
   podman: (words: readonly string[]) => Promise<string>,
 ): Pick<Podman, 'paused' | 'volume' | 'volumes' | 'removeVolumes'> {

@@ -78,7 +78,7 @@ export async function removeOffer(peers: Peers, folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true })
 }
 
-/** All of an offer but what is free. */
+/** Returns the parts of an offer that do not depend on the free room. */
 export function termsOf(settings: Settings): Omit<Offer, 'processors' | 'memoryBytes'> {
   const prices = parsePrices(settings['payments.prices'])
   const inxt = (name: PriceName): number => Number(amountText(prices[name] ?? 0n))
@@ -92,7 +92,7 @@ export function termsOf(settings: Settings): Omit<Offer, 'processors' | 'memoryB
   }
 }
 
-/** Undefined if there is none, or none that this version knows. */
+/** Returns undefined if there is no offer in a format that this version knows. */
 async function readOffer(file: string): Promise<Offer | undefined> {
   const json = (await readJson(file).catch(error => {
     if (!isFault(error)) throw error

@@ -38,7 +38,7 @@ interface Kept {
   readonly snapshot: VolumeSnapshot
   /** Whether the volume on this machine is at least as new as the copy. */
   readonly isOwn: boolean
-  /** Since when no application uses the volume, in ms since the epoch. */
+  /** No application has used the volume since this time, in ms since the epoch. */
   readonly unusedSince?: number | undefined
 }
 
@@ -56,7 +56,7 @@ export class Volumes {
   readonly #podman: Podman
   readonly #folder: string
   readonly #kept: Map<string, Kept>
-  /** The state of the files at the last copy, and when the next copy is due. */
+  /** These record the state of the files at the last copy, and when the next copy is due. */
   readonly #signatures = new Map<string, string>()
   readonly #dueAt = new Map<string, number>()
 

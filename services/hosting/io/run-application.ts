@@ -14,9 +14,9 @@ import { type Internet, proxyPort, proxyVariables, serveInternet } from './inter
 import type { Pod, Podman } from './podman.ts'
 
 export interface Instance {
-  /** Unix socket at which the application answers HTTP. */
+  /** The application answers HTTP at this Unix socket. */
   readonly socket: string
-  /** A process in the network and the user namespace of the application. */
+  /** This process is in the network namespace and the user namespace of the application. */
   readonly pid: number
   /** `starting` until the first check has passed. */
   state(): 'starting' | 'running' | 'failing'
@@ -25,7 +25,7 @@ export interface Instance {
    * `slowMs` if that is more. Measured if `countMax` is set.
    */
   load(): number
-  /** ms of the steady clock since the state began. */
+  /** Returns how long the state has lasted. */
   stateMs(): number
   /** Ends everything but the containers. */
   detach(): void
@@ -34,21 +34,20 @@ export interface Instance {
 
 export interface InstanceOptions {
   readonly podman: Podman
-  /** Unique among the pods of this machine. */
+  /** The name is unique among the pods of this machine. */
   readonly pod: string
   readonly application: Application
-  /** The published folder with the images. */
+  /** This folder has the published images. */
   readonly folder: string
-  /** Disk space for each image. */
+  /** Each image may take this much disk space. */
   readonly imageBytesMax: number
-  /** An existing folder for the socket and the logs. */
+  /** The socket and the logs go into this folder, which must exist. */
   readonly stateFolder: string
-  /** Undefined for applications that cannot reach the Internet. */
+  /** It is undefined if the application may not reach the Internet. */
   readonly internet: Internet | undefined
-  /** In each direction. */
+  /** The limit applies to each direction. */
   readonly bytesPerSMax: number
   readonly volumePrefix: string
-  /** As in `Pod`. */
   readonly prepare: Pod['prepare']
   readonly onLine: (service: string, stream: string, text: string) => void
   readonly now: () => number
@@ -60,7 +59,7 @@ const checkIntervalMs = 1000
 const checkMs = 3000
 /** An application that answers so slowly is busy, whatever it waits for. */
 const slowMs = 1000
-/** Failed checks in a row. */
+/** An instance counts as failing after this many failed checks in a row. */
 const failuresMax = 3
 
 /** Faults app/failed, bytes/too-large. Nothing is left then. */
@@ -158,7 +157,7 @@ function watchState(
   }
 }
 
-/** The mean of about five measurements. */
+/** The load is the mean of about five measurements. */
 function measureLoad(pid: number, application: Application, now: () => number) {
   const { processors } = needsOf(application)
   let [mean, usedMs, at] = [0, Number.NaN, now()]

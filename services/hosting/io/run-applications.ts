@@ -33,7 +33,7 @@ export class Runner {
   readonly #volumes: Volumes
   readonly #reconciler: Reconciler
   #lastImageWork: Promise<unknown> = Promise.resolve()
-  /** The CPU time of each container at the last measurement. Podman counts from the start of a container. */
+  /** Holds the CPU time of each container at the last measurement. Podman counts from the start of a container. */
   #cpuMs: ReadonlyMap<string, number> = new Map()
   #measuredAt: number
 

@@ -22,11 +22,11 @@ const tagBytes = 16
 
 export interface VolumeState {
   readonly sizeBytes: number
-  /** Differs after each change of a file. */
+  /** It changes whenever a file does. */
   readonly signature: string
 }
 
-/** Without following links. Fault bytes/too-large above `filesMax` entries. */
+/** Does not follow links. Fault bytes/too-large above `filesMax` entries. */
 export async function readVolumeState(folder: string, filesMax = 100_000): Promise<VolumeState> {
   const hash = createHash('sha256')
   let [sizeBytes, files] = [0, 0]
