@@ -25,7 +25,7 @@ const composeFiles: Record<string, readonly [text: string, outcome: RegExp]> = {
   'many ports': [`${web}    expose: [${times(10_000, i => `${i + 100},`)}]`, /^ok$/],
   'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /^ok$/],
   'unclosed quotes': [`${web}    command: x ${'\\"'.repeat(120_000)}`, /^ok$/],
-  'too large': [`#${'x'.repeat(composeBytesMax)}`, /limit of 256 KiB/],
+  'too large': [`#${'x'.repeat(composeBytesMax)}`, /larger than 262144 bytes/],
   'too many values': [`a:\n${'- 1\n'.repeat(60_000)}`, /more than 30000 keys.* at line 15001$/],
   'too deep': [`a: 1\nb: ${'['.repeat(60)}${']'.repeat(60)}`, /nested more than 50 levels deep at line 2$/],
   'far too deep': ['['.repeat(29_000), /nested more than 50 levels deep at line 1/],
