@@ -11,7 +11,7 @@ export function addFunctions(program: Command): void {
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 
-  example(spending(program.command('redis')), 'inxt redis mysite --days 30', 'inxt redis mysite --revoke')
+  example(spending(program.command('redis')), 'inxt redis mysite --days 30')
     .description('print the addresses at which Redis clients reach the store of a site')
     .argument(...siteWords)
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
