@@ -7,13 +7,13 @@ import { rendezvous } from '../base/rendezvous-hash.ts'
 import type { PeerId } from './peer-id.ts'
 
 export interface Draw {
-  /** The hash of a block. */
+  /** The seed is the hash of a block. */
   readonly seed: string
-  /** The edges that were registered before the seed was known. */
+  /** These edges were registered before the seed was known. */
   readonly entrants: ReadonlySet<PeerId>
 }
 
-/** The state of an edge that has not read the chain yet. */
+/** An edge uses this until it has read the chain. */
 export const noDraw: Draw = { seed: '', entrants: new Set() }
 
 /** Shuffles the entrants among `edges`. Newer edges follow only if there are fewer than `countMin` entrants. */

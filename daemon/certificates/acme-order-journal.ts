@@ -16,20 +16,19 @@ import { createCsr } from '../../edge/acme/x509.ts'
 import type { EncryptedFiles } from '../io/encrypted-files.ts'
 
 export interface OrdersOptions {
-  /** By the URL of the directory, in the order of preference. */
+  /** The keys are the URLs of the directories, in the order of preference. */
   readonly sessions: ReadonlyMap<string, Session>
-  /** One file for each host. */
+  /** The journal has one file for each host. */
   readonly journal: EncryptedFiles
   readonly thumbprint: string
-  /** As in `OrderOptions`. */
   readonly prepare: (challenge: Challenge) => Promise<() => void>
-  /** The supported challenges, best first. */
+  /** The challenges are listed best first. */
   readonly types: readonly ChallengeType[]
-  /** Time limit of one order at one authority. */
+  /** One order at one authority may take this long. */
   readonly totalMs: number
 }
 
-/** Chain and key in PEM. */
+/** The chain and the key are in PEM. */
 export interface IssuedCertificate {
   readonly chain: string
   readonly key: string
@@ -38,7 +37,7 @@ export interface IssuedCertificate {
 interface PlacedOrder {
   readonly authority: string
   readonly orderUrl: string
-  /** DER in base64url. */
+  /** It is DER in base64url. */
   readonly csr: string
   readonly key: string
 }

@@ -14,11 +14,11 @@ import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
 import type { Zone, ZoneNode } from '../../resolver/zone/zone.ts'
 
 export interface EdgeAddress {
-  /** The IPv4 address as text; empty if there is none. */
+  /** This is the IPv4 address, or empty if the edge has none. */
   readonly address: string
 }
 
-/** Maximum number of aliases within our zones, for example from `www` to the apex. */
+/** The check follows this many aliases within the served zones, for example from `www` to the apex. */
 const aliasesMax = 4
 
 /**
@@ -102,7 +102,7 @@ export function createSiteAdmission({ suffix, isRegistered, zones }: SiteAdmissi
   }
 }
 
-/** The label of a site, for a host directly below the suffix. */
+/** Returns the label of a host that is directly below the suffix. */
 export function labelBelow(suffix: string, host: string): string | undefined {
   const label = host.endsWith(`.${suffix}`) ? host.slice(0, -suffix.length - 1) : ''
   return label === '' || label.includes('.') ? undefined : label

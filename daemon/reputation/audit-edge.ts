@@ -30,13 +30,13 @@ export interface AuditRequest {
   readonly edge: LiveEdge
   readonly sample: Sample
   readonly requests: number
-  /** Number of requests at a time. */
+  /** This many requests run at the same time. */
   readonly concurrency: number
   /** Asks the edge to sign its responses, which takes both sides some time. */
   readonly isSigned: boolean
 }
 
-/** Ends at the first wrong block. */
+/** An audit ends at the first wrong block. */
 export function createAuditor(options: AuditorOptions): (audit: AuditRequest) => Promise<void> {
   const { meter, gateway, rttMs, reputation, keepEvidence, signal } = options
   /** Returns whether the edge has not sent wrong data. */

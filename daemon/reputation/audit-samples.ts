@@ -10,7 +10,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 
-/** Roots that are read in one turn, and those of them whose providers are looked up. */
+/** A turn reads this many roots, and looks up the providers of some of them. */
 const rootsTriedMax = 200
 const lookupsMax = 10
 /** To find out who is responsible for a root takes one hash for each edge. */
@@ -21,7 +21,7 @@ const smallBytes = 64 * 1024
 
 export type Sample = { readonly root: CID; readonly cids: readonly [CID, ...CID[]] }
 
-/** Up to `rootsTriedMax` consecutive roots, from a random place; the last ones if there are fewer before it. */
+/** Returns up to `rootsTriedMax` consecutive roots from a random position. */
 function someRoots(roots: Iterable<string>): string[] {
   const skipped = integerBelow(realRandom, skippedMax)
   const some: string[] = []
@@ -34,11 +34,11 @@ function someRoots(roots: Iterable<string>): string[] {
 }
 
 export interface Sampler {
-  /** Some small blocks of any site, and of the other edges that must have them the one that was audited first. */
+  /** Picks small blocks of any site, and the holder whose last audit is the oldest. */
   any(
     auditedAt: (edge: LiveEdge) => number,
   ): Promise<{ readonly edge: LiveEdge; readonly sample: Sample } | undefined>
-  /** Some small blocks that `edge` must have. */
+  /** Picks small blocks that `edge` must have. */
   of(edge: LiveEdge): Promise<Sample | undefined>
 }
 

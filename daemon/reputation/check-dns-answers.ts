@@ -23,14 +23,14 @@ export interface AnswerCheck {
   isDoubted(edge: PeerId): boolean
 }
 
-/** Longer than an edge takes to learn of a new block. */
+/** The wait is longer than an edge takes to learn of a new block. */
 const provenMs = 20_000
 /** An unknown address that is not repeated was a mistake. */
 const forgottenMs = 120_000
 const addressesPerEdgeMax = 16
 
 export function createAnswerCheck(): AnswerCheck {
-  /** By edge: unknown addresses in its answers, and since when. */
+  /** Holds the unknown addresses in the answers of each edge, with the time of their first appearance. */
   const doubts = new Map<PeerId, Map<string, number>>()
   return {
     isWrong(edge, addresses, registered, now) {
@@ -49,7 +49,7 @@ export function createAnswerCheck(): AnswerCheck {
 }
 
 const timeoutMs = 3000
-/** Names that are read to find one for a query. */
+/** This many names are read to find one for a query. */
 const namesMax = 1000
 const addressesMax = 100_000
 

@@ -7,7 +7,7 @@ import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 import type { Reports } from './publish-reports.ts'
 
 export interface Publication {
-  /** The reports as they should be now. */
+  /** Returns the reports that this edge should publish now. */
   current(edges: readonly PeerId[], now: number): Report[]
   publish(about: PeerId, edges: readonly PeerId[], now: number): Promise<void>
   publishAll(edges: readonly PeerId[], now: number): Promise<void>

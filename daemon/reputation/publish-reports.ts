@@ -4,7 +4,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { encodeReport, type PeerReport } from '../../overlay/records/value-formats.ts'
 
-/** Renewed at half of it. Closed ports are checked every few seconds, so those reports may expire soon. */
+/** A report is renewed after half its life. Ports are checked often, so reports about them may expire soon. */
 const reportTtlMs = 600_000
 const portsTtlMs = 120_000
 const reportsMax = 256

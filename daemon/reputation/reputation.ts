@@ -20,7 +20,7 @@ import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
 
 export interface EdgeReputation {
-  /** 0 to 1; 0.6 for an edge that nobody knows. */
+  /** The score is from 0 to 1, and 0.6 for an edge that nobody knows. */
   readonly score: number
   /** An excluded edge is left out of DNS answers and is not asked for content. */
   readonly excluded: boolean
@@ -45,7 +45,7 @@ export interface Reputation {
    * if this edge is one of their auditors.
    */
   accused(): readonly PeerId[]
-  /** The audit of an edge found nothing wrong. */
+  /** Records that the audit of an edge found nothing wrong. */
   acquit(edge: PeerId): void
 }
 

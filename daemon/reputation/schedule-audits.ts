@@ -21,7 +21,7 @@ import { createAnswerAudit } from './check-dns-answers.ts'
 import type { KeepEvidence } from './io/evidence-folder.ts'
 import type { Reputation } from './reputation.ts'
 
-/** Between two looks at the list of accused edges, which takes next to no time. */
+/** The list of accused edges is checked at this interval, which costs little. */
 const turnMs = 2000
 const auditMs = 10_000
 const requestsPerAudit = 40
@@ -29,7 +29,7 @@ const requestsPerAudit = 40
 const requestsPerAccusation = 300
 /** Distant edges would take too long to answer one request after the other. */
 const accusationConcurrency = 8
-/** Until an accused edge that could not be audited is tried again. */
+/** An accused edge that could not be audited is tried again after this time. */
 const retryMs = 15_000
 
 export function startAudits(

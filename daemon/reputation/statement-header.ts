@@ -13,7 +13,7 @@ export function writeStatement({ entry, servedAt, root, signature }: SignedRoot)
   return `entry=${entry}; at=${servedAt}; root=${root}; signature=${signature}`
 }
 
-/** Undefined for anything else. */
+/** Returns undefined for a malformed header. */
 export function readStatement(text: string): SignedRoot | undefined {
   const [, entry, servedAt, root, signature] = pattern.exec(text) ?? []
   if (signature === undefined) return undefined

@@ -170,3 +170,23 @@ test('a request fails when its connection breaks or its time is over, and the ne
   assert.equal(fromUtf8(await requests.ask(b.peer, utf8('again'))), 'again')
   await assert.rejects(requestsOf(a, request => request, 200).ask(b.peer, new Uint8Array()), unreachable)
 })
+
+test('strangers of one network get a part of the streams, and an edge has one stream of requests', async () => {
+  await using edges = new TestEdges()
+  const [edge, other, stranger] = [await edges.add(), await edges.add(), await edges.add()]
+  edges.addresses.delete(stranger.peer)
+  edge.channel.listen('wait', { isPublic: true, accept: () => () => {} })
+  const open = (from: TestEdge, service = 'wait') => from.channel.connect(edge.peer, service, '', 20_000)
+  const held: ChannelStream[] = []
+  await assert.rejects(async () => {
+    while (held.length < 200) held.push(await open(stranger))
+  }, unreachable)
+  assert.equal(held.length, 96)
+  await open(other)
+  for (const stream of held) stream.destroy()
+  await open(stranger)
+  requestsOf(edge, request => request)
+  const isClosed = assert.rejects(text(await open(other, 'test')))
+  await open(other, 'test')
+  await isClosed
+})

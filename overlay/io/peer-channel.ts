@@ -13,6 +13,8 @@ import type { Libp2p } from 'libp2p'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { networkOf } from '../../base/ip-address.ts'
+import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
 import { faultIn, readMessage, writeMessage } from './channel-messages.ts'
@@ -21,7 +23,7 @@ import { ChannelStream, type Libp2pStream } from './channel-stream.ts'
 /** The other side of a stream. */
 export interface Caller {
   readonly peer: PeerId
-  /** The IP address from which the connection came. */
+  /** The connection came from this IP address. */
   readonly address: string
 }
 
@@ -33,7 +35,7 @@ export interface ChannelService {
 }
 
 export interface PeerChannelOptions {
-  /** The registered address of an edge; undefined for any other peer. */
+  /** Returns the registered address of an edge, or undefined for any other peer. */
   readonly addressOf: (peer: PeerId) => Address | undefined
   readonly onBug: (error: unknown) => void
 }
@@ -50,8 +52,8 @@ type Connection = Awaited<ReturnType<Libp2p['dial']>>
 const protocol = '/inxt/channel/1'
 /** Yamux allows 1,000 streams in each direction. Further streams get another connection. */
 const streamsMax = 900
-/** The limit for each connection of a peer that is no edge. */
-const publicStreamsMax = 16
+/** All peers that are no edges share these streams by their network. Each stream can buffer some megabytes. */
+const publicStreamsMax = 128
 const openingBytesMax = 1024
 /** A new connection and the proof of both addresses take about ten round trips. */
 const openingMs = 4000
@@ -65,6 +67,7 @@ export class PeerChannel {
   /** An edge that is upgraded starts again, and so gets a new connection. */
   readonly #earlier = new WeakSet<Connection>()
   readonly #broken = new WeakSet<Connection>()
+  readonly #publicStreams = new FairShare(publicStreamsMax)
   #node: Libp2p | undefined
 
   constructor(options: PeerChannelOptions) {
@@ -151,8 +154,7 @@ export class PeerChannel {
     const stream = new ChannelStream(opened)
     const from = { peer: `${connection.remotePeer}`, address: hostOf(connection) }
     stream.setTimeout(openingMs, () => stream.destroy())
-    const isEdge = this.#options.addressOf(from.peer) !== undefined
-    const isAllowed = isEdge || connection.streams.length <= publicStreamsMax
+    const isAllowed = this.#options.addressOf(from.peer) !== undefined || this.#admitPublic(stream, from)
     const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))
     if (!opening) return void stream.destroy()
     try {
@@ -168,6 +170,13 @@ export class PeerChannel {
       else this.#options.onBug(error)
       stream.end().resume()
     }
+  }
+
+  #admitPublic(stream: ChannelStream, { address }: Caller): boolean {
+    const network = networkOf(address, 24)
+    if (!this.#publicStreams.acquire(network)) return false
+    stream.once('close', () => this.#publicStreams.release(network))
+    return true
   }
 }
 

@@ -11,7 +11,7 @@ import type { PeerChannel } from './peer-channel.ts'
 
 export interface RequestService {
   readonly name: string
-  /** The limit for a request and for a response. */
+  /** The limit applies to a request and to a response. */
   readonly bytesMax: number
   /** The time counts from the moment when the stream is open. */
   readonly timeoutMs: number
@@ -20,7 +20,7 @@ export interface RequestService {
   readonly onBug: (error: unknown) => void
 }
 
-/** The limit for the requests of one stream that are answered at the same time. Further ones wait. */
+/** This many requests of one stream are answered at the same time. Further ones wait. */
 const runningMax = 256
 /** A peer that reads nothing cannot make this edge keep more bytes for it. */
 const queuedBytesMax = 32 * 1024 * 1024
@@ -33,6 +33,7 @@ export class PeerRequests {
   readonly #channel: Pick<PeerChannel, 'connect' | 'listen'>
   readonly #service: RequestService
   readonly #streams = new Map<PeerId, Promise<RequestStream>>()
+  readonly #served = new Map<PeerId, ChannelStream>()
 
   constructor(channel: Pick<PeerChannel, 'connect' | 'listen'>, service: RequestService) {
     this.#channel = channel
@@ -58,6 +59,9 @@ export class PeerRequests {
   }
 
   async #serve(stream: ChannelStream, from: PeerId): Promise<void> {
+    // An edge opens another stream only if it has lost the last one. More would let it fill the memory.
+    this.#served.get(from)?.destroy()
+    this.#served.set(from, stream)
     const running = new Set<Promise<void>>()
     try {
       while (stream.writableLength <= queuedBytesMax) {
@@ -70,6 +74,7 @@ export class PeerRequests {
       // The stream has ended, or its message was too large. The other edge notices either.
     }
     stream.destroy()
+    if (this.#served.get(from) === stream) this.#served.delete(from)
   }
 
   async #respond(stream: ChannelStream, { id, payload }: ChannelMessage, from: PeerId): Promise<void> {

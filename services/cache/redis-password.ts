@@ -25,7 +25,7 @@ export interface PasswordBinding {
 }
 
 export interface ValuePassword {
-  /** The address that signed, in lower case. */
+  /** The address is in lower case. */
   readonly signer: string
   readonly untilAt: number
   readonly generation: number

@@ -5,7 +5,7 @@ import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tl
 import { http } from '../../base/io/node-http.ts'
 
 export const channelProtocol = 'inxt-app'
-/** With a key of 32 random bytes that is used once. */
+/** These ciphers use a pre-shared key, which has 32 random bytes and is used once. */
 const tls = {
   ciphers: 'PSK-AES256-GCM-SHA384:PSK-CHACHA20-POLY1305',
   minVersion: 'TLSv1.2',
@@ -50,7 +50,7 @@ function upgrade({ host, port, path, authorization, timeoutMs }: ChannelTarget):
   })
 }
 
-/** The other end: `outside` has the encrypted bytes, `secure` what they contain. Both end together. */
+/** Accepts a connection. `outside` carries the encrypted bytes, and `secure` their content. Both end together. */
 export function acceptConnection(key: Uint8Array): { readonly outside: Duplex; readonly secure: TLSSocket } {
   const [outside, inside] = duplexPair()
   // The types lack `pskCallback` here.

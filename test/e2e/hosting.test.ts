@@ -162,6 +162,24 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.deepEqual(second.body, first.body, 'the cache of the edge answers')
     const database = ['--service', 'db', '--', '/bin/redis-cli', 'get', 'visits']
     const { stdout: before } = await command<{ stdout: string }>('app', 'exec', 'web', ...database)
+    const probe =
+      'b=/bin/busybox; $b grep CapBnd /proc/self/status; $b grep -c : /proc/net/dev; $b touch /probe 2>&1; true'
+    const inside = await command<{ stdout: string }>(
+      'app',
+      'exec',
+      'web',
+      '--service',
+      'web',
+      '--',
+      '/bin/sh',
+      '-c',
+      probe,
+    )
+    assert.match(
+      inside.stdout,
+      /CapBnd:\s+0+\n1\n.*Read-only/,
+      'no capability, only loopback, and no writing',
+    )
     const visitedAt = Date.now()
     await until('another machine has the data', 120_000, async () => {
       await visit(edges[0]!) // without changes there would be no later copy

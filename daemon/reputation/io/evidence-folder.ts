@@ -11,10 +11,10 @@ import type { EdgeContext } from '../../edge-context.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import { readStatement } from '../statement-header.ts'
 
-/** One is enough to take a stake, so more files are of little use. */
+/** One file is enough to take a stake, so more files are of little use. */
 const filesMax = 32
 
-/** Resolves to the file; undefined if the statement does not prove that the edge signed these bytes. */
+/** Resolves to the file, or to undefined if the statement does not prove that the edge signed these bytes. */
 export type KeepEvidence = (
   edge: LiveEdge,
   cid: CID,
