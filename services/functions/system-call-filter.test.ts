@@ -35,6 +35,11 @@ test('a function may read and start threads, but no processes, network sockets o
     ['x64', x64, 41, 1, allowed], // a Unix socket
     ['x64', x64, 41, 2, noFamily],
     ['x64', x64, 101, 0, notPermitted], // ptrace
+    ['x64', x64, 165, 0, notPermitted], // mount
+    ['x64', x64, 272, 0, notPermitted], // unshare
+    ['x64', x64, 308, 0, notPermitted], // setns
+    ['x64', x64, 321, 0, notPermitted], // bpf
+    ['x64', x64, 425, 0, notPermitted], // io_uring_setup
     ['x64', x64, 0x40000000, 0, notPermitted],
     ['x64', 0x40000003, 0, 0, notPermitted], // calls of 32-bit programs
     ['arm64', arm64, 63, 0, allowed], // read
@@ -42,6 +47,7 @@ test('a function may read and start threads, but no processes, network sockets o
     ['arm64', arm64, 220, 17, notPermitted],
     ['arm64', arm64, 198, 10, noFamily],
     ['arm64', arm64, 117, 0, notPermitted], // ptrace
+    ['arm64', arm64, 40, 0, notPermitted], // mount
   ]
   for (const [name, processor, call, argument, expected] of rows) {
     const found = verdict(systemCallFilter(name)!, call, argument, processor)

@@ -58,6 +58,13 @@ describe('coordinates on measured matrices', () => {
 })
 
 describe('coordinates on any matrix', () => {
+  test('ignoring the worst references keeps honest pairs below .055 with a fifth of liars', () => {
+    for (const kind of ['random', 'repulsion'] as const) {
+      const { median } = withLiars(syntheticMatrix(40, 1), 1, kind, 0.2)
+      assert(median <= 0.055, `${kind}: ${median}`)
+    }
+  })
+
   const odd: [what: string, matrix: Matrix][] = [
     ['five peers', syntheticMatrix(5, 1)],
     ['equal round trips', parseMatrix('flat', `${'30,30,30,30,30,30\n'.repeat(6)}`)],
