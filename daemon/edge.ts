@@ -66,7 +66,7 @@ import { openZones } from './zones/open-owner-zones.ts'
 
 export interface Edge {
   readonly peer: string
-  /** The settings in force, which `reload` changes. */
+  /** `reload` changes this object. */
   readonly settings: Settings
   /**
    * Leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`, finishes running requests, and writes

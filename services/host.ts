@@ -29,21 +29,21 @@ import type { Zone } from '../resolver/zone/zone.ts'
 import type { SiteLogs } from './site-logs.ts'
 import type { Tenures } from './tenures.ts'
 
-/** What an edge offers to its services. */
+/** An edge offers this to its services. */
 export interface Host {
   /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
   onReload(apply: () => void): void
   /** Signed texts name the network by this. */
   readonly networkId: string
-  /** The data folder of the edge. */
+  /** The edge stores its state in this folder. */
   readonly folder: string
-  /** The IP addresses that the edge announces, and those at which it listens. */
+  /** Behind address translation, the announced addresses differ from those at which the edge listens. */
   readonly addresses: { readonly announced: readonly string[]; readonly listening: readonly string[] }
   readonly log: Log
   readonly meter: Meter
   readonly usage: UsageLog
-  /** A monotonic clock, for timeouts and intervals. */
+  /** This clock is monotonic. Use it for timeouts and intervals. */
   readonly clock: Clock
   /** Returns the system time in ms since the epoch, for dates that other machines read. */
   date(): number
@@ -63,11 +63,11 @@ export interface Host {
   readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
   readonly access: Access
   readonly origins: OriginRules
-  /** Undefined if HTTPS is off. */
+  /** It is undefined if HTTPS is off. */
   readonly certificates: Certificates | undefined
 }
 
-/** What a service adds to an edge. Every service may have routes; each other member belongs to one service. */
+/** A service adds this to an edge. Every service may have routes. Each other member belongs to one service. */
 export interface Service {
   readonly routes?: Routes
   readonly functions?: SiteFunctions
@@ -88,7 +88,7 @@ export interface Service {
   }
 }
 
-/** The registered names. Addresses of accounts are in lower case. An expired name counts as unregistered. */
+/** Describes the registered names. Addresses are in lower case, and an expired name counts as unregistered. */
 export interface HostedSites {
   ownerOf(label: string): string | undefined
   /** Returns the accounts that may change the content of a name. */
@@ -105,7 +105,7 @@ export interface HostedSites {
   trustedEdgesOf(label: string): readonly Peer[]
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
-  /** The output of functions and applications, by tenure, which `inxt logs` reads. */
+  /** Holds the output of functions and applications by tenure, for `inxt logs`. */
   readonly logs: SiteLogs
   /** Calls `action` with the names whose entry on chain has changed. */
   onChange(action: (labels: Iterable<string>) => void): void
@@ -123,12 +123,12 @@ export interface Access {
   watchGeneration(label: string, generation: number): Promise<() => boolean>
 }
 
-/** A registered edge that is alive. */
+/** A peer is a registered edge that is alive. */
 export interface Peer extends EdgeEntry {
   readonly peer: PeerId
 }
 
-/** The edges of the network, this one included. */
+/** Describes the edges of the network, this one included. */
 export interface Peers {
   readonly self: PeerId
   /** Returns the edges that serve visitors. The array is the same until something changes. */
@@ -145,14 +145,14 @@ export interface Peers {
   rttMs(peer: PeerId, client?: ClientPrefix): number | undefined
   /** Predicts the round trip between any two edges. */
   rttBetweenMs(from: PeerId, to: PeerId): number | undefined
-  /** False for an edge that has a full disk or denies the site. */
+  /** Returns false for an edge that has a full disk or denies the site. */
   storesValuesOf(peer: PeerId, label: string): boolean
   countryOf(peer: PeerId): string | undefined
   /** Returns the reputation, from 0 to 1. */
   scoreOf(peer: PeerId): number
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
-  /** The encrypted, authenticated channel for everything that edges send to each other. */
+  /** Everything that edges send to each other uses this encrypted, authenticated channel. */
   readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'>
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
   readonly sign: Sign
@@ -162,7 +162,7 @@ export interface Peers {
   seal(to: PeerId, plaintext: Uint8Array, purpose: string): Uint8Array
   /** Opens a message that was sealed for this edge. Fault bytes/malformed. */
   open(box: Uint8Array, purpose: string): Uint8Array
-  /** The records of the P-Grid. */
+  /** Reads and writes the records of the P-Grid. */
   readonly records: Records
   /** Requests one block from one edge, without storing it. Faults: content/*, net/unreachable. */
   download(from: Peer, cid: CID, bytesMax: number, signal: AbortSignal): Promise<Uint8Array>

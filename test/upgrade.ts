@@ -41,6 +41,7 @@ const programs = [earlier, projectRoot].map(root => join(root, 'cli', 'inxt.mjs'
 /** The first release has no key-value store. */
 const hasValues = existsSync(join(earlier, 'services', 'cache'))
 const earlierUrls = hasValues ? await redisUrls(programs[0]) : []
+if (hasValues) await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
 const over = new AbortController()
 const readers = edges.map(edge => readOn(edge, over.signal))
 for (const edge of edges) {
@@ -123,6 +124,8 @@ async function checkValues(step: number): Promise<void> {
     for (const url of urls) results.push(await sendCommand(url, 'INCR', key).catch(String))
     return results.every((result, i) => result === i + 1) || undefined
   })
+  for (const url of urls)
+    if (`${await sendCommand(url, 'GET', 'earlier')}` !== 'kept') throw new Error('an earlier value is lost')
   for (const program of programs) await command(program, 'stats', 'welcome')
   console.log(`${urls.length} Redis addresses count together`)
 }

@@ -23,7 +23,7 @@ export interface SessionOptions extends Omit<CommandContext, 'site'> {
 const noAuthentication = 'NOAUTH Authentication required.'
 const serverVersion = '7.0.0'
 
-/** What a command of one connection waits for. Reads wait for writes, and changes of keys never for each other. */
+/** Within a connection, reads wait for writes. Changes of keys never wait for each other. */
 const waitsFor = {
   read: ['change', 'other'],
   change: ['read', 'other'],
@@ -32,14 +32,14 @@ const waitsFor = {
 
 class CommandOrder {
   readonly #running = { read: 0, change: 0, other: 0 }
-  /** Resolve when all commands of a kind are answered. */
+  /** Each promise resolves when all commands of its kind are answered. */
   readonly #ended: Record<Command['kind'], Promise<unknown>> = {
     read: Promise.resolve(),
     change: Promise.resolve(),
     other: Promise.resolve(),
   }
 
-  /** Commands that have not begun, and when the last of them begins: no later one may overtake it. */
+  /** No command may overtake those that have not begun. `#begun` resolves when the last of them begins. */
   #waiting = 0
   #begun: Promise<unknown> = Promise.resolve()
 
@@ -69,7 +69,7 @@ export class RedisSession {
   #site: { readonly name: string; readonly space: string; readonly isValid: () => boolean } | undefined
   readonly #order = new CommandOrder()
   #clientName = ''
-  /** Version of the protocol. */
+  /** HELLO sets the version of the protocol. */
   version = 2
 
   constructor(options: SessionOptions) {
@@ -80,7 +80,7 @@ export class RedisSession {
     return this.#site?.isValid() === true
   }
 
-  /** The site of the password; undefined before it, and when it is not valid any more. */
+  /** Returns the site of the password, or undefined if there is no valid one. */
   get site(): string | undefined {
     return this.isAuthenticated ? this.#site!.name : undefined
   }
@@ -116,7 +116,7 @@ export class RedisSession {
     return command.run({ ...this.#options, site: this.#site!.space }, rest)
   }
 
-  /** Commands that need no keys. */
+  /** Answers the commands that use no keys. */
   #answerOther(name: string, sent: Buffer, words: readonly Buffer[]): Reply | Promise<Reply> {
     const texts = words.map(word => word.toString())
     if (name === 'auth') return this.#authenticate(texts)
@@ -169,7 +169,7 @@ export class RedisSession {
     return { pairs }
   }
 
-  /** Undefined for commands about values. */
+  /** Returns undefined for an unknown command. */
   #connectionCommand(name: string, words: readonly string[]): Reply | undefined {
     const [first = ''] = words
     switch (name) {
@@ -219,7 +219,7 @@ function infoText(names: readonly string[]): string {
     .join('\r\n')
 }
 
-/** The texts of Redis for what can go wrong here. Other errors are bugs. */
+/** Translates a failure into the error text of Redis. Any other error is a bug, and is thrown. */
 function replyOf(error: unknown): Reply {
   if (error instanceof RedisError) return { error: error.message }
   if (!isFault(error)) throw error

@@ -7,20 +7,20 @@ import { createHash } from 'node:crypto'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
 export interface SiteSecret {
-  /** Name in `env`. */
+  /** Functions read the secret under this name in `env`. */
   readonly key: string
-  /** Null for a removed secret. */
+  /** It is null for a removed secret. */
   readonly value: string | null
-  /** ms since the epoch. */
+  /** The time is in ms since the epoch. */
   readonly at: number
   /** Secrets for edges of release 42b76520 name no network. */
   readonly network?: string | undefined
-  /** 65 bytes as 0x… hexadecimal. */
+  /** Its 65 bytes are written as 0x and hexadecimal digits. */
   readonly signature: string
 }
 
 export const secretBytesMax = 8192
-/** The purpose of the encryption for an edge (overlay/io/sealed-box.ts). */
+/** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
 const keyPattern = /^[A-Za-z_]\w{0,99}$/
 
@@ -33,7 +33,7 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
   return network === undefined ? text : `${text}\nnetwork: ${network}`
 }
 
-/** Undefined for anything but a secret; the signature is not checked. */
+/** Returns undefined for anything but a secret. It does not check the signature. */
 export function parseSecret(json: unknown): SiteSecret | undefined {
   const { key, value, at, network, signature } = (json ?? {}) as Partial<SiteSecret>
   const isValue = value === null || (typeof value === 'string' && Buffer.byteLength(value) <= secretBytesMax)
@@ -46,7 +46,7 @@ export function parseSecret(json: unknown): SiteSecret | undefined {
     : undefined
 }
 
-/** Address that signed, in lower case; undefined for an invalid signature. */
+/** Returns the address that signed, in lower case, or undefined for an invalid signature. */
 export function signerOfSecret(name: string, secret: SiteSecret): string | undefined {
   return signerOfText(secretText(name, secret), secret.signature)
 }

@@ -16,7 +16,7 @@ import { labelOfTenure, type Tenures } from '../tenures.ts'
 import { noSecrets, type SecretValues } from './options-file.ts'
 import { parseSecret, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 
-/** Encryption for this edge alone. */
+/** Encrypts for this edge alone. */
 export interface OwnSeal {
   readonly seal: (text: Uint8Array) => Uint8Array
   /** Fault bytes/malformed. */
@@ -25,14 +25,14 @@ export interface OwnSeal {
 
 const isSecretSite = (space: string): boolean => isSpaceOf('secrets', space)
 const storeKey = 'all'
-/** Secrets of a site. */
+/** The limit applies to each site. */
 const secretsMax = 64
 const sitesMax = 1000
-/** How long an edge uses what it has read. */
+/** An edge uses the secrets that it has read for this long. */
 const freshMs = 10_000
 /** The clocks of owners and edges may differ by this. */
 const aheadMsMax = 300_000
-/** Signatures that were checked: each takes a millisecond. */
+/** This many signers are cached, because checking a signature takes a millisecond. */
 const checkedMax = 4096
 
 /** Whether the present owner of the name signed a secret; undefined for an expired name, which may be renewed. */
@@ -128,7 +128,7 @@ function decode(bytes: Uint8Array | undefined): SiteSecret[] {
 }
 
 export interface SiteSecrets {
-  /** At most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
+  /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
   of(label: string): SecretValues | Promise<SecretValues>
   /** Names and dates. */
   list(label: string): Promise<{ key: string; at: number }[]>

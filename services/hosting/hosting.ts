@@ -88,7 +88,7 @@ async function offerMachine(
   return runner
 }
 
-/** Undefined unless the operator allows it. Networks that sites may use as origins are not for applications. */
+/** Returns undefined unless the operator allows it. The private networks of origins are closed to applications. */
 function internetOf(host: Host): Internet | undefined {
   const { settings, peers } = host
   if (settings['hosting.internet'] === 'off') return undefined

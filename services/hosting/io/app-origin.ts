@@ -16,7 +16,7 @@ export interface AppOriginOptions {
   readonly states: InstanceStates
   /** Opens an encrypted connection to the application on another machine. */
   readonly connect: (peer: string, timeoutMs: number) => Promise<Duplex>
-  /** The socket of an application on this machine. */
+  /** Returns the socket of an application on this machine. */
   readonly socketOf: (name: string) => string | undefined
   /** Called for each request that an application has received, with the machine that runs it. */
   readonly onRequest: (name: string, machine: string) => void
@@ -24,7 +24,7 @@ export interface AppOriginOptions {
 
 type Client = ReturnType<typeof createOrigin>
 
-/** An origin whose requests go to a healthy machine. Without one, they fail at once and may be tried again at once. */
+/** Requests go to a healthy machine. If there is none, they fail at once and may be retried at once. */
 export function createAppOrigin(name: string, options: AppOriginOptions): Client {
   const { peers, find, states } = options
   const clients = new Map<string, Client>()
