@@ -16,7 +16,7 @@ export async function runEvent(trial: Trial, name: string): Promise<Counts> {
 /** `only` is a pattern for the names of the events. Returns whether all went well. */
 export async function runTable(only: RegExp): Promise<boolean> {
   await using stack = new AsyncDisposableStack()
-  const trial = await Trial.open('internet', 1, stack)
+  const trial = await Trial.open({ preset: 'internet', readers: 6, timeShare: 1 }, stack)
   console.log('| event | pages | failed | cut off by a kill | stale |\n|---|--:|--:|--:|--:|')
   const problems: string[] = []
   for (const name of Object.keys(events).filter(name => only.test(name))) {

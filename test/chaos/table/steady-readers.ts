@@ -28,7 +28,6 @@ export interface Answer {
   readonly body: string
 }
 
-const readers = 6
 const pauseMs = 500
 const connectMs = 3000
 const responseMs = 10_000
@@ -84,7 +83,7 @@ export class SteadyReaders implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #loops: readonly Promise<void>[]
 
-  constructor(lab: Lab, host: string) {
+  constructor(lab: Lab, host: string, readers: number) {
     this.#lab = lab
     this.#host = host
     this.#loops = Array.from({ length: readers }, () => this.#read())

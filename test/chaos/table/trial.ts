@@ -14,6 +14,13 @@ export const site = 'steady'
 export const host = `${site}.inxt`
 export const deadlineMs = 120_000
 
+export interface TrialOptions {
+  readonly preset: Preset
+  readonly readers: number
+  /** The times for which faults last are multiplied by this. */
+  readonly timeShare: number
+}
+
 export class Trial {
   readonly lab: Lab
   readonly readers: SteadyReaders
@@ -22,19 +29,18 @@ export class Trial {
   #version = 0
   #writes = 0
 
-  private constructor(lab: Lab, password: string, timeShare: number) {
+  private constructor(lab: Lab, password: string, { readers, timeShare }: TrialOptions) {
     this.lab = lab
-    this.readers = new SteadyReaders(lab, host)
+    this.readers = new SteadyReaders(lab, host, readers)
     this.#password = password
     this.#timeShare = timeShare
   }
 
-  /** `timeShare` shortens the times for which a fault lasts. */
-  static async open(preset: Preset, timeShare: number, stack: AsyncDisposableStack): Promise<Trial> {
-    const lab = await Lab.open(preset, stack)
+  static async open(options: TrialOptions, stack: AsyncDisposableStack): Promise<Trial> {
+    const lab = await Lab.open(options.preset, stack)
     succeeds(await publishFiles(lab, site, siteFiles(0)))
     const { urls } = JSON.parse(succeeds(await lab.inxt(['redis', site, '--json'])))
-    const trial = new Trial(lab, decodeURIComponent(new URL(urls[0]).password), timeShare)
+    const trial = new Trial(lab, decodeURIComponent(new URL(urls[0]).password), options)
     stack.use(trial.readers)
     return trial
   }
