@@ -21,7 +21,7 @@ export type Preset = 'internet' | 'devnet'
 
 export const edgeMachines = [1, 2, 3]
 export const spareMachine = 4
-export const redisPort = 6379
+const redisPort = 6379
 const adminPort = 9090
 const rttMs = 20
 const diskBytes = 256 * 1024 * 1024

@@ -7,7 +7,7 @@ import { createClient } from '@redis/client'
 import type { ProblemKind } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { until } from '../../e2e/devnet.ts'
-import { Lab, type Outcome, type Preset, redisPort } from './lab.ts'
+import { Lab, type Outcome, type Preset } from './lab.ts'
 import { request, SteadyReaders, siteFiles } from './steady-readers.ts'
 
 export const site = 'steady'
@@ -25,14 +25,15 @@ export class Trial {
   readonly lab: Lab
   readonly readers: SteadyReaders
   readonly #timeShare: number
-  readonly #password: string
+  /** Each edge has a Redis URL with a password of its own. */
+  readonly #urls: readonly string[]
   #version = 0
   #writes = 0
 
-  private constructor(lab: Lab, password: string, { readers, timeShare }: TrialOptions) {
+  private constructor(lab: Lab, urls: readonly string[], { readers, timeShare }: TrialOptions) {
     this.lab = lab
     this.readers = new SteadyReaders(lab, host, readers)
-    this.#password = password
+    this.#urls = urls
     this.#timeShare = timeShare
   }
 
@@ -40,7 +41,7 @@ export class Trial {
     const lab = await Lab.open(options.preset, stack)
     succeeds(await publishFiles(lab, site, siteFiles(0)))
     const { urls } = JSON.parse(succeeds(await lab.inxt(['redis', site, '--json'])))
-    const trial = new Trial(lab, decodeURIComponent(new URL(urls[0]).password), options)
+    const trial = new Trial(lab, urls, options)
     stack.use(trial.readers)
     return trial
   }
@@ -89,8 +90,8 @@ export class Trial {
 
   /** Sends one command of the Redis protocol to an edge. */
   async redis(machine: number, ...words: string[]): Promise<unknown> {
-    const socket = { host: this.lab.bed.address(machine), port: redisPort, reconnectStrategy: false as const }
-    const client = createClient({ socket, username: site, password: this.#password }).on('error', () => {})
+    const url = this.#urls.find(url => new URL(url).hostname === this.lab.bed.address(machine))!
+    const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {})
     try {
       return await (await client.connect()).sendCommand(words)
     } finally {
