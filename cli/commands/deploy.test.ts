@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { promisify } from 'node:util'
 import { isFault } from '../../base/fault.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
+import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { parametersOf } from './deploy.ts'
 
 const address = `0x${'5e'.repeat(20)}`
@@ -17,4 +23,25 @@ test('a preset never replaces the source of INXT that somebody chose', async () 
   assert.deepEqual((await parametersOf({ supply: 5, holder: address }, 'devnet')).token, supply)
   for (const options of [{ token: address, supply: 5 }, { supply: 5 }])
     await assert.rejects(parametersOf(options, 'devnet'), error => isFault(error, 'input/invalid'))
+})
+
+test('the JSON of the devnet preset has every contract of the first release', async t => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-deploy-'))
+  const anvil = await startAnvil({ port: 0 })
+  t.after(() => anvil.stop())
+  const wallet = join(folder.path, 'wallet.json')
+  await writeFile(wallet, JSON.stringify({ mnemonic: devnetMnemonic, account: 0 }))
+  const words = `deploy --preset devnet --rpc ${anvil.url} --wallet ${wallet} --out ${folder.path} --yes --json`
+  const program = join(import.meta.dirname, '..', 'inxt.mjs')
+  const { stdout } = await promisify(execFile)(process.execPath, [program, ...words.split(' ')])
+  const { contracts } = JSON.parse(stdout)
+  for (const name of [
+    'InxtToken',
+    'TokenSale',
+    'NameRegistry',
+    'NameRegistrar',
+    'EdgeRegistry',
+    'DomainClaims',
+  ])
+    assert.match(contracts[name]?.address ?? name, /^0x[0-9a-f]{40}$/)
 })

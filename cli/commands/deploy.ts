@@ -93,6 +93,8 @@ export async function deploy(options: DeployCommand): Promise<void> {
     suffix,
     file,
     replace,
+    // Scripts for the first release read `contracts.TokenSale`.
+    hasClosedSale: parameters.token.kind === 'deployer',
   }
   const plan = await planDeployment(request)
   showPlan(plan, request, preset, terminal)
