@@ -3,7 +3,7 @@
 import { type BeaconConfig, createBeaconConfig } from '@lodestar/config'
 import { genesisData, networksChainConfig } from '@lodestar/config/networks'
 import { fromHex } from '../../base/bytes.ts'
-import { assert } from '../../base/fault.ts'
+import { assert, Fault } from '../../base/fault.ts'
 
 export type NetworkName = 'mainnet' | 'sepolia' | 'hoodi'
 
@@ -12,14 +12,25 @@ export interface BeaconNetwork {
   readonly genesisAt: number
 }
 
-/** `forks` has epochs that the schedule of this version does not know yet: `gloas=353024`. */
+/** The schedule of @lodestar/config lacks these forks (ethereum/pm#2205). */
+const laterForks: Partial<Record<NetworkName, string>> = { sepolia: 'gloas=353024' }
+
+/**
+ * `forks` has epochs that this version does not know yet: `gloas=353024`. Throws `config/invalid` for a fork whose
+ * messages this version cannot read.
+ */
 export function beaconNetwork(name: NetworkName, forks = ''): BeaconNetwork {
   const { genesisTime, genesisValidatorsRoot } = genesisData[name]
   const root = fromHex(genesisValidatorsRoot)
   assert(root?.length === 32, `genesis of ${name}`)
-  const epochs = forks.split(',').flatMap(fork => {
+  const epochs = `${laterForks[name] ?? ''},${forks}`.split(',').flatMap(fork => {
     const [title, epoch] = fork.split('=')
-    return epoch === undefined ? [] : [[`${title!.toUpperCase()}_FORK_EPOCH`, Number(epoch)]]
+    if (epoch === undefined) return []
+    const key = `${title!.toUpperCase()}_FORK_EPOCH`
+    if (key in networksChainConfig.mainnet) return [[key, Number(epoch)]]
+    throw new Fault('config/invalid', `This version does not know the fork ${title}.`, {
+      hint: 'Check its spelling, or update inxt.',
+    })
   })
   const chain = { ...networksChainConfig[name], ...Object.fromEntries(epochs) }
   return { config: createBeaconConfig(chain, root), genesisAt: genesisTime * 1000 }

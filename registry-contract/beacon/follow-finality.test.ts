@@ -131,6 +131,16 @@ describe('finality', () => {
     }
   })
 
+  test('forks are added to the schedule: known ones by default, others by a setting', () => {
+    const slot = 353_024 * 32
+    const forksAt = ({ config }: BeaconNetwork): string[] =>
+      [slot - 1, slot].map(at => config.getForkName(at))
+    assert.deepEqual(forksAt(beaconNetwork('sepolia')), ['fulu', 'gloas'])
+    assert.deepEqual(forksAt(beaconNetwork('sepolia', 'gloas=353025')), ['fulu', 'fulu'])
+    assert.deepEqual(forksAt(beaconNetwork('hoodi', 'gloas=353024')), ['fulu', 'gloas'])
+    assert.throws(() => beaconNetwork('hoodi', 'glaos=1'), { code: 'config/invalid', message: /glaos/ })
+  })
+
   test('the slot follows from the clock: the mainnet merged in slot 4,700,013', () => {
     const mainnet = beaconNetwork('mainnet')
     assert.equal(slotAt(mainnet, mainnet.genesisAt), 0)

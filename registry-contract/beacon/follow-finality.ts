@@ -69,9 +69,9 @@ function dataOf({ config }: BeaconNetwork, answer: unknown): unknown {
   const expected = config.getForkName(slot)
   if (version === expected) return data
   const what = `The beacon node has the fork ${printableText(version.slice(0, 20))} at slot ${slot}, not ${expected}.`
-  throw new Fault('proof/invalid', what, {
-    hint: 'Update inxt, or set the start of the fork in chain.forks.',
-  })
+  // Only the message reaches the log, so it contains the remedy.
+  const remedy = 'Update inxt, or set the start of the fork in chain.forks (resolver: --fork).'
+  throw new Fault('proof/invalid', `${what} ${remedy}`)
 }
 
 export function createFinality(options: FinalityOptions): Finality {

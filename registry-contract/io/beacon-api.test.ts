@@ -12,11 +12,12 @@ async function against(
   answer: RequestListener,
   send: (endpoint: Endpoint) => Promise<void>,
   timeoutMs = 60_000,
+  path = '',
 ): Promise<void> {
   const server = createServer(answer).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  const endpoint = createBeaconEndpoint({ url: `http://127.0.0.1:${port}`, timeoutMs, bytesMax: 1000 })
+  const endpoint = createBeaconEndpoint({ url: `http://127.0.0.1:${port}${path}`, timeoutMs, bytesMax: 1000 })
   try {
     await send(endpoint)
   } finally {
@@ -27,6 +28,17 @@ async function against(
 }
 
 describe('beacon node', () => {
+  test('a key in the path or the query of the URL is sent with each request', async () => {
+    const page = '/eth/v1/beacon/light_client/updates'
+    const rows = [
+      ['/beacon/KEY', `/beacon/KEY${page}?start_period=7&count=2`],
+      ['/KEY/?token=a%20b', `/KEY${page}?token=a%20b&start_period=7&count=2`],
+    ]
+    const echo: RequestListener = (request, response) => response.end(JSON.stringify(request.url))
+    for (const [path, target] of rows)
+      await against(echo, async node => assert.equal(await node.updates(7, 2), target), 60_000, path)
+  })
+
   test('each request uses its path of the Beacon API', async () => {
     const paths: unknown[] = []
     const answer: RequestListener = (request, response) => {

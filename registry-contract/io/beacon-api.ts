@@ -7,7 +7,7 @@ import { hostWithoutKey } from '../../base/text/endpoint-url.ts'
 import type { BeaconEndpoint } from '../beacon/follow-finality.ts'
 
 export interface BeaconOptions {
-  /** The URL has no path: `https://host:port`. */
+  /** Path and query of the URL are kept, because providers put their key there. */
   readonly url: string
   readonly timeoutMs?: number
   readonly bytesMax?: number
@@ -16,6 +16,13 @@ export interface BeaconOptions {
 /** 16 updates of about 60 KB are 1 MB. */
 const defaults = { timeoutMs: 10_000, bytesMax: 4 * 1024 * 1024 }
 const pages = '/eth/v1/beacon/light_client'
+
+function urlOf(base: string, path: string): URL {
+  const [url, page] = [new URL(base), new URL(`${pages}${path}`, base)]
+  url.pathname = url.pathname.replace(/\/+$/, '') + page.pathname
+  url.search = [url.search.slice(1), page.search.slice(1)].filter(Boolean).join('&')
+  return url
+}
 
 async function readBounded(body: AsyncIterable<Uint8Array>, host: string, bytesMax: number): Promise<string> {
   const parts: Uint8Array[] = []
@@ -36,7 +43,7 @@ export function createBeaconEndpoint(options: BeaconOptions): BeaconEndpoint & {
   const agent = new Agent({ connections: 2, connect: { timeout: timeoutMs } })
 
   const exchange = async (path: string): Promise<{ status: number; text: string }> => {
-    const response = await request(new URL(`${pages}${path}`, url), {
+    const response = await request(urlOf(url, path), {
       headers: { accept: 'application/json' },
       dispatcher: agent,
       signal: AbortSignal.timeout(timeoutMs),

@@ -18,6 +18,8 @@ export interface BeaconOptions {
   /** The URLs of the beacon nodes are separated by commas. */
   readonly beacon: string
   readonly checkpoint: string
+  /** It has the format of `chain.forks`. */
+  readonly forks: string
   /** Keeps the newest block that was verified. */
   readonly folder: string
   readonly log: Log
@@ -86,12 +88,12 @@ function dateText(at: number): string {
 
 /** The light client of an edge. */
 async function openBeaconHeaders(
-  { beacon, checkpoint, folder, log }: BeaconOptions,
+  { beacon, checkpoint, forks, folder, log }: BeaconOptions,
   stack: AsyncDisposableStack,
   chain: Pick<ResolverNetwork, 'addresses' | 'endpoints'>,
 ): Promise<HeaderSource> {
-  const values = { 'chain.beacon': beacon, 'chain.checkpoint': checkpoint }
-  const settings = settingsFrom([{ source: '--beacon and --checkpoint', values }])
+  const values = { 'chain.beacon': beacon, 'chain.checkpoint': checkpoint, 'chain.forks': forks }
+  const settings = settingsFrom([{ source: '--beacon, --checkpoint and --fork', values }])
   await mkdir(folder, { recursive: true })
   return openHeaders({ settings, folder, log, stack }, chain)
 }

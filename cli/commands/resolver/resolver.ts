@@ -30,6 +30,7 @@ export interface ResolverOptions extends NetworkOptions {
   readonly allow: readonly string[]
   readonly forward: readonly string[]
   readonly beacon: readonly string[]
+  readonly fork: readonly string[]
   readonly checkpoint?: string
   readonly rootHints?: string
   readonly trustAnchor?: string
@@ -175,7 +176,13 @@ async function networkFor(
 ): Promise<ResolverNetwork | undefined> {
   try {
     const { beacon, checkpoint = '' } = options
-    const light = { beacon: beacon.join(), checkpoint, folder: resolverFolder(options), log }
+    const light = {
+      beacon: beacon.join(),
+      checkpoint,
+      forks: options.fork.join(),
+      folder: resolverFolder(options),
+      log,
+    }
     const network = await findNetwork(options)
     return await resolverNetwork(network, stack, log, beacon.length === 0 ? undefined : light)
   } catch (error) {
