@@ -56,3 +56,12 @@ test('a wallet on another network is asked to change it, and sends nothing if it
   const requests = ['wallet_switchEthereumChain', 'wallet_addEthereumChain']
   assert.deepEqual(asked, ['eth_chainId', ...requests, 'eth_chainId'])
 })
+
+test('the chain is offered for adding after every error but a rejection by the owner', async () => {
+  for (const code of [4902, -32603, 4001]) {
+    const asked: string[] = []
+    const wallet = walletWith({ eth_chainId: () => '0x1', wallet_switchEthereumChain: refuse(code) }, asked)
+    await assert.rejects(wallet.send(call), { code: 'wallet/refused' })
+    assert.equal(asked.includes('wallet_addEthereumChain'), code !== 4001, `${code}`)
+  }
+})

@@ -34,8 +34,13 @@ export interface ExternalWalletOptions {
 }
 
 const rejectedByUser = 4001
-const unknownChain = 4902
 const confirmHint = 'Do it again, and confirm the request in your wallet.'
+
+function refusalOf(error: unknown): unknown {
+  if (!(error instanceof WalletError)) return error
+  const what = error.code === rejectedByUser ? 'The request was rejected in the wallet.' : error.message
+  return new Fault('wallet/refused', what, { hint: confirmHint })
+}
 
 export function createExternalWallet(options: ExternalWalletOptions): Wallet {
   const { rpc, chainId, address, chain } = options
@@ -45,9 +50,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     try {
       return await options.request(method, params)
     } catch (error) {
-      if (!(error instanceof WalletError) || error.code === unknownChain) throw error
-      const what = error.code === rejectedByUser ? 'The request was rejected in the wallet.' : error.message
-      throw new Fault('wallet/refused', what, { hint: confirmHint })
+      throw refusalOf(error)
     }
   }
 
@@ -58,9 +61,10 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
       parseQuantity(await request('eth_chainId', []), 'chain id') === chainId
     if (await isSelected()) return
     try {
-      await request('wallet_switchEthereumChain', [wanted])
+      await options.request('wallet_switchEthereumChain', [wanted])
     } catch (error) {
-      if (!(error instanceof WalletError)) throw error
+      // EIP-3326 has no code for an unknown chain. MetaMask sends 4902, and on phones -32603.
+      if (!(error instanceof WalletError) || error.code === rejectedByUser) throw refusalOf(error)
       const nativeCurrency = { name: 'Ether', symbol: 'ETH', decimals: 18 }
       const description = { chainName: chain.name, rpcUrls: [chain.url], nativeCurrency }
       await request('wallet_addEthereumChain', [{ ...wanted, ...description }])
