@@ -50,3 +50,26 @@ test('a balance that is too low is an error, also with --yes', async () => {
     )
   }
 })
+
+test('a guess and the fee for layer 1 are shown, and the balance must cover that fee', async () => {
+  const lines: string[] = []
+  const terminal: Terminal = {
+    ...quiet,
+    line: (text = '') => lines.push(text),
+    table: (head, rows) => lines.push(...tableLines(head, rows)),
+  }
+  const expenses = [{ what: 'create', gas: 100_000, isGuess: true, bytes: 2000, inxt: 0n }]
+  const onRollup = { ...cost, expenses, gasPrice: { ...cost.gasPrice, layer1PerByte: 1000n * gwei } }
+  let limits: unknown[] = []
+  const wallet = { limitGasCost: (...given: unknown[]) => void (limits = given) }
+  await confirmSpending(wallet, onRollup, terminal, true)
+  assert.deepEqual(limits, [(3n * one) / 1000n, 25n * gwei])
+  assert.match(
+    lines.join('\n'),
+    /fee for layer 1 +0\.002\n +total +100,000 +0\.003\n.*at most 25 gwei a gas/s,
+  )
+  await assert.rejects(
+    confirmSpending(wallet, { ...onRollup, eth: one / 500n }, quiet, true),
+    /costs 0\.003 ETH/,
+  )
+})

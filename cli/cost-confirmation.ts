@@ -6,7 +6,14 @@
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
 import { amountText } from '../base/text/token-amount.ts'
-import { type CostSummary, type Expense, gasCostMax } from '../client/wallet/gas-cost.ts'
+import {
+  type CostSummary,
+  type Expense,
+  gasCostMax,
+  guessedPriceMax,
+  layer1Fee,
+  limitToShown,
+} from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { createTerminal, quiet, type Terminal } from './terminal.ts'
@@ -16,22 +23,31 @@ export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: bo
   const { expenses, gasPrice, payer } = cost
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   const inxt = expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
-  const row = (what: string, units: bigint, amount: bigint): string[] => [
+  const row = (what: string, units: bigint, amount: bigint, fee = 0n): string[] => [
     what,
     units.toLocaleString('en'),
-    amountText(units * gasPrice.now),
+    amountText(units * gasPrice.now + fee),
     amount === 0n ? '' : amountText(amount),
   ]
   terminal.line()
   const rows = expenses.map(expense => row(expense.what, BigInt(expense.gas), expense.inxt))
-  const total = row('total', gas, inxt)
+  const fee = layer1Fee(cost)
+  if (fee > 0n) rows.push(['fee for layer 1', '', amountText(fee), ''])
+  const total = row('total', gas, inxt, fee)
   terminal.table(['', 'gas', 'ETH, about', 'INXT'], rows.length > 1 ? [...rows, total] : rows)
   const balances = [`${amountText(cost.eth, 'down')} ETH`]
   if (cost.inxt !== undefined) balances.push(`${amountText(cost.inxt, 'down')} INXT`)
   terminal.line(
     `\n  At most ${amountText(gasCostMax(cost))} ETH for gas. ${payer} has ${balances.join(', ')}.`,
   )
-  requireBalance(cost, gas * gasPrice.now, inxt)
+  const priceMax = guessedPriceMax(cost)
+  if (priceMax !== undefined) {
+    const gwei = amountText(priceMax * 10n ** 9n)
+    terminal.line(
+      `  Not all of the gas can be estimated yet. If more is needed, it costs at most ${gwei} gwei a gas.`,
+    )
+  }
+  requireBalance(cost, gas * gasPrice.now + fee, inxt)
   if (!yes) await promptForConsent()
   terminal.line()
 }
@@ -48,7 +64,8 @@ export async function sendConfirmed(
   call: Call,
   options: SpendingOptions,
 ): Promise<Receipt> {
-  await confirmExpenses(wallet, [{ what, gas: await wallet.estimate(call), inxt: 0n }], options)
+  const expense = { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt: 0n }
+  await confirmExpenses(wallet, [expense], options)
   return (options.json ? quiet : createTerminal()).step(what, () => wallet.send(call))
 }
 
@@ -77,7 +94,7 @@ export async function confirmSpending(
   yes: boolean,
 ): Promise<void> {
   await confirmCost(cost, terminal, yes)
-  wallet.limitGasCost(gasCostMax(cost))
+  limitToShown(wallet, cost)
 }
 
 function requireBalance(cost: CostSummary, wei: bigint, inxt: bigint): void {

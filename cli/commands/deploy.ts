@@ -100,7 +100,12 @@ export async function deploy(options: DeployCommand): Promise<void> {
   showPlan(plan, request, preset, terminal)
   if (replace) warnOfReplacement(file, terminal)
   const missing = plan.steps.filter(({ kept }) => kept === undefined)
-  const expenses = missing.map(({ name, gas }) => ({ what: name, gas, inxt: 0n }))
+  const expenses = missing.map(({ name, gas, creation }) => ({
+    what: name,
+    gas,
+    bytes: creation.length / 2,
+    inxt: 0n,
+  }))
   const { gasPrice, balance: eth, deployer: payer } = plan
   await confirmSpending(wallet, { expenses, gasPrice, eth, payer }, terminal, options.yes)
   const addresses = await progress.bar('contracts created', missing.length, advance =>

@@ -119,7 +119,8 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
     )
   const gas = await Promise.all(calls.map(call => wallet.estimate(call)))
   const expenses = unpaid.claims.map((claim, i) => {
-    return { what: `collect ${amountText(claim.payable, 'down')} INXT`, gas: gas[i]!, inxt: 0n }
+    const what = `collect ${amountText(claim.payable, 'down')} INXT`
+    return { what, gas: gas[i]!, bytes: calls[i]!.data.length / 2, inxt: 0n }
   })
   await confirmExpenses(wallet, expenses, options)
   const paid: object[] = []

@@ -4,17 +4,17 @@
 import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { readPrice, registrationGas } from '../../registry-contract/io/wallet/name-transactions.ts'
-import { readGasPrice } from '../../registry-contract/io/wallet/wallet.ts'
+import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
+import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { defaultWalletFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { addressesOf } from '../network-profile.ts'
 import { type OpenChain, openChain } from '../wallet/chain-access.ts'
-import type { Expense } from '../wallet/gas-cost.ts'
+import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
 import { type FolderRequest, type FolderSummary, importFor, summaryOf } from './hash-and-upload.ts'
-import { cidOf, contentGas } from './point-name.ts'
+import { cidOf, pointingExpense, registrationExpense } from './point-name.ts'
 import { localTree } from './read-local-folder.ts'
 
 export interface PublicationPlan extends FolderSummary {
@@ -23,7 +23,7 @@ export interface PublicationPlan extends FolderSummary {
   /** The folder is compared with the live version. */
   readonly changes: readonly FileChange[]
   readonly expenses: readonly Expense[]
-  /** The estimate uses the current gas price. */
+  /** The estimate uses the current gas price, and includes the fee for layer 1. */
   readonly gasWei: bigint
   /** The unit is 1e-18 INXT. */
   readonly rentWei: bigint
@@ -61,29 +61,30 @@ export async function planPublication(
   const isPointed = isLive && live !== summaryOf(name, imported).root
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
+  const gasPrice = await readGasPrice(chain.rpc, addresses.chainId)
   return {
     ...summaryOf(name, imported),
     ownership: isFree ? 'free' : await ownershipOf(chain, [record.owner, record.delegate], publisher),
     changes,
     expenses,
-    gasWei: gas * (await readGasPrice(chain.rpc)).now,
+    gasWei: gas * gasPrice.now + layer1Fee({ expenses, gasPrice }),
     rentWei: expenses.reduce((sum, { inxt }) => sum + inxt, 0n),
   }
 }
 
 async function expensesOf(
-  { reader, addresses }: OpenChain,
+  { rpc, reader, addresses }: OpenChain,
   name: string,
   isFree: boolean,
   isPointed: boolean,
 ): Promise<Expense[]> {
   const expenses: Expense[] = []
+  const commitGas = await estimateCommit(call => estimateGas(rpc, reader.address, call), addresses)
   if (isFree) {
     const { rent, premium } = await readPrice(reader, addresses, name, 1)
-    const { commit, register } = registrationGas(false)
-    expenses.push({ what: `register ${name} for a year`, gas: commit + register, inxt: rent + premium })
+    expenses.push(registrationExpense(name, commitGas, rent + premium))
   }
-  if (isPointed) expenses.push({ what: `point ${name} to the new content`, gas: contentGas, inxt: 0n })
+  if (isPointed) expenses.push(pointingExpense(name, commitGas))
   return expenses
 }
 

@@ -9,12 +9,16 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
+import { estimateCommit, guessGas } from '../../registry-contract/io/wallet/fees.ts'
+import {
+  type NameTransactions,
+  registrationGas,
+} from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
 import type { Steps } from '../progress.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type CostSummary, type Expense, gasCostMax } from '../wallet/gas-cost.ts'
+import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
 
 export interface Account {
   readonly chain: OpenChain
@@ -25,9 +29,24 @@ export interface Account {
 /** Shows the cost to the payer. Throws Fault wallet/refused without consent. */
 export type ConfirmCost = (cost: CostSummary) => Promise<void>
 
-/** Setting the content of a name for the first time; a later change costs less. */
-export const contentGas = 90_000
-const clearGas = 50_000
+/** Setting the content of a name for the first time usually takes this gas. A later change takes less. */
+const contentGas = 90_000
+
+/** `commitGas` is the result of `estimateCommit`. */
+export function registrationExpense(name: string, commitGas: number, inxt: bigint): Expense {
+  const { commit, register } = registrationGas(false, commitGas)
+  return { what: `register ${name} for a year`, gas: commit + register, isGuess: true, inxt }
+}
+
+/** This is a guess, for a call that cannot be estimated before the name is registered or cleared. */
+export function pointingExpense(name: string, commitGas: number): Expense {
+  return {
+    what: `point ${name} to the new content`,
+    gas: guessGas(contentGas, commitGas),
+    isGuess: true,
+    inxt: 0n,
+  }
+}
 
 export function contenthashOf(root: CID): string {
   return `0x${toHex(encodeContenthash(root))}`
@@ -73,20 +92,17 @@ export async function ownName(
   if (isFree) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }
   const before = isFree ? '0x' : contenthash.toLowerCase()
-  const expenses: Expense[] = []
-  if (isFree) {
-    const { commit, register } = await registrar.registrationGas(false)
-    expenses.push({ what: `register ${name} for a year`, gas: commit + register, inxt: rent + premium })
-  }
   const isClearedFirst = clearsFirst && before !== '0x'
-  if (isClearedFirst)
-    expenses.push({ what: `take the readable version of ${name} offline`, gas: clearGas, inxt: 0n })
-  if (root !== undefined && before !== contenthashOf(root))
-    expenses.push({ what: `point ${name} to the new content`, gas: contentGas, inxt: 0n })
-  if (expenses.length > 0 && chain.addresses.chainId !== devnetChainId) {
+  const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
+  if ((isFree || isClearedFirst || next !== undefined) && chain.addresses.chainId !== devnetChainId) {
+    const expenses = await expensesOf(account, name, {
+      price: isFree ? rent + premium : undefined,
+      isClearedFirst,
+      next,
+    })
     const [gasPrice, balances] = await Promise.all([wallet.gasPrice(), chain.balancesOf(wallet.address)])
     await confirm({ expenses, gasPrice, ...balances, payer: wallet.address })
-    wallet.limitGasCost(gasCostMax({ expenses, gasPrice }))
+    limitToShown(wallet, { expenses, gasPrice })
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
   await steps.step(`${name} ${role} this wallet`, async rename => {
@@ -96,6 +112,33 @@ export async function ownName(
     await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
   })
   return { label: name, contenthash: before, isClearedFirst }
+}
+
+interface NameChange {
+  /** It is given for a name that has to be registered. */
+  readonly price: bigint | undefined
+  readonly isClearedFirst: boolean
+  /** It is the new content hash, if there is one. */
+  readonly next: string | undefined
+}
+
+async function expensesOf(
+  { chain, wallet, registrar }: Account,
+  name: string,
+  { price, isClearedFirst, next }: NameChange,
+): Promise<Expense[]> {
+  const estimated = async (what: string, contenthash: string): Promise<Expense> => {
+    const gas = await wallet.estimate(await registrar.calls.setContenthash(name, contenthash))
+    return { what, gas, inxt: 0n }
+  }
+  if (price === undefined && !isClearedFirst)
+    return [await estimated(`point ${name} to the new content`, next!)]
+  const commitGas = await estimateCommit(wallet.estimate, chain.addresses)
+  const first =
+    price === undefined
+      ? await estimated(`take the readable version of ${name} offline`, '0x')
+      : registrationExpense(name, commitGas, price)
+  return next === undefined ? [first] : [first, pointingExpense(name, commitGas)]
 }
 
 export interface PointedName {

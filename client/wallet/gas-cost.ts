@@ -1,10 +1,14 @@
 // What transactions cost, for the consent of the payer.
 
-import type { GasPrice } from '../../registry-contract/io/wallet/wallet.ts'
+import type { GasPrice, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 
 export interface Expense {
   readonly what: string
   readonly gas: number
+  /** The call cannot be estimated before the consent, so `gas` may be too low. */
+  readonly isGuess?: boolean
+  /** This is the length of the call's data. Only a long call needs to give it. */
+  readonly bytes?: number
   /** The unit is 1e-18 INXT. */
   readonly inxt: bigint
 }
@@ -19,11 +23,33 @@ export interface CostSummary {
   readonly payer: string
 }
 
+type Gas = Pick<CostSummary, 'expenses' | 'gasPrice'>
+
 /** The wallet sets the gas limit to 120 % of the estimate, and the price may rise by a quarter before it sends. */
 const marginPercent = 150n
 
 /** The most that the gas of these transactions can cost, in wei. */
-export function gasCostMax({ expenses, gasPrice }: Pick<CostSummary, 'expenses' | 'gasPrice'>): bigint {
+export function gasCostMax({ expenses, gasPrice }: Gas): bigint {
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   return (gas * gasPrice.max * marginPercent) / 100n
+}
+
+/** If some gas is a guess, returns the price that the transactions may offer whatever gas they take. */
+export function guessedPriceMax({ expenses, gasPrice }: Gas): bigint | undefined {
+  return expenses.some(({ isGuess }) => isGuess) ? (gasPrice.max * 5n) / 4n : undefined
+}
+
+/** The wallet then spends no more on gas than the payer was shown. */
+export function limitToShown(wallet: Pick<Wallet, 'limitGasCost'>, cost: Gas): void {
+  wallet.limitGasCost(gasCostMax(cost), guessedPriceMax(cost))
+}
+
+/** A call with a permit is shorter than this. */
+const usualBytes = 1000
+
+/** The fee in wei that an OP chain charges beside the gas, for publishing the transactions on Ethereum. */
+export function layer1Fee({ expenses, gasPrice }: Gas): bigint {
+  const sent = expenses.filter(({ gas }) => gas > 0)
+  const bytes = sent.reduce((sum, { bytes = 0 }) => sum + Math.max(bytes, usualBytes), 0)
+  return BigInt(bytes) * (gasPrice.layer1PerByte ?? 0n)
 }

@@ -29,8 +29,10 @@ import {
   createEdgeTransactions,
   type EdgeState,
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
+import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { openSandbox } from '../../../services/functions/io/sandbox.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
+import { registerGas } from './register.ts'
 import { openTrialListeners } from './trial-listeners.ts'
 
 export interface CheckResult {
@@ -151,9 +153,6 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
   return failed('funds', 'the stake of this edge was taken', hint)
 }
 
-/** Registering takes about 260,000 gas. */
-const registrationGas = 300_000n
-
 async function checkFunds({ chain, operator, peerKey, settings }: CheckContext): Promise<CheckResult> {
   const name = 'funds'
   if (operator === undefined)
@@ -167,13 +166,14 @@ async function checkFunds({ chain, operator, peerKey, settings }: CheckContext):
   const owner = settings['chain.owner'].toLowerCase() || operator
   // Only the views of the operator are used, which need no key.
   const registry = createEdgeTransactions({ wallet: reader as never, addresses, owner })
-  const [{ eth, inxt }, price, stakeMin, state] = await Promise.all([
+  const [{ eth, inxt }, price, commitGas, stakeMin, state] = await Promise.all([
     chain.balancesOf(operator),
     rpc.call('eth_gasPrice', []),
+    estimateCommit(call => estimateGas(rpc, chain.reader.address, call), addresses),
     registry.stakeMin(),
     peerKey === undefined ? undefined : registry.edgeState(peerKey),
   ])
-  const gas = BigInt(String(price)) * registrationGas
+  const gas = BigInt(String(price)) * BigInt(guessGas(1.2 * registerGas, commitGas))
   const balance = `${amountText(inxt, 'down')} INXT, ${amountText(eth, 'down')} ETH`
   if (state?.owner !== undefined) return checkStake(state)
   const missing = [

@@ -26,6 +26,7 @@ import {
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { acceptCall } from '../../../registry-contract/io/wallet/edge-transfer.ts'
 import { requireHex } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
+import { estimateCommit, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import type { Receipt } from '../../../registry-contract/io/wallet/wallet.ts'
 import { confirmExpenses } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
@@ -65,8 +66,8 @@ interface RegisterOptions extends AccountOptions {
   json: boolean
 }
 
-/** Gas of a registration with a permit; it cannot be estimated before the permit is signed. */
-const registerGas = 260_000
+/** A registration usually takes this gas. It cannot be estimated before its permit is signed. */
+export const registerGas = 260_000
 
 export async function edgeRegister(file: string, options: RegisterOptions): Promise<void> {
   const authorization = await readAuthorization(file)
@@ -134,8 +135,9 @@ async function nextStep(
   const least = await operator.stakeMin()
   const given = BigInt(stakeInxt) * 10n ** 18n
   const stake = given > least ? given : least
+  const gas = guessGas(registerGas, await estimateCommit(wallet.estimate, options.addresses))
   return {
-    expense: { what: 'register the edge, with its stake', gas: registerGas, inxt: stake },
+    expense: { what: 'register the edge, with its stake', gas, isGuess: true, inxt: stake },
     done: `the edge is registered with ${amountText(stake)} INXT`,
     send: () => operator.registerFor(place, operatorKey, proof, stake),
   }

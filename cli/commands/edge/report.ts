@@ -7,6 +7,7 @@ import { amountText } from '../../../base/text/token-amount.ts'
 import { edgeCalls, slashCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import { createViewCaller } from '../../../registry-contract/io/contract-call.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
+import { estimateCommit, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import {
   type Evidence,
   evidenceBytesMax,
@@ -25,7 +26,7 @@ interface ReportOptions extends AccountOptions {
 
 const policy = new Interface(slashCalls)
 const registry = new Interface(edgeCalls)
-/** Gas to collect a reward, which cannot be estimated before there is one. */
+/** Collecting a reward usually takes this gas. It cannot be estimated before there is a reward. */
 const collectGas = 80_000
 
 export async function edgeReport(file: string, options: ReportOptions): Promise<void> {
@@ -44,9 +45,10 @@ export async function edgeReport(file: string, options: ReportOptions): Promise<
   const wallet = await chain.openWallet()
   const report = { to: contracts.SlashPolicy.address, data: reportData(evidence) }
   const collect = { to: contracts.EdgeRegistry.address, data: registry.encodeFunctionData('collect') }
+  const gas = guessGas(collectGas, await estimateCommit(wallet.estimate, chain.addresses))
   const expenses = [
     { what: `report the edge ${evidence.statement.peerKey}`, gas: await wallet.estimate(report), inxt: 0n },
-    { what: 'collect the reward', gas: collectGas, inxt: 0n },
+    { what: 'collect the reward', gas, isGuess: true, inxt: 0n },
   ]
   await confirmExpenses(wallet, expenses, options)
   const terminal = options.json ? quiet : createTerminal()

@@ -96,6 +96,7 @@ export async function nameRegister(
       {
         what: `${durationText(restMs)} later: register for ${yearsText(years)}`,
         gas: gas.register,
+        isGuess: true,
         inxt: rent,
       },
       ...(premium === 0n ? [] : [{ what: 'premium for a recently released name', gas: 0, inxt: premium }]),

@@ -10,8 +10,9 @@ import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { quantity } from '../chain-endpoint.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type Call, createReader } from './contract-reader.ts'
+import { estimateGas, readGasPrice } from './fees.ts'
 import { type Receipt, succeededReceipt, waitDefaults, waitForReceipt } from './transaction-receipt.ts'
-import { estimateGas, readGasPrice, type TypedText, type Wallet } from './wallet.ts'
+import type { TypedText, Wallet } from './wallet.ts'
 
 /** The error of a wallet, with a code of EIP-1193 or EIP-1474. */
 export class WalletError extends Error {
@@ -113,7 +114,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     // The owner sees and accepts the fee of each transaction in the wallet.
     limitGasCost() {},
     estimate: call => estimateGas(rpc, address, call),
-    gasPrice: () => readGasPrice(rpc),
+    gasPrice: () => readGasPrice(rpc, chainId),
     nonce: nextNonce,
     async sign(text) {
       const answer = await request('personal_sign', [`0x${toHex(utf8(text))}`, address])

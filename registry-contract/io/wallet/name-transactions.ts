@@ -25,6 +25,7 @@ import {
   requireHash,
   requireYears,
 } from './encode-name-calls.ts'
+import { estimateCommit, guessGas, usualCommitGas } from './fees.ts'
 import { createPayment, type Payment, type Spender } from './pay-with-permit.ts'
 import type { Receipt, Wallet } from './wallet.ts'
 
@@ -59,20 +60,15 @@ const retryMsMax = 2000
 /** GRACE of NameRegistry.sol. */
 const graceMs = 90 * 86_400_000
 
-/** Gas of `commit` when the other figures were measured. */
-const commitGas = 46_000
-
 /**
- * Gas of both transactions. The second one cannot be estimated before the first one is mined, so it is scaled by the
- * gas that the first one takes today: a hard fork can change the price of storage several times (EIP-8037). For an
- * account's first registration with a permit; a test compares them with the real ones.
+ * Gas of both transactions of an account's first registration. The second one cannot be estimated before the first one
+ * is mined. A test compares the figures with the real ones.
  */
 export function registrationGas(
   hasContent: boolean,
-  commit: number = commitGas,
+  commit = usualCommitGas,
 ): { commit: number; register: number } {
-  const scale = Math.max(1, commit / commitGas)
-  return { commit, register: Math.ceil((hasContent ? 219_000 : 190_000) * scale) }
+  return { commit, register: guessGas(hasContent ? 219_000 : 190_000, commit) }
 }
 
 function takenOr(error: unknown, label: string): unknown {
@@ -148,10 +144,7 @@ export class NameTransactions {
 
   /** Returns the result of `registrationGas` at today's prices. */
   async registrationGas(hasContent: boolean): Promise<{ commit: number; register: number }> {
-    // Any commitment takes the same gas.
-    const commitment = `0x${toHex(crypto.getRandomValues(new Uint8Array(32)))}`
-    const data = this.#registrar.calls.encodeFunctionData('commit', [commitment])
-    return registrationGas(hasContent, await this.#wallet.estimate({ to: this.#registrar.address, data }))
+    return registrationGas(hasContent, await estimateCommit(this.#wallet.estimate, this.#addresses))
   }
 
   /** Commits, waits and registers, with the wallet as the owner. Also throws `name/taken`. */

@@ -16,6 +16,7 @@ import { delay } from '../../../base/io/clock.ts'
 import { parseQuantity } from '../../sync/parse-answers.ts'
 import type { Rpc, RpcRefusal } from '../json-rpc.ts'
 import { type Call, createReader, faultOf, type Reader } from './contract-reader.ts'
+import { estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
 import { devnetAccount, type WalletKey } from './private-key.ts'
 import {
   noSentTransactions,
@@ -25,7 +26,7 @@ import {
 } from './sent-transactions.ts'
 import { type Receipt, succeededReceipt, waitDefaults, waitForReceipt } from './transaction-receipt.ts'
 
-export type { Receipt, WalletKey }
+export type { GasPrice, Receipt, WalletKey }
 
 export interface WalletOptions {
   readonly rpc: Rpc
@@ -51,14 +52,6 @@ export interface TypedText {
   readonly message: Readonly<Record<string, unknown>>
 }
 
-/** Wei per unit of gas. */
-export interface GasPrice {
-  /** This is the price in the next block. */
-  readonly now: bigint
-  /** Transactions offer at most this price. */
-  readonly max: bigint
-}
-
 /** A later run recognises the transaction of an interrupted one by this. */
 export interface Attempt {
   /**
@@ -76,8 +69,11 @@ export interface Attempt {
 export interface Wallet extends Reader {
   /** Also throws `wallet/refused` above the limit of gas, and `wallet/replaced`. */
   send(call: Call, attempt?: Attempt): Promise<Receipt>
-  /** From now on all transactions together cost at most this many wei for gas. */
-  limitGasCost(wei: bigint): void
+  /**
+   * From now on all transactions together cost at most `wei` for gas. If their gas was only guessed, `priceMax` is
+   * the price in wei that they may offer even beyond that.
+   */
+  limitGasCost(wei: bigint, priceMax?: bigint): void
   /** Returns the gas that `send` would use now. */
   estimate(call: Call): Promise<number>
   gasPrice(): Promise<GasPrice>
@@ -98,11 +94,6 @@ const rememberedMs = 12 * 3_600_000
 const attemptsMax = 10
 const retryMs = 20
 
-/** 2,000 gwei: above every fee that Ethereum has had for long. */
-const feePerGasMax = 2_000 * 1e9
-/** The gas limit of a block of the embedded chain; the most expensive call, a deployment, uses 4 million. */
-const gasMax = 30_000_000
-
 interface Signer {
   readonly address: string
   signTransaction(transaction: object): Promise<string>
@@ -116,45 +107,10 @@ async function signerOf(key: WalletKey): Promise<Signer> {
   return new KeyWallet(key.privateKey)
 }
 
-/** Twice the base fee is enough for six full blocks, each of which raises it by an eighth. */
-async function feesNow(
-  rpc: Rpc,
-): Promise<{ base: number; maxFeePerGas: number; maxPriorityFeePerGas: number }> {
-  const [block, tip] = await Promise.all([
-    rpc.call('eth_getBlockByNumber', ['latest', false]) as Promise<Record<string, unknown> | null>,
-    rpc.call('eth_maxPriorityFeePerGas', []),
-  ])
-  const base = parseQuantity(block?.baseFeePerGas, 'base fee')
-  const maxPriorityFeePerGas = parseQuantity(tip, 'priority fee')
-  const maxFeePerGas = 2 * base + maxPriorityFeePerGas
-  if (maxFeePerGas > feePerGasMax) {
-    throw new Fault(
-      'chain/unreachable',
-      `${rpc.host} reports a fee of ${maxFeePerGas} wei a gas, which cannot be right.`,
-    )
-  }
-  return { base, maxFeePerGas, maxPriorityFeePerGas }
-}
-
-/** Fault chain/unreachable. */
-export async function readGasPrice(rpc: Rpc): Promise<GasPrice> {
-  const { base, maxFeePerGas, maxPriorityFeePerGas } = await feesNow(rpc)
-  return { now: BigInt(base + maxPriorityFeePerGas), max: BigInt(maxFeePerGas) }
-}
-
-/** Based on the pending block, so that a transaction may depend on one that was just sent. */
-export async function estimateGas(rpc: Rpc, from: string, call: Call): Promise<number> {
-  const estimate = await rpc.request('eth_estimateGas', [{ ...call, from }, 'pending'])
-  if ('refusal' in estimate) throw faultOf(estimate.refusal, rpc.host, from)
-  const gas = parseQuantity(estimate.result, 'gas estimate')
-  if (gas > gasMax)
-    throw new Fault('chain/unreachable', `${rpc.host} estimates ${gas} gas: more than a block holds.`)
-  return gas
-}
-
 /** A wallet may still spend this many wei on gas. Undefined means no limit. */
 interface Budget {
   left: bigint | undefined
+  priceMax: bigint
   /** Each transaction without a receipt reserves the most that it can cost, under its hash. */
   readonly reserved: Map<string, bigint>
 }
@@ -167,8 +123,9 @@ function settle({ left, reserved }: Budget, hash: string, costWei: bigint | unde
 }
 
 /** The fee to offer within the budget. Fault `wallet/refused` if the present price is too high for it. */
-function offeredFee(fees: Awaited<ReturnType<typeof feesNow>>, gasLimit: number, { left }: Budget): number {
-  const affordable = left === undefined ? fees.maxFeePerGas : Number(left / BigInt(gasLimit))
+function offeredFee(fees: Fees, gasLimit: number, { left, priceMax }: Budget): number {
+  const affordable =
+    left === undefined ? fees.maxFeePerGas : Math.max(Number(left / BigInt(gasLimit)), Number(priceMax))
   if (affordable >= fees.base + fees.maxPriorityFeePerGas) return Math.min(fees.maxFeePerGas, affordable)
   throw new Fault('wallet/refused', 'Gas costs more now than the amount that was shown. Nothing was sent.', {
     hint: 'Run the same command again to see the present cost.',
@@ -191,11 +148,12 @@ async function sendOnce(
   const from = signer.address
   const gas = await estimateGas(rpc, from, call)
   const [fees, count] = await Promise.all([
-    feesNow(rpc),
+    readFees(rpc),
     rpc.call('eth_getTransactionCount', [from, 'pending']),
   ])
   const nonce = Math.max(parseQuantity(count, 'nonce'), nonceMin)
-  const gasLimit = Math.ceil(gas * 1.2) // a transaction in between may raise the gas of this one
+  // A transaction in between may raise the gas of this one.
+  const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
   const maxFeePerGas = offeredFee(fees, gasLimit, budget)
   const { maxPriorityFeePerGas } = fees
   const fields = { ...call, maxFeePerGas, maxPriorityFeePerGas, type: 2, chainId, nonce, gasLimit }
@@ -235,7 +193,7 @@ export async function createWallet(given: WalletOptions): Promise<Wallet> {
   const signer = await signerOf(options.key)
   const from = signer.address
   let queue: Promise<unknown> = Promise.resolve()
-  const budget: Budget = { left: undefined, reserved: new Map() }
+  const budget: Budget = { left: undefined, priceMax: 0n, reserved: new Map() }
 
   const reader = createReader({ rpc, chainId: options.chainId, address: from })
 
@@ -290,12 +248,13 @@ export async function createWallet(given: WalletOptions): Promise<Wallet> {
   return {
     ...reader,
     send,
-    limitGasCost(wei) {
+    limitGasCost(wei, priceMax = 0n) {
       budget.left = wei
+      budget.priceMax = priceMax
       budget.reserved.clear()
     },
     estimate: call => estimateGas(rpc, from, call),
-    gasPrice: () => readGasPrice(rpc),
+    gasPrice: () => readGasPrice(rpc, options.chainId),
     nonce,
     sign: text => signer.signMessage(text),
     signTyped: ({ domain, types, message }) => signer.signTypedData(domain, types, message),

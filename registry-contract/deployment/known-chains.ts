@@ -1,0 +1,33 @@
+// What differs between the chains that contracts are deployed to. Chain ids follow EIP-155.
+
+export interface KnownChain {
+  readonly blockMs: number
+  /** The tag `finalized` names a block that Ethereum's validators cannot revert. */
+  readonly hasFinality: boolean
+  /** OP chains charge this fee beside the gas. Arbitrum includes it in the estimate of the gas. */
+  readonly hasLayer1Fee: boolean
+  /** A rollup is final when its batch is final on Ethereum, so finality advances in large steps. */
+  readonly isRollup: boolean
+}
+
+const ethereum: KnownChain = { blockMs: 12_000, hasFinality: true, hasLayer1Fee: false, isRollup: false }
+const optimism: KnownChain = { blockMs: 2_000, hasFinality: true, hasLayer1Fee: true, isRollup: true }
+const arbitrum: KnownChain = { blockMs: 250, hasFinality: true, hasLayer1Fee: false, isRollup: true }
+const unknown: KnownChain = { ...ethereum, hasFinality: false }
+
+const chains: ReadonlyMap<number, KnownChain> = new Map([
+  [1, ethereum],
+  [11_155_111, ethereum], // Sepolia
+  [560_048, ethereum], // Hoodi
+  [10, optimism],
+  [11_155_420, optimism], // OP Sepolia
+  [8453, optimism], // Base
+  [84_532, optimism], // Base Sepolia
+  [42_161, arbitrum],
+  [421_614, arbitrum], // Arbitrum Sepolia
+])
+
+/** Another chain is treated like Ethereum without the tag `finalized`. */
+export function knownChain(chainId: number): KnownChain {
+  return chains.get(chainId) ?? unknown
+}
