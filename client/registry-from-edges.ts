@@ -13,6 +13,7 @@ import {
 import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
 import { readEdgeEntry } from '../registry-contract/payments/io/read-payments.ts'
+import { firstAnswer } from '../registry-contract/sync/first-answer.ts'
 import { addressesOf, type Network, type NetworkEdge } from './network-profile.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints } from './wallet/chain-access.ts'
@@ -125,7 +126,9 @@ export async function withRegisteredEdges(network: Network): Promise<Network> {
   const endpoints = openEndpoints(network.rpc)
   try {
     const addresses = await addressesOf(network)
-    const edges = await edgesInRegistry({ rpc: endpoints[0]!, addresses, edges: network.edges })
+    const edges = await firstAnswer(endpoints, rpc =>
+      edgesInRegistry({ rpc, addresses, edges: network.edges }),
+    )
     return edges.length === 0 ? network : { ...network, edges }
   } catch (error) {
     if (!isFault(error) || network.edges.length === 0) throw error

@@ -2,20 +2,24 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { copyFile, readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { eventually } from '../../base/io/eventually.ts'
 import { changeBlocksOf, listClaims } from '../../client/registry-from-edges.ts'
+import { openChain } from '../../client/wallet/chain-access.ts'
 import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
-import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
+import { type Follower, type FollowOptions, followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { nameHistory } from '../../registry-contract/io/name-history.ts'
 import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
@@ -142,6 +146,85 @@ describe('an endpoint with narrow ranges', () => {
     } finally {
       await started.stop()
     }
+  })
+
+  /** Returns the endpoint of the chain, with a refusal of each request for which `refuses` returns a message. */
+  function refusing(refuses: (method: string, first: { fromBlock?: string }) => string | false): Rpc {
+    const request: Rpc['request'] = async (method, params) => {
+      const message = refuses(method, params[0] ?? {})
+      return message ? { refusal: { code: 4444, message, data: '0x' } } : chain.rpc.request(method, params)
+    }
+    const call: Rpc['call'] = async (method, params) => {
+      const answer = await request(method, params)
+      if ('result' in answer) return answer.result
+      throw new Fault('chain/unreachable', answer.refusal.message)
+    }
+    return { ...chain.rpc, request, call }
+  }
+  const withoutProofs = (): Rpc => refusing(method => method === 'eth_getProof' && 'method not found')
+
+  /** Starts a follower that knows the running edge, and returns its warnings when it has the same names. */
+  async function startAt(rpc: readonly Rpc[], more: Partial<FollowOptions> = {}): Promise<string> {
+    const warnings: string[] = []
+    const started = await followChain({
+      rpc,
+      addresses: chain.addresses,
+      edges: [`http://127.0.0.1:${edges[0]!.httpPort}`],
+      pollMs: 10,
+      onWarning: (_, what) => warnings.push(what),
+      ...more,
+    })
+    try {
+      await started.caughtUp(30_000)
+      const [expected, found] = [follower, started].map(({ registry }) =>
+        [...registry.names()].map(name => name.plain()),
+      )
+      assert.deepEqual(found, expected)
+      return warnings.join('\n')
+    } finally {
+      await started.stop()
+    }
+  }
+
+  test('any endpoint may be down or lack proofs, and without proofs the history is read', async () => {
+    const down = refusing(() => 'down')
+    assert.doesNotMatch(await startAt([down, withoutProofs(), chain.rpc]), /Its registry/)
+    assert.doesNotMatch(await startAt([down, chain.rpc]), /Its registry/)
+    assert.match(await startAt([withoutProofs()]), /cannot be checked, so the history is read/)
+  })
+
+  test('a command uses the next endpoint if the first one is down', async () => {
+    const closed = createServer().listen(0, '127.0.0.1')
+    await once(closed, 'listening')
+    const rpc = `http://127.0.0.1:${(closed.address() as AddressInfo).port},${chain.anvil.url}`
+    closed.on('connection', socket => socket.destroy())
+    stack.defer(() => void closed.close())
+    await using opened = await openChain({
+      rpc,
+      addresses: chain.addresses,
+      walletFile: '',
+      passphrase: async () => '',
+    })
+    assert.equal(opened.rpc.url, chain.anvil.url)
+  })
+
+  test('a pruned node is enough for a first start, and for one after a long time offline', async () => {
+    const [file, checkpointFile] = [join(chain.folder, 'registry.bin'), join(chain.folder, 'old.bin')]
+    await copyFile(file, checkpointFile)
+    await (await chain.registrar(0)).register('later')
+    await chain.rpc.call('anvil_mine', ['0x64'])
+    const height = Number(await chain.rpc.call('eth_blockNumber', []))
+    await eventually('the running edge has saved the newest block', async () => {
+      const saved = follower.registry.draft()
+      saved.restore(await readFile(file))
+      return saved.head()?.number === height
+    })
+    const pruned = refusing(
+      (method, { fromBlock }) =>
+        method === 'eth_getLogs' && Number(fromBlock) < height - 70 && 'pruned history unavailable',
+    )
+    await startAt([pruned])
+    await startAt([pruned], { checkpointFile })
   })
 
   test('the claims to a domain are those that the contract confirms', async () => {

@@ -13,6 +13,7 @@ import { NameTransactions } from '../../registry-contract/io/wallet/name-transac
 import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { createWallet, type Wallet, type WalletOptions } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 
 export type OpenWallet = (rpc: Rpc, chainId: number) => Promise<Wallet>
 
@@ -50,16 +51,17 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
   const { addresses, walletFile, passphrase, onEarlier } = options
   const { chainId } = addresses
   const endpoints = openEndpoints(options.rpc)
-  const rpc = endpoints[0]!
   const close = async (): Promise<void> => {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
-  try {
-    await confirmContracts(rpc, addresses, ['NameRegistry', 'NameRegistrar', 'InxtToken'])
-  } catch (error) {
+  // A command stays with one endpoint, because others may not know its pending transactions.
+  const rpc = await firstAnswer(endpoints, async endpoint => {
+    await confirmContracts(endpoint, addresses, ['NameRegistry', 'NameRegistrar', 'InxtToken'])
+    return endpoint
+  }).catch(async error => {
     await close()
     throw error
-  }
+  })
   const openWallet = async (): Promise<Wallet> => {
     if (options.openWallet !== undefined) return options.openWallet(rpc, chainId)
     const key = await readWalletKey(walletFile, { chainId, passphrase: () => passphrase(walletFile) })

@@ -21,6 +21,7 @@ import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { type ProofTarget, verifyProof } from '../../registry-contract/proofs/name-proof.ts'
 import { decodeProof, encodeProof } from '../../registry-contract/proofs/proof-codec.ts'
 import { createCitedHeaders } from '../../registry-contract/sync/cited-headers.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import {
   type HeaderSource,
   requestHeader,
@@ -134,7 +135,7 @@ function createProver(
         if (!isFault(error, 'chain/unreachable')) throw error
       }
     }
-    const newest = await requestHeader(endpoints[0]!, 'latest')
+    const newest = await firstAnswer(endpoints, endpoint => requestHeader(endpoint, 'latest'))
     if (newest === undefined || newest.number < height) return undefined
     if (early.size >= earlyMax) early.delete(early.keys().next().value!)
     early.set(label, { header: newest, proof: await proveAt(label, newest.bytes) })

@@ -7,6 +7,7 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { clockErrorMs } from '../../overlay/health/clock-vote.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 
 const votersMax = 6
 const timeoutMs = 1500
@@ -15,7 +16,10 @@ const timeoutMs = 1500
  * Returns by how much this clock is ahead (negative if behind), or 0 if it is right. Returns undefined if no edge
  * answers, or if a tie needs the chain and it does not answer.
  */
-export async function compareClocks(others: readonly EdgeEndpoint[], rpc: Rpc): Promise<number | undefined> {
+export async function compareClocks(
+  others: readonly EdgeEndpoint[],
+  endpoints: readonly Rpc[],
+): Promise<number | undefined> {
   const offsetTo = async (edge: EdgeEndpoint): Promise<number[]> => {
     const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
     return answer === undefined ? [] : [Date.now() - answer.now]
@@ -24,7 +28,9 @@ export async function compareClocks(others: readonly EdgeEndpoint[], rpc: Rpc): 
   if (offsetsMs.length === 0) return undefined
   const errorMs = clockErrorMs(offsetsMs)
   if (errorMs !== 'tie') return errorMs
-  const block = await rpc.call('eth_getBlockByNumber', ['latest', false]).catch(withoutFault)
+  const block = await firstAnswer(endpoints, rpc =>
+    rpc.call('eth_getBlockByNumber', ['latest', false]),
+  ).catch(withoutFault)
   const blockAt = 1000 * Number((block as { timestamp?: string } | null | undefined)?.timestamp)
   return Number.isFinite(blockAt) ? Number(clockErrorMs(offsetsMs, Date.now() - blockAt)) : undefined
 }

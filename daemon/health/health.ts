@@ -116,7 +116,7 @@ export class Health {
       members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
     const [drift, wasSet] = [driftMs(), this.#wasClockSet()]
     this.#isClockInDoubt = false
-    const errorMs = await compareClocks(voters, chain.endpoints[0]!)
+    const errorMs = await compareClocks(voters, chain.endpoints)
     // Without a vote, the verdict holds until somebody sets the clock.
     if (errorMs !== undefined || wasSet)
       this.problems.set('clock', errorMs ? clockErrorText(errorMs) : undefined)

@@ -7,6 +7,7 @@ import { pricedUses } from '../../registry-contract/payments/calculate-earnings.
 import { Credit } from '../../registry-contract/payments/credit.ts'
 import { readFunds } from '../../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../../registry-contract/payments/prices.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Counted } from './io/usage-report-store.ts'
@@ -40,7 +41,7 @@ export function createCreditCheck(
     )
     for (const payer of new Set([...byPayer.keys(), ...refused])) {
       const used = (byPayer.get(payer) ?? []).reduce((sum, { cost }) => sum + cost, 0n)
-      credit.update(payer, used, await readFunds(endpoints[0]!, accounts, payer))
+      credit.update(payer, used, await firstAnswer(endpoints, rpc => readFunds(rpc, accounts, payer)))
     }
     const next = new Set(credit.refused(limit))
     if (next.symmetricDifference(refused).size === 0) return

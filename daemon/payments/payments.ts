@@ -11,6 +11,7 @@ import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import { readEdgeEntry } from '../../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../../registry-contract/payments/prices.ts'
 import { signDigest, voucherDigest } from '../../registry-contract/payments/voucher.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import { operatorKey } from '../chain/edge-registration.ts'
 import type { ServiceContext } from '../edge-context.ts'
@@ -107,7 +108,9 @@ function voucherRoute(
       async entryOf(edge) {
         const owner = exchange.entryOf(edge)?.owner
         if (owner === undefined) return undefined
-        return readEdgeEntry(chain.endpoints[0]!, contracts.EdgeRegistry.address, edge, owner)
+        return firstAnswer(chain.endpoints, rpc =>
+          readEdgeEntry(rpc, contracts.EdgeRegistry.address, edge, owner),
+        )
       },
     })
     key ??= signingKey()

@@ -25,6 +25,7 @@ import {
   usesMax,
   verifiedMax,
 } from '../../registry-contract/payments/usage-report.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
@@ -89,10 +90,8 @@ export class ReportExchange {
   async terms(): Promise<PaymentTerms> {
     const { endpoints, addresses } = this.#parts.chain
     const { PaymentAccounts, EdgePayments } = addresses.contracts
-    return (this.#terms ??= await readPaymentTerms(
-      endpoints[0]!,
-      PaymentAccounts!.address,
-      EdgePayments!.address,
+    return (this.#terms ??= await firstAnswer(endpoints, rpc =>
+      readPaymentTerms(rpc, PaymentAccounts!.address, EdgePayments!.address),
     ))
   }
 

@@ -10,6 +10,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { entryOf } from '../../registry-contract/io/edge-entry.ts'
 import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import { servedRoot, signStatement } from '../../registry-contract/proofs/served-block-statement.ts'
+import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import { operatorKey } from '../chain/edge-registration.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -39,7 +40,7 @@ export function createBlockSigner(
     if (wallet === undefined) return undefined
     const [key, entry] = await Promise.all([
       privateKeyOf(wallet),
-      entryOf(endpoints[0]!, addresses, peerKey, owner),
+      firstAnswer(endpoints, rpc => entryOf(rpc, addresses, peerKey, owner)),
     ])
     return { key, entry }
   }

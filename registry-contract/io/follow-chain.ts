@@ -109,7 +109,7 @@ async function checkHistory(chain: EndpointQuorum, { chainId, format, contracts 
   if (format === 1 || chainId === developmentChainId || (await chain.hasLogs(blockNumber, address))) return
   const what = `${chain.host} has no events of block ${blockNumber}, in which the contracts were created.`
   throw new Fault('chain/unreachable', what, {
-    hint: 'Use an endpoint that keeps the receipts of all blocks since then.',
+    hint: 'Use an endpoint that keeps the receipts of all blocks since then, or name edges in chain.snapshots.',
   })
 }
 
@@ -160,8 +160,8 @@ function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapsh
   // Loaded for a first start only, because it needs the interfaces of the contracts.
   let opened: Promise<Snapshots> | undefined
   const open = (): Promise<Snapshots> =>
-    (opened ??= import('./registry-from-edge.ts').then(({ createSnapshots }) =>
-      createSnapshots({ endpoints, addresses, edges, onWarning }),
+    (opened ??= import('./registry-from-edge.ts').then(
+      ({ EdgeSnapshots }) => new EdgeSnapshots({ endpoints, addresses, edges, onWarning }),
     ))
   return {
     next: async draft => (await open()).next(draft),
@@ -300,10 +300,8 @@ export class Follower {
       draft: this.#saved.draft,
       snapshots: snapshotsOf(options),
       now: clock.now,
-      confirm: async () => {
-        await checkChain(chain, addresses)
-        await checkHistory(chain, addresses)
-      },
+      confirm: () => checkChain(chain, addresses),
+      confirmHistory: () => checkHistory(chain, addresses),
       addresses: sources.map(source => addresses.contracts[source].address),
       deployedAtBlock: addresses.deployedAtBlock,
       onGap: options.onFault,

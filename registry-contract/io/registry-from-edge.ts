@@ -4,11 +4,12 @@
 // storage proof at the newest block, many in a request; edges and claims with what most endpoints read from the
 // contracts. So no other edge can invent or change an entry. It could leave names out: so there must be as many as most
 // of the edges report that were queried. A registry that fails is dropped, then the next edge is queried, and in the
-// end the history is read.
+// end the history is read. That also happens if no endpoint offers proofs.
 
 import * as v from 'valibot'
 import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { parseJson } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
@@ -20,6 +21,7 @@ import type { NameEntry } from '../names/name-entry.ts'
 import type { Draft, Registry } from '../names/registry.ts'
 import type { EdgeEntry } from '../names/registry-state.ts'
 import { readRecords } from '../proofs/name-proof.ts'
+import { firstAnswer } from '../sync/first-answer.ts'
 import { requestHeader, type TrustedHeader } from '../sync/header-sources.ts'
 import type { Header } from '../sync/parse-answers.ts'
 import type { Snapshots } from '../sync/sync-registry.ts'
@@ -43,21 +45,97 @@ const namesPerProof = 50
 /** Names, edges or claims that are checked at the same time. */
 const together = 4
 
-export function createSnapshots(options: SnapshotOptions): Snapshots {
-  const { edges, onWarning = () => {} } = options
-  const client = createHttpClient({ connectionsMax: 1, idleConnectionMs: 1_000 })
-  const waiting = [...edges]
-  let namesMin: number | undefined
-  let checkedNames = 0
-  const nameCountAt = async (url: string): Promise<number> => {
-    const { body } = await client.request(url + edgeApi.status.path, {
-      bytesMax: 16 * 1024 * 1024,
-      totalMs: statusMs,
+/** A registry that could not be checked this often in a row is dropped. */
+const failuresMax = 3
+/** After all edges were tried, they are asked again after this pause. */
+const passPauseMs = 60_000
+
+export class EdgeSnapshots implements Snapshots {
+  readonly #options: SnapshotOptions
+  readonly #client = createHttpClient({ connectionsMax: 1, idleConnectionMs: 1_000 })
+  #waiting: string[] = []
+  #nextPassAt = Number.NEGATIVE_INFINITY
+  #namesMin = 0
+  #checkedNames = 0
+  #failures = 0
+
+  constructor(options: SnapshotOptions) {
+    this.#options = options
+  }
+
+  async next(draft: Draft): Promise<Draft | undefined> {
+    const { edges, onWarning } = this.#options
+    if (realClock.now() >= this.#nextPassAt) {
+      this.#nextPassAt = Number.POSITIVE_INFINITY
+      this.#waiting = [...edges]
+      this.#namesMin = median(await Promise.all(edges.map(url => this.#nameCountAt(url).catch(() => 0))))
+    }
+    this.#checkedNames = 0
+    this.#failures = 0
+    for (let url = this.#waiting.shift(); url !== undefined; url = this.#waiting.shift()) {
+      try {
+        await this.#download(url, draft)
+        return draft
+      } catch (error) {
+        onWarning?.(new URL(url).host, `Its registry cannot be used: ${(error as Error).message}`)
+      }
+    }
+    this.#endPass()
+    return undefined
+  }
+
+  async isTrue(draft: Draft, latest: Header): Promise<boolean> {
+    const { onWarning } = this.#options
+    try {
+      await this.#check(draft, latest)
+      this.#endPass()
+      return true
+    } catch (error) {
+      if (!isFault(error)) throw error
+      if (error.code === 'proof/invalid') {
+        onWarning?.('an edge', `Its registry is false: ${error.message}`)
+        return false
+      }
+      if (++this.#failures < failuresMax) throw error
+      onWarning?.('an edge', `Its registry cannot be checked, so the history is read: ${error.message}`)
+      this.#endPass()
+      return false
+    }
+  }
+
+  #endPass(): void {
+    this.#waiting = []
+    this.#nextPassAt = Math.min(this.#nextPassAt, realClock.now() + passPauseMs)
+  }
+
+  async #check(draft: Draft, latest: Header): Promise<void> {
+    const options = this.#options
+    const header = await firstAnswer(options.endpoints, async endpoint => {
+      const found = await requestHeader(endpoint, { hash: latest.hash })
+      if (found === undefined) throw new Fault('chain/unreachable', `There is no block ${latest.hash}.`)
+      return found
     })
+    const names = [...draft.names()]
+    if (names.length !== draft.nameCount() || names.length < this.#namesMin) refuse('names are missing')
+    while (this.#checkedNames < names.length) {
+      const parts = Array.from({ length: together }, (_, i) => this.#checkedNames + i * namesPerProof)
+      await Promise.all(
+        parts.map(from => checkNames(options, header, names.slice(from, from + namesPerProof))),
+      )
+      this.#checkedNames += together * namesPerProof
+      this.#failures = 0
+    }
+    await checkEntries(options, draft, latest)
+  }
+
+  async #nameCountAt(url: string): Promise<number> {
+    const limits = { bytesMax: 16 * 1024 * 1024, totalMs: statusMs }
+    const { body } = await this.#client.request(url + edgeApi.status.path, limits)
     return parseJson(v.pick(edgeApi.status.response, ['names']), `${body}`, 'edge/failed', 'the status').names
   }
-  const take = async (url: string, draft: Draft): Promise<void> => {
-    const { status, body } = await client.request(url + edgeApi.registry.path, {
+
+  async #download(url: string, draft: Draft): Promise<void> {
+    const { status, body } = await this.#client.request(url + edgeApi.registry.path, {
       bytesMax,
       connectMs,
       idleMs,
@@ -65,41 +143,6 @@ export function createSnapshots(options: SnapshotOptions): Snapshots {
     if (status !== 200 || body === undefined)
       throw new Fault('state/broken', `It answered with status ${status}.`)
     draft.restore(new Uint8Array(body.buffer, body.byteOffset, body.length))
-  }
-  return {
-    async next(draft) {
-      namesMin ??= median(await Promise.all(edges.map(url => nameCountAt(url).catch(() => 0))))
-      checkedNames = 0
-      for (let url = waiting.shift(); url !== undefined; url = waiting.shift()) {
-        try {
-          await take(url, draft)
-          return draft
-        } catch (error) {
-          onWarning(new URL(url).host, `Its registry cannot be used: ${(error as Error).message}`)
-        }
-      }
-      return undefined
-    },
-    async isTrue(draft, latest) {
-      try {
-        const header = await requestHeader(options.endpoints[0]!, { hash: latest.hash })
-        if (header === undefined) throw new Fault('chain/unreachable', `There is no block ${latest.hash}.`)
-        const names = [...draft.names()]
-        if (names.length !== draft.nameCount() || names.length < (namesMin ?? 0)) refuse('names are missing')
-        for (; checkedNames < names.length; checkedNames += together * namesPerProof) {
-          const parts = Array.from({ length: together }, (_, i) => checkedNames + i * namesPerProof)
-          await Promise.all(
-            parts.map(from => checkNames(options, header, names.slice(from, from + namesPerProof))),
-          )
-        }
-        await checkEntries(options, draft, latest)
-        return true
-      } catch (error) {
-        if (!isFault(error, 'proof/invalid')) throw error
-        onWarning('an edge', `Its registry is false: ${error.message}`)
-        return false
-      }
-    },
   }
 }
 
@@ -120,8 +163,9 @@ async function checkNames(
   if (names.length === 0) return
   const { address: registry, codeHash } = addresses.contracts.NameRegistry
   const nodes = names.map(({ label }) => childNode(addresses.suffixNode, label))
-  const nodesOf = nodesFrom(endpoints[0]!, registry, header.number)
-  const proven = await readRecords(header.bytes, { registry, codeHash }, nodes, nodesOf)
+  const proven = await firstAnswer(endpoints, endpoint =>
+    readRecords(header.bytes, { registry, codeHash }, nodes, nodesFrom(endpoint, registry, header.number)),
+  )
   for (const [i, record] of proven.entries()) {
     const { label, ...entry } = names[i]!.plain()
     const [contenthash, zonehash] = [record.contenthash, record.zonehash].map(hash =>
@@ -168,8 +212,11 @@ async function readAgreed(endpoints: readonly Rpc[], to: string, data: string, a
   const ask = (rpc: Rpc): Promise<unknown> =>
     rpc.call('eth_call', [{ to, data }, quantity(at.number)]).catch(() => undefined)
   const answers = await Promise.all(endpoints.map(ask))
-  const groups = [...Map.groupBy(answers, answer => answer)]
-  const [agreed] = groups.find(([, group]) => group.length > endpoints.length / 2) ?? []
+  const given = answers.filter(answer => answer !== undefined)
+  // As in the quorum, one of two endpoints decides alone while the other is silent.
+  const voters = endpoints.length === 2 ? given.length : endpoints.length
+  const groups = [...Map.groupBy(given, answer => answer)]
+  const [agreed] = groups.find(([, group]) => group.length > voters / 2) ?? []
   if (typeof agreed === 'string') return agreed
   throw new Fault('chain/unreachable', `The endpoints do not agree on an answer of ${to}.`)
 }

@@ -4,7 +4,7 @@
 // endpoint offers `eth_getProof`, and most only for recent blocks.
 
 import { fromHex, toHex } from '../../base/bytes.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { readHeader } from '../proofs/block-header.ts'
 import {
   createProof,
@@ -16,6 +16,7 @@ import {
 import { parseProof } from '../proofs/proof-answers.ts'
 import type { NameProof } from '../proofs/proof-codec.ts'
 import { commonSlotsOf } from '../proofs/storage-layout.ts'
+import { firstAnswer } from '../sync/first-answer.ts'
 import { quantity } from './chain-endpoint.ts'
 import type { Rpc } from './json-rpc.ts'
 
@@ -44,21 +45,12 @@ export function nodesFrom(rpc: Pick<Rpc, 'call'>, contract: string, block: numbe
 }
 
 /** Calls `proveName` with each endpoint until one has the proof. Throws the last Fault if none has it. */
-export async function proveByAny(
+export function proveByAny(
   endpoints: readonly Pick<Rpc, 'call'>[],
   header: Uint8Array,
   target: ProofTarget,
 ): Promise<{ proof: NameProof; record: ProvenName }> {
-  let last = new Fault('chain/unreachable', 'No Ethereum endpoint is configured.')
-  for (const endpoint of endpoints) {
-    try {
-      return await proveName(endpoint, header, target)
-    } catch (error) {
-      if (!(error instanceof Fault)) throw error
-      last = error
-    }
-  }
-  throw last
+  return firstAnswer(endpoints, endpoint => proveName(endpoint, header, target))
 }
 
 /**

@@ -22,6 +22,8 @@ export interface SyncOptions {
   readonly registry: Registry
   /** It is called before everything is read again, and throws a Fault for another chain. */
   readonly confirm: () => Promise<void>
+  /** It throws a Fault if the endpoints lack the logs since the deployment. */
+  readonly confirmHistory?: () => Promise<void>
   readonly addresses: readonly string[]
   readonly deployedAtBlock: number
   /** The registry's journal has this many blocks. */
@@ -32,7 +34,7 @@ export interface SyncOptions {
   readonly behindMax?: number
   /** An earlier run left this registry unfinished. */
   readonly draft?: Draft | undefined
-  /** The first start may take over the registry of another edge. */
+  /** The registry of another edge replaces the history at the first start, and when the endpoints have deleted it. */
   readonly snapshots?: Snapshots | undefined
   /** The clock sets the width of ranges, each of which should take some seconds. */
   readonly now?: () => number
@@ -206,27 +208,44 @@ function createBehindCheck({
 }
 
 /** The registry that is being filled and serves nobody yet. One of another edge is checked before it does. */
-function createDrafts({ registry, confirm, snapshots, draft }: SyncOptions) {
+function createDrafts({ registry, confirm, confirmHistory, snapshots, draft }: SyncOptions) {
   let current = draft
   let unchecked: Draft | undefined
+  /** Returns undefined if no edge offers a registry. */
+  const takeOver = async (): Promise<Draft | undefined> => {
+    const offered = await snapshots?.next(registry.draft())
+    if (offered !== undefined) [current, unchecked] = [offered, offered]
+    return offered
+  }
   return {
     current: () => current,
     /** Only a checked draft may be saved. */
     checked: () => (current === unchecked ? undefined : current),
     async begin(): Promise<Draft> {
       await confirm()
-      unchecked = registry.head() === undefined ? await snapshots?.next(registry.draft()) : undefined
-      return (current = unchecked ?? registry.draft())
+      const offered = registry.head() === undefined ? await takeOver() : undefined
+      if (offered !== undefined) return offered
+      await confirmHistory?.()
+      return (current = registry.draft())
     },
+    takeOver,
     /** Puts the draft in use. Returns undefined if it came from another edge and is false. */
     async install(latest: Header): Promise<Changes | undefined> {
       const draft = current!
-      const isTrue = draft !== unchecked || (await snapshots!.isTrue(draft, latest))
+      // The contracts never forget a name.
+      const isTrue =
+        draft !== unchecked ||
+        (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest)))
       current = undefined
       unchecked = undefined
       return isTrue ? draft.install() : undefined
     },
   }
+}
+
+/** geth and reth refuse with "pruned history unavailable" (EIP-4444). A quorum gives that Fault as its cause. */
+function isPruned(error: unknown): boolean {
+  return isFault(error) && (/\bpruned\b/i.test(error.message) || isPruned(error.cause))
 }
 
 async function latestOf(chain: Chain): Promise<Header> {
@@ -316,7 +335,12 @@ export function createSync(given: SyncOptions): Sync {
         throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
       }
       const target = await prepare(latest)
-      const isLevel = await readUpTo(options, range, target, latest, changes => notify(target, changes))
+      const isLevel = await readUpTo(options, range, target, latest, changes =>
+        notify(target, changes),
+      ).catch(async error => {
+        if (isPruned(error) && (await drafts.takeOver())) return false
+        throw error
+      })
       if (await readMissingLogs(target, latest)) return 'moved'
       if (!isLevel) return 'moved'
       if (drafts.current()) {

@@ -11,7 +11,7 @@ import { type EdgeStatus, edgeApi, type PortsResponse, type ProblemKind } from '
 import { readResponse } from '../../../base/api/response.ts'
 import type { QueryOf } from '../../../base/api/route.ts'
 import { targetOf } from '../../../base/api/route.ts'
-import { isFault } from '../../../base/fault.ts'
+import { isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
@@ -24,12 +24,14 @@ import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
+import { nodesFrom } from '../../../registry-contract/io/request-proof.ts'
 import { createReader } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import {
   createEdgeTransactions,
   type EdgeState,
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
+import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { openSandbox } from '../../../services/functions/io/sandbox.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
 import { registerGas } from './register.ts'
@@ -102,7 +104,7 @@ const behindChainMsMax = 60_000
 async function checkClock({ chain, others }: CheckContext): Promise<CheckResult> {
   const name = 'clock'
   const hint = 'Start a time service.'
-  const errorMs = await compareClocks(others, chain.rpc)
+  const errorMs = await compareClocks(others, chain.endpoints)
   if (errorMs) return failed(name, clockErrorText(errorMs), hint)
   const behindMs = (await chain.reader.now()) * 1000 - Date.now()
   if (behindMs > behindChainMsMax)
@@ -123,14 +125,27 @@ async function checkDisk({ settings, folder }: CheckContext): Promise<CheckResul
   return warning(name, `${gib(free)} free`, hint)
 }
 
-async function checkEndpoint({ chain }: CheckContext): Promise<CheckResult> {
+async function checkEndpoint({ chain, settings }: CheckContext): Promise<CheckResult> {
   const name = 'endpoint'
   const { address, blockNumber } = chain.addresses.contracts.NameRegistry
   const hosts = chain.endpoints.map(({ host }) => host).join(', ')
   if (chain.addresses.format === 1) return ok(name, hosts)
-  if (!(await createChain(chain.rpc).hasLogs(blockNumber, address))) {
+  const [hasHistory, proof] = await Promise.all([
+    createChain(chain.rpc).hasLogs(blockNumber, address).catch(withoutFault),
+    firstAnswer(chain.endpoints, rpc => nodesFrom(rpc, address, 'latest')([new Uint8Array(32)])).catch(
+      withoutFault,
+    ),
+  ])
+  if (!hasHistory && (proof === undefined || settings['chain.snapshots'] === '')) {
     const what = `${chain.rpc.host} has no events of block ${blockNumber}`
-    return failed(name, what, 'Use an endpoint that keeps the receipts of all blocks since the deployment.')
+    const hint =
+      'Use an endpoint that keeps all receipts, or one with eth_getProof and name edges in chain.snapshots.'
+    return failed(name, what, hint)
+  }
+  if (proof === undefined) {
+    const hint =
+      'Add an endpoint that offers it. This edge cannot publish proofs of names or use chain.snapshots.'
+    return warning(name, `no eth_getProof at ${hosts}`, hint)
   }
   if (chain.endpoints.length > 1) return ok(name, hosts)
   return warning(
