@@ -72,7 +72,7 @@ export const chainSettings = {
     max: 100_000,
     description: 'Number of blocks after which a block counts as final and may be used for a proof.',
     advice:
-      'The default is three epochs, after which Ethereum reverts nothing. Use 0 on a development chain.',
+      'With the default, a known chain is asked for its tag `finalized` instead. Use 0 on a development chain.',
   },
   'chain.undoBlocks': {
     default: 96,
@@ -80,7 +80,8 @@ export const chainSettings = {
     min: 1,
     max: 100_000,
     description: 'Number of recent blocks that can be undone when the chain reorganises.',
-    advice: 'The default is three epochs, after which Ethereum reverts nothing.',
+    advice:
+      'The default is three epochs of Ethereum. On a known rollup, it is raised to cover the same time.',
   },
   'chain.beacon': {
     default: '',

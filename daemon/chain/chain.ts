@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
 import { type ChangeBlocks, openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
@@ -48,7 +49,7 @@ export async function openChain(
     checkpointFile: join(folder, 'registry.bin'),
     edges: settings['chain.snapshots'].split(',').filter(url => url !== ''),
     pollMs: settings['chain.pollMs'],
-    depthMax: settings['chain.undoBlocks'],
+    depthMax: undoBlocksOn(addresses.chainId, settings['chain.undoBlocks']),
     meter,
     onChanges,
     onBlock({ block, labels }) {

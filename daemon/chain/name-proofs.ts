@@ -13,6 +13,7 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { ProofResult } from '../../overlay/records/validate-record.ts'
+import { knownChain } from '../../registry-contract/deployment/known-chains.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny } from '../../registry-contract/io/request-proof.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
@@ -53,8 +54,8 @@ const nameTurnMs = 15_000
 const waitingMax = 10_000
 /** `chain.pollMs` is a sixth of a block's time, see its setting. */
 const pollsPerSlot = 6
-/** The final block of another edge can be two epochs ahead. */
-const aheadMax = 64
+/** The final block of another edge can be two epochs ahead. On a rollup, an edge that counts blocks is further ahead. */
+const aheadMsMax = { ethereum: 768_000, rollup: 3 * 3_600_000 }
 
 export function createProofs(
   { settings }: EdgeContext,
@@ -69,6 +70,8 @@ export function createProofs(
     others: new TokenBucket(checksPerS.others, startedAt),
   }
   const isRegistered = createVouching(follower.registry)
+  const { blockMs, isRollup } = knownChain(addresses.chainId)
+  const aheadMax = aheadMsMax[isRollup ? 'rollup' : 'ethereum'] / blockMs
   const cited = createCitedHeaders(headers, {
     slotMs: pollsPerSlot * settings['chain.pollMs'],
     // A development chain, where every block is final, can mine any number of blocks at once.

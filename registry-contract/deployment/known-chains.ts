@@ -31,3 +31,12 @@ const chains: ReadonlyMap<number, KnownChain> = new Map([
 export function knownChain(chainId: number): KnownChain {
   return chains.get(chainId) ?? unknown
 }
+
+/** Ethereum finalises a block within three epochs. */
+const reversibleMs = 96 * ethereum.blockMs
+
+/** Returns how many blocks an edge can undo. On a faster chain than Ethereum, they cover at least the same time. */
+export function undoBlocksOn(chainId: number, wanted: number): number {
+  const { blockMs } = knownChain(chainId)
+  return blockMs < ethereum.blockMs ? Math.max(wanted, reversibleMs / blockMs) : wanted
+}

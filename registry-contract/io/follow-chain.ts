@@ -13,6 +13,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, delay, realClock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
+import { knownChain } from '../deployment/known-chains.ts'
 import { type Source, sources } from '../names/event-signatures.ts'
 import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
@@ -131,6 +132,7 @@ function quorumOf(options: Settled): EndpointQuorum {
   return createEndpointQuorum({
     endpoints: (Array.isArray(rpc) ? (rpc as readonly Rpc[]) : [rpc as Rpc]).map(createChain),
     need: options.quorum,
+    blockMs: knownChain(addresses.chainId).blockMs,
     now: clock.now,
     // A monotonic clock stops while the machine sleeps, and all later blocks would seem to be of the future.
     date: Date.now,
@@ -295,6 +297,7 @@ export class Follower {
         },
       },
       registry: this.registry,
+      blockMs: knownChain(addresses.chainId).blockMs,
       // A development chain is one node, whose last blocks may be undone.
       ...(addresses.chainId === developmentChainId && { behindMax: 0 }),
       draft: this.#saved.draft,

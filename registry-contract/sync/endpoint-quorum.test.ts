@@ -378,3 +378,26 @@ test('a single endpoint gets one request for each answer', async () => {
   assert.deepEqual(states(), ['good'])
   assert.equal(quorum.endpoints()[0]?.height, 10)
 })
+
+describe('a chain with four blocks a second', () => {
+  test('an endpoint that is some seconds ahead is healthy, and one that is a minute ahead is not', async () => {
+    for (const [ahead, state] of [
+      [20, 'good'],
+      [240, 'lying'],
+    ] as const) {
+      const endpoints = [endpoint('a', 1000), endpoint('b', 1000), endpoint('c', 1000 + ahead)]
+      const { quorum, states } = together(endpoints, { blockMs: 250 })
+      assert.equal((await quorum.block('latest'))?.number, 1000)
+      assert.deepEqual(states(), ['good', 'good', state])
+    }
+  })
+
+  test('an endpoint that lacks the end of a range does not help a liar to hide logs', async () => {
+    const hiding = { logsBetween: async () => [] }
+    const { quorum } = together([endpoint('lags', 4, hiding), endpoint('lies', 9, hiding), endpoint('c', 9)])
+    await assert.rejects(quorum.logsUpTo(1, headerOf(9), []), { code: 'chain/unreachable' })
+    const healthy = together([endpoint('lags', 4, hiding), endpoint('b', 9), endpoint('c', 9)])
+    assert.deepEqual(await healthy.quorum.logsUpTo(1, headerOf(9), []), logsAt(5))
+    assert.deepEqual(healthy.warnings, [])
+  })
+})

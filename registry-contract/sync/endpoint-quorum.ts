@@ -9,6 +9,7 @@
 // answers, with the others in reserve, because it would decide what this edge serves.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import type { BlockRef } from '../names/undo-log.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
 import { createVoting, type EndpointStatus, type Vote } from './vote-on-answer.ts'
 
@@ -27,10 +28,17 @@ export interface Chain {
   hasLogs(block: number, address: string): Promise<boolean>
 }
 
+export interface FollowedChain extends Chain {
+  /** Returns the logs from block `from` to `last`, or undefined if `last` is not part of the chain. */
+  logsUpTo(from: number, last: BlockRef, addresses: readonly string[]): Promise<MinedLog[] | undefined>
+}
+
 export interface QuorumOptions {
   readonly endpoints: readonly Chain[]
   /** This many endpoints must agree. The default is a majority. */
   readonly need?: number | undefined
+  /** The chain has a block at this interval. The default is that of Ethereum. */
+  readonly blockMs?: number
   /** This clock times pauses. Timestamps of blocks are compared with `date`, the wall clock, if it is given. */
   readonly now: () => number
   readonly date?: (() => number) | undefined
@@ -42,17 +50,21 @@ export interface QuorumOptions {
   readonly futureMsMax?: number | undefined
 }
 
-export interface EndpointQuorum extends Chain {
+export interface EndpointQuorum extends FollowedChain {
   endpoints(): readonly EndpointStatus[]
 }
 
 /** 15 minutes: more than clocks usually differ. */
 const futureMsMaxDefault = 15 * 60_000
 const pauseMsMaxDefault = 30_000
-/** Blocks that an honest endpoint may be behind or ahead of the others. */
-const apartMax = 3
+/** An honest endpoint may be this far behind or ahead of the others. */
+const apartMsMax = 36_000
+/** A common ancestor of forks is searched in this many steps. */
+const forkSteps = 3
 /** Ten slots of Ethereum: an endpoint whose newest block is this much older than that of another one has stopped. */
 const staleMs = 120_000
+
+const apartMaxOf = ({ blockMs = 12_000 }: QuorumOptions): number => Math.ceil(apartMsMax / blockMs)
 
 type Voting = ReturnType<typeof createVoting<Chain>>
 
@@ -86,6 +98,19 @@ async function blockOf(chain: Chain, number: number): Promise<Header | undefined
   throw new Fault('bytes/malformed', `${chain.host} answered block ${header.number} for ${number}.`)
 }
 
+/** An endpoint that lacks the end of a range may answer with fewer logs, so it must show that block first. */
+export async function logsUpTo(
+  chain: Chain,
+  from: number,
+  last: BlockRef,
+  addresses: readonly string[],
+): Promise<MinedLog[] | undefined> {
+  if ((await chain.block(last.number))?.hash !== last.hash) return undefined
+  const logs = await chain.logsBetween(from, last.number, addresses)
+  if (logs.every(({ blockNumber }) => blockNumber >= from && blockNumber <= last.number)) return logs
+  throw new Fault('bytes/malformed', `${chain.host} answered with logs of other blocks.`)
+}
+
 /** The highest block that enough endpoints have reached, and the blocks that each of them returned. */
 interface Reached {
   readonly height: number
@@ -97,6 +122,7 @@ interface Reached {
 function createHead(options: QuorumOptions, { poll, mark }: Voting) {
   const { now, date = now, futureMsMax = futureMsMaxDefault } = options
   const isPair = options.endpoints.length === 2 && options.need === undefined
+  const apartMax = apartMaxOf(options)
   let reachedHeight = -1
 
   /** If one of two endpoints has stopped, it does not delay the other. */
@@ -157,7 +183,8 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
     const agreed = named.find(head => named.filter(other => other.hash === head.hash).length >= agreeing)
     if (agreed) return agreed
     // Honest endpoints may be on two forks, which have a common ancestor a few blocks back.
-    for (let back = 0; ; back++) {
+    const apartMax = apartMaxOf(options)
+    for (let back = 0; ; back = Math.min(back + Math.ceil(apartMax / forkSteps), height)) {
       try {
         return await block(height - back)
       } catch (error) {
@@ -177,6 +204,13 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
       const send = (chain: Chain): Promise<MinedLog[]> => chain.logsBetween(from, to, addresses)
       return voting.vote(`the logs of blocks ${from} to ${to}`, send, JSON.stringify)
     },
+    logsUpTo: (from, last, addresses) =>
+      voting.vote(
+        `the logs of blocks ${from} to ${last.number}`,
+        chain => logsUpTo(chain, from, last, addresses),
+        logs => JSON.stringify(logs ?? null),
+        logs => logs === undefined,
+      ),
     hasLogs: (number, address) =>
       voting.vote(`the logs of block ${number}`, chain => chain.hasLogs(number, address), String),
     endpoints: () =>

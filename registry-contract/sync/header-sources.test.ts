@@ -83,6 +83,16 @@ describe('quorum of endpoints', () => {
     assert.deepEqual(warned, [])
   })
 
+  test('with the tag `finalized`, one endpoint cannot make a block final', async () => {
+    const finalAt = (number: number): HeaderEndpoint => ({
+      host: `${number}`,
+      call: async (_, [wanted]) => chain[wanted === 'finalized' ? number : Number(wanted)],
+    })
+    const { source } = quorumOf([finalAt(100), finalAt(40), finalAt(8)], { tag: 'finalized', depth: 0 })
+    assert.equal((await source.newest(now)).hash, chain[40]!.hash)
+    assert.equal(await source.at(41, now), undefined)
+  })
+
   const lying = chainOf(101, 9, 50)
   const future = chainOf(1).map(block => ({ ...block, timestamp: quantity(now / 1000 + 60) }))
   const futures = future.map(fields => ({ ...fields, hash: readHeader(encodeHeader(fields)).hash }))

@@ -2,12 +2,12 @@
 //
 // A proof contains its header, which is verified by its hash; a HeaderSource says whether that block is part of the
 // chain. There are two implementations. This one requests a block from several endpoints and accepts the header that
-// a quorum returns. The block is so deep that no reorganisation reaches it. It is secure as long as fewer endpoints
-// than the quorum lie together. The other one (beacon/follow-finality.ts with header-chain.ts) verifies the signatures
+// a quorum returns. The block has the tag `finalized`, or is so deep that no reorganisation reaches it. That is secure
+// as long as fewer endpoints than the quorum lie together.
+//
+// The other one (beacon/follow-finality.ts with header-chain.ts) verifies the signatures
 // of Ethereum's validators and trusts no endpoint. Both return final blocks only, so an answer never changes and is
 // cached.
-//
-// The tag `finalized` would need no depth, but is not defined on chains without finality.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { type BlockHeader, encodeHeader, readHeader } from '../proofs/block-header.ts'
@@ -36,12 +36,16 @@ export interface HeaderEndpoint {
 /** Reports an endpoint that lied, lagged or did not answer, for the log. */
 export type HeaderWarning = (host: string, what: string) => void
 
+type BlockTag = 'latest' | 'finalized'
+
 export interface QuorumOptions {
   readonly endpoints: readonly HeaderEndpoint[]
   /** This many endpoints must agree. The default is a majority. */
   readonly quorum?: number
   /** A block counts as final after this many later blocks. */
   readonly depth?: number
+  /** The depth counts from the block with this tag. The default is `latest`. */
+  readonly tag?: BlockTag
   readonly onWarning?: HeaderWarning
 }
 
@@ -55,13 +59,13 @@ const aheadMsMax = 12_000
 const keptMax = 1024
 
 /**
- * Requests a header and computes its hash; undefined if the block does not exist. `by` is a number, `latest` or a
+ * Requests a header and computes its hash; undefined if the block does not exist. `by` is a number, a tag or a
  * hash. Faults: those of the endpoint, and `bytes/malformed` if the header does not have the hash that it claims or
  * the requested number.
  */
 export async function requestHeader(
   endpoint: HeaderEndpoint,
-  by: number | 'latest' | { readonly hash: string },
+  by: number | BlockTag | { readonly hash: string },
 ): Promise<TrustedHeader | undefined> {
   const wanted = typeof by === 'number' ? `0x${by.toString(16)}` : typeof by === 'string' ? by : by.hash
   const method = typeof by === 'object' ? 'eth_getBlockByHash' : 'eth_getBlockByNumber'
@@ -72,7 +76,8 @@ export async function requestHeader(
   const claimed = (answer as { hash?: unknown }).hash
   if (typeof claimed !== 'string' || claimed.toLowerCase() !== header.hash)
     throw new Fault('bytes/malformed', 'The header does not have its claimed hash.')
-  const asked = typeof by === 'object' ? header.hash === by.hash : by === 'latest' || header.number === by
+  const asked =
+    typeof by === 'object' ? header.hash === by.hash : typeof by === 'string' || header.number === by
   if (!asked) throw new Fault('bytes/malformed', 'The header is not the requested one.')
   return header
 }
@@ -94,7 +99,7 @@ interface Answer {
 }
 
 /** Answers of all endpoints that answer; warns of the others. */
-async function requestAll(options: QuorumOptions, by: number | 'latest'): Promise<Answer[]> {
+async function requestAll(options: QuorumOptions, by: number | BlockTag): Promise<Answer[]> {
   const send = async (endpoint: HeaderEndpoint): Promise<Answer | undefined> => {
     try {
       return { host: endpoint.host, header: await requestHeader(endpoint, by) }
@@ -109,18 +114,18 @@ async function requestAll(options: QuorumOptions, by: number | 'latest'): Promis
 }
 
 function createPoll(options: QuorumOptions, quorum: number, depth: number) {
-  const warn = options.onWarning ?? (() => {})
+  const { onWarning: warn = () => {}, tag = 'latest' } = options
 
   /**
    * Returns the highest block that a quorum has reached, which a minority cannot raise, and its header if they agree.
    */
   const reached = async (now: number): Promise<{ height: number; header: TrustedHeader | undefined }> => {
-    const answers = await requestAll(options, 'latest')
+    const answers = await requestAll(options, tag)
     const heads = answers.filter(({ host, header }) => {
       if (header && header.minedAt <= now + aheadMsMax) return true
       warn(
         host,
-        header ? `The latest block ${header.number} is from the future.` : 'There is no latest block.',
+        header ? `The ${tag} block ${header.number} is from the future.` : `There is no ${tag} block.`,
       )
       return false
     })
@@ -129,13 +134,13 @@ function createPoll(options: QuorumOptions, quorum: number, depth: number) {
     if (height !== undefined) {
       for (const { host, header } of heads)
         if (header!.number < height - depth)
-          warn(host, `It lags: its latest block is ${header!.number}, not ${height}.`)
+          warn(host, `It lags: its ${tag} block is ${header!.number}, not ${height}.`)
       const byHash = Map.groupBy(heads, ({ header }) => header!.hash)
       const agreed = [...byHash.values()].find(group => group.length >= quorum)
       return { height, header: agreed?.[0]?.header }
     }
     const count = options.endpoints.length
-    const what = `Only ${heights.length} of ${count} endpoints have a latest block; ${quorum} are needed.`
+    const what = `Only ${heights.length} of ${count} endpoints have a ${tag} block; ${quorum} are needed.`
     throw new Fault('chain/unreachable', what)
   }
 

@@ -10,8 +10,12 @@ import { Fault } from '../../base/fault.ts'
 
 export type RepairAction = 'reread' | 'rebuild' | 'none'
 
-/** The blocks of a day, one every 12 s. */
-const rebuildEveryBlocks = (24 * 60 * 60) / 12
+const rebuildEveryMs = 24 * 3_600_000
+
+interface RepairOptions {
+  readonly onGap?: (fault: Fault) => void
+  readonly blockMs?: number
+}
 
 export interface Repair {
   note(gaps: number): void
@@ -21,7 +25,7 @@ export interface Repair {
   level(): void
 }
 
-export function createRepair({ onGap }: { readonly onGap?: (fault: Fault) => void }): Repair {
+export function createRepair({ onGap, blockMs = 12_000 }: RepairOptions): Repair {
   let gaps = 0
   let tried: 'nothing' | 'reread' | 'rebuild' = 'nothing'
   let rebuiltAtBlock = Number.NEGATIVE_INFINITY
@@ -37,7 +41,7 @@ export function createRepair({ onGap }: { readonly onGap?: (fault: Fault) => voi
         tried = 'reread'
         return 'reread'
       }
-      if (tried === 'reread' && height - rebuiltAtBlock >= rebuildEveryBlocks) {
+      if (tried === 'reread' && (height - rebuiltAtBlock) * blockMs >= rebuildEveryMs) {
         tried = 'rebuild'
         rebuiltAtBlock = height
         return 'rebuild'

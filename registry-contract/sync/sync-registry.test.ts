@@ -7,7 +7,7 @@ import type { Log } from '../names/decode-events.ts'
 import { childNode } from '../names/label.ts'
 import { createRegistry, type Registry } from '../names/registry.ts'
 import { blockHash, contracts, logOf, registration, registryEvent } from '../names/testing-events.ts'
-import type { Chain } from './endpoint-quorum.ts'
+import { type Chain, logsUpTo } from './endpoint-quorum.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
 import { createSync, type SyncOptions } from './sync-registry.ts'
 
@@ -71,13 +71,13 @@ function createFakeChain(before: () => void = () => {}) {
   }
 }
 
-type More = Partial<Pick<SyncOptions, 'confirm' | 'onGap' | 'onRange' | 'registry' | 'draft'>>
+type More = Partial<Pick<SyncOptions, 'confirm' | 'onGap' | 'onRange' | 'registry' | 'draft' | 'behindMax'>>
 
 function createSynced(view: Chain, more: More = {}) {
   const { registry = createRegistry(contracts) } = more
   const changed: string[] = []
   const sync = createSync({
-    chain: view,
+    chain: { ...view, logsUpTo: (...range) => logsUpTo(view, ...range) },
     registry,
     confirm: async () => {},
     addresses: Object.values(contracts.contracts),
@@ -127,7 +127,7 @@ describe('sync', () => {
         for (let i = integerBelow(random, 4); i > 0; i--) chain.mine(some())
       })
       for (let i = 0; i < 150; i++) chain.mine(some())
-      const { registry, sync } = createSynced(chain.view)
+      const { registry, sync } = createSynced(chain.view, { behindMax: 0 })
       for (let run = 0; run < 4; run++) {
         restless = true
         for (let round = 0; round < 4; round++)
@@ -143,17 +143,79 @@ describe('sync', () => {
     const chain = createFakeChain()
     for (let i = 0; i < 100; i++) chain.mine()
     const { sync } = createSynced(chain.view)
+    // The first rounds read the first range again.
+    for (let i = 0; i < 6; i++) {
+      await untilLevel(sync, 1)
+      chain.mine()
+    }
     await untilLevel(sync, 1)
     const rows: [act: () => void, questions: number][] = [
       [() => {}, 1],
       [() => chain.mine(), 2],
-      [() => [1, 2, 3].map(() => chain.mine()), 1 + 1 + 2 + 3],
+      [() => [1, 2, 3].map(() => chain.mine()), 4],
     ]
     for (const [act, questions] of rows) {
       act()
       const before = chain.questions()
       assert.equal(await sync.round(), 'level')
       assert.equal(chain.questions() - before, questions)
+    }
+  })
+
+  test('a round every 2 s takes four requests at 4 blocks a second, and at 25', async () => {
+    for (const perRound of [8, 50]) {
+      const chain = createFakeChain()
+      chain.mine()
+      const { registry, sync } = createSynced(chain.view)
+      await untilLevel(sync, 1)
+      const before = chain.questions()
+      for (let round = 0; round < 30; round++) {
+        for (let i = 0; i < perRound; i++) chain.mine(i === 3 ? registration(`name-${round}`, owner) : [])
+        assert.equal(await sync.round(), 'level')
+      }
+      assert.equal(chain.questions() - before, 4 * 30)
+      assert.deepEqual(facts(registry), facts(chain.folded()))
+    }
+  })
+
+  describe('one of the nodes behind a URL answers a range wrongly', () => {
+    const ofFork = registration('other-fork', owner).map((log, blockIndex) => ({
+      ...log,
+      blockNumber: 4,
+      blockHash: blockHash(4, 7),
+      blockIndex,
+    }))
+    const rows: [
+      what: string,
+      wrongRounds: number[],
+      answer: (logs: MinedLog[]) => MinedLog[],
+      changes: number,
+    ][] = [
+      ['missing logs are added', [0, 1, 2], () => [], 1],
+      ['logs of another fork are undone', [0], logs => [...ofFork, ...logs], 5],
+      ['a later incomplete answer undoes nothing', [1, 2], () => [], 1],
+    ]
+    for (const [what, wrongRounds, answer, changes] of rows) {
+      test(what, async () => {
+        for (const perRound of [1, 8]) {
+          const chain = createFakeChain()
+          let round = -1
+          const logsBetween: Chain['logsBetween'] = async (...range) => {
+            const logs = await chain.view.logsBetween(...range)
+            return wrongRounds.includes(round) ? answer(logs) : logs
+          }
+          const { registry, sync, changed } = createSynced({ ...chain.view, logsBetween })
+          chain.mine()
+          await untilLevel(sync, 1)
+          for (let i = 2; i < 10; i++) chain.mine(i === 6 ? registration('mysite', owner) : [])
+          for (round = 0; round < 8; round++) {
+            for (let i = 0; i < perRound; i++) chain.mine()
+            assert.equal(await sync.round(), 'level')
+          }
+          assert.deepEqual(facts(registry), facts(chain.folded()))
+          assert.equal(changed.length, changes, `${changed}`)
+        }
+      })
     }
   })
 

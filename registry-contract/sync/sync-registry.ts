@@ -1,8 +1,8 @@
 // Updates a registry to the newest block: finds the common ancestor, undoes later blocks, reads the new ones.
 //
-// A node can switch to another fork while we read from it. So every block near the head is read by its hash, and its
-// parent must be the block before; otherwise the round ends as 'moved' and the next one starts with the common
-// ancestor again. Blocks deeper than any reorganisation are read in ranges.
+// A node can switch to another fork while we read from it. If a block does not fit, the round ends as 'moved' and the
+// next one starts with the common ancestor again. recent-blocks.ts reads the blocks that can still be undone; deeper
+// ones are read here, in ranges.
 //
 // Without a common ancestor (a deeper reorganisation, another chain, the first start), a second registry is filled
 // from the deployment block while the first one stays in use, and replaces it in one step when it is complete. That can
@@ -11,13 +11,15 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Changes, Draft, Registry } from '../names/registry.ts'
-import type { BlockRef } from '../names/undo-log.ts'
-import type { Chain } from './endpoint-quorum.ts'
+import type { Chain, FollowedChain } from './endpoint-quorum.ts'
 import { createRepair } from './missing-logs.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
+import { applyRange, holds, RecentBlocks } from './recent-blocks.ts'
 
 export interface SyncOptions {
-  readonly chain: Chain
+  readonly chain: FollowedChain
+  /** The chain has a block at this interval. */
+  readonly blockMs?: number
   /** Readers use this registry. */
   readonly registry: Registry
   /** It is called before everything is read again, and throws a Fault for another chain. */
@@ -70,8 +72,6 @@ export interface Sync {
   round(): Promise<'level' | 'moved'>
 }
 
-/** Blocks near the head that are requested at the same time. */
-const together = 8
 const defaults = { depthMax: 64, rangeMax: 50_000, now: () => 0, onRange: async () => {}, behindMax: 30 }
 /** Width of the first range. Those that follow are wider or narrower, depending on how long each took. */
 const firstRange = 2_000
@@ -101,11 +101,6 @@ async function logsBetween(options: SyncOptions, from: number, to: number): Prom
   throw new Fault('bytes/malformed', 'The endpoint answered with logs of other blocks.')
 }
 
-/** Whether `known` is still part of the chain. */
-async function holds(chain: Chain, known: BlockRef): Promise<boolean> {
-  return (await chain.block(known.number))?.hash === known.hash
-}
-
 /**
  * Applies old blocks: those with logs, and the last one, which the next blocks must follow. The logs are accepted if
  * both ends of the range are the same before and after reading them; otherwise nothing is applied. Undefined if the
@@ -123,49 +118,8 @@ async function readRange(
   if (last?.number !== to) return []
   const logs = await logsBetween(options, from, to)
   if (logs === undefined) return undefined
-  const byBlock = Map.groupBy(logs, log => log.blockNumber)
   const [isLast, isBefore] = await Promise.all([holds(chain, last), !before || holds(chain, before)])
-  const steady = isLast && isBefore
-  const ending = byBlock.get(to) ?? []
-  if (!steady || ending.some(log => log.blockHash !== last.hash)) return []
-
-  byBlock.delete(to)
-  const changes = [...byBlock].map(([number, logs]) => {
-    const head = target.head()
-    const parentHash = head?.number === number - 1 ? head.hash : ''
-    return target.apply({ number, hash: logs[0]!.blockHash, parentHash, logs })
-  })
-  const head = target.head()
-  if (head?.number === to - 1 && head.hash !== last.parentHash) return changes
-  return [...changes, target.apply({ ...last, logs: ending })]
-}
-
-/** Applies recent blocks, each read by its hash; stops if the chain changed. */
-async function readRecent(
-  options: SyncOptions,
-  target: Registry,
-  latest: Header,
-  from: number,
-): Promise<Changes[]> {
-  const changes: Changes[] = []
-  for (let first = from; first <= latest.number; first += together) {
-    const count = Math.min(together, latest.number - first + 1)
-    const numbers = Array.from({ length: count }, (_, i) => first + i)
-    const read = async (number: number): Promise<{ header: Header; logs: MinedLog[] } | undefined> => {
-      const header = number === latest.number ? latest : await options.chain.block(number)
-      if (header?.number !== number) return undefined
-      const logs = await options.chain.logsOf(header.hash, options.addresses)
-      return logs.every(log => log.blockHash === header.hash) ? { header, logs } : undefined
-    }
-    for (const block of await Promise.all(numbers.map(read))) {
-      const head = target.head()
-      const fits =
-        block && (head?.number !== block.header.number - 1 || head.hash === block.header.parentHash)
-      if (!fits) return changes
-      changes.push(target.apply({ ...block.header, logs: block.logs }))
-    }
-  }
-  return changes
+  return isLast && isBefore ? applyRange(target, last, logs) : []
 }
 
 interface RangeWidth {
@@ -200,9 +154,11 @@ function createBehindCheck({
 }: Required<Pick<SyncOptions, 'registry' | 'behindMax'>>): (latest: Header) => boolean {
   let rounds = 0
   return latest => {
-    const head = registry.head()
-    const isKnown = head !== undefined && registry.known().some(({ hash }) => hash === latest.hash)
-    rounds = isKnown && latest.number < head.number ? rounds + 1 : 0
+    const isLower = latest.number < (registry.head()?.number ?? 0)
+    // Of a range, the registry knows only the blocks with logs and the last one.
+    const nearest = isLower ? registry.known().find(({ number }) => number <= latest.number) : undefined
+    const mayFit = nearest !== undefined && (nearest.number < latest.number || nearest.hash === latest.hash)
+    rounds = mayFit ? rounds + 1 : 0
     return rounds > 0 && rounds <= behindMax
   }
 }
@@ -260,7 +216,7 @@ async function latestOf(chain: Chain): Promise<Header> {
  */
 async function readUpTo(
   options: SyncOptions & Required<Pick<SyncOptions, keyof typeof defaults>>,
-  range: RangeWidth,
+  { range, recent }: { range: RangeWidth; recent: RecentBlocks },
   target: Registry,
   latest: Header,
   notify: (changes: readonly Changes[]) => void,
@@ -280,7 +236,7 @@ async function readUpTo(
     range.took(options.now() - startedAt)
     await options.onRange({ block: to, latest: latest.number })
   }
-  notify(await readRecent(options, target, latest, next()))
+  await recent.read(target, latest, next(), notify)
   return target.head()?.hash === latest.hash
 }
 
@@ -289,7 +245,7 @@ export function createSync(given: SyncOptions): Sync {
   const { chain, registry } = options
   const repair = createRepair(options)
   const drafts = createDrafts(options)
-  const range = createRangeWidth(options.rangeMax)
+  const readers = { range: createRangeWidth(options.rangeMax), recent: new RecentBlocks(options) }
   const isBehind = createBehindCheck(options)
   const notify = (target: Registry, changes: readonly Changes[]): void => {
     for (const one of changes) repair.note(one.gaps)
@@ -335,7 +291,7 @@ export function createSync(given: SyncOptions): Sync {
         throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
       }
       const target = await prepare(latest)
-      const isLevel = await readUpTo(options, range, target, latest, changes =>
+      const isLevel = await readUpTo(options, readers, target, latest, changes =>
         notify(target, changes),
       ).catch(async error => {
         if (isPruned(error) && (await drafts.takeOver())) return false
