@@ -54,7 +54,7 @@ const nameTurnMs = 15_000
 const waitingMax = 10_000
 /** `chain.pollMs` is a sixth of a block's time, see its setting. */
 const pollsPerSlot = 6
-/** The final block of another edge can be two epochs ahead. On a rollup, an edge that counts blocks is further ahead. */
+/** The final block of another edge can be two epochs ahead. On a rollup, a released edge is further ahead. */
 const aheadMsMax = { ethereum: 768_000, rollup: 3 * 3_600_000 }
 
 export function createProofs(

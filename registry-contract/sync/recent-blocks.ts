@@ -33,7 +33,7 @@ export async function holds(chain: Pick<Chain, 'block'>, known: BlockRef): Promi
   return (await chain.block(known.number))?.hash === known.hash
 }
 
-/** Applies the blocks that have logs, and `last`, which the next blocks must follow. It stops if `last` does not fit. */
+/** Applies the blocks that have logs, and `last`, which the next blocks must follow. It stops at a mismatch. */
 export function applyRange(target: Registry, last: Header, logs: readonly MinedLog[]): Changes[] {
   const byBlock = Map.groupBy(logs, log => log.blockNumber)
   const ending = byBlock.get(last.number) ?? []

@@ -95,7 +95,7 @@ export async function estimateGas(rpc: Rpc, from: string, call: Call): Promise<n
 /** Gas of `commit` when the usual gas of other calls was measured. */
 export const usualCommitGas = 46_000
 
-/** Returns the gas that a commitment to a name takes today. It fills one new storage slot, and any account may send it. */
+/** Returns the gas that a commitment to a name takes today. It fills one storage slot, and anybody may send it. */
 export function estimateCommit(
   estimate: (call: Call) => Promise<number>,
   { contracts }: Addresses,
