@@ -37,6 +37,7 @@ import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { withoutBonus } from '../registry-contract/payments/calculate-earnings.ts'
 import { accountInterface, paymentContracts } from '../registry-contract/payments/io/payment-contract.ts'
 import { reportBytes } from '../registry-contract/payments/usage-report.ts'
+import { requestText } from '../registry-contract/payments/voucher.ts'
 import { createDashboardClient } from './dashboard-client.ts'
 import { serveRoutes } from './serve-routes.ts'
 
@@ -183,7 +184,7 @@ describe('payments', () => {
       expected[i] = unpaid.claims[0]!.payable
       const [least, most] = [served[i]!, (served[i]! * 11n) / 10n]
       assert.ok(expected[i]! >= least && expected[i]! <= most, `${expected[i]} for ${least}`)
-      await edge.wallet.send(await approvedClaim(opened, unpaid, unpaid.claims[0]!))
+      await edge.wallet.send(await approvedClaim(opened, unpaid, unpaid.claims[0]!, edge.wallet))
       const received = (await opened.balancesOf(edge.wallet.address)).inxt - before
       assert.equal(received, expected[i]! - (expected[i]! * 500n) / 10_000n)
       paid += expected[i]!
@@ -355,7 +356,8 @@ describe('payments', () => {
     })
     const amounts = unpaid!.claims.map(servedWei).sort()
     assert.deepEqual(amounts, [10n ** 16n, 3n * 10n ** 16n])
-    for (const claim of unpaid!.claims) await edge!.wallet.send(await approvedClaim(opened, unpaid!, claim))
+    for (const claim of unpaid!.claims)
+      await edge!.wallet.send(await approvedClaim(opened, unpaid!, claim, edge!.wallet))
     assert.deepEqual((await unpaidEarnings(opened, edge!.peerKey, now())).claims, [])
   })
 
@@ -366,11 +368,36 @@ describe('payments', () => {
     const [claim] = unpaid.claims
     const bills = claim!.voucher.bills.map(bill => ({ ...bill, amount: bill.amount + 1n }))
     const greedy = { ...claim!, voucher: { ...claim!.voucher, bills } }
-    await assert.rejects(approvedClaim(opened, unpaid, greedy), /0 of 2 approvers signed.* owes this edge/)
     await assert.rejects(
-      approvedClaim(opened, unpaid, { ...claim!, voucher: { ...claim!.voucher, payee: owner.address } }),
+      approvedClaim(opened, unpaid, greedy, edge!.wallet),
+      /0 of 2 approvers signed.* owes this edge/,
+    )
+    await assert.rejects(
+      approvedClaim(
+        opened,
+        unpaid,
+        { ...claim!, voucher: { ...claim!.voucher, payee: owner.address } },
+        edge!.wallet,
+      ),
       /is not the present one of this edge/,
     )
+  })
+
+  test('nobody else gets a voucher of 0 for an edge, even with a signature that the edge gave', async () => {
+    const [edge] = edges as [TestEdge]
+    const unpaid = await awaitDue(edge, 10n ** 16n)
+    const claim = unpaid.claims[0]!
+    const voucher = { ...claim.voucher, bills: [{ payer: owner.address, amount: 0n }] }
+    const domain = { chainId: chain.addresses.chainId, contract: paymentContracts(chain.addresses).payments }
+    const replay = { sign: () => edge.wallet.sign(requestText(domain, claim.voucher)) }
+    const refusal = /not signed by the owner or the operator key/
+    for (const requester of [owner, edges[1]!.wallet, replay])
+      await assert.rejects(approvedClaim(opened, unpaid, { ...claim, voucher }, requester), refusal)
+    const body = {
+      peerKey: edge.peerKey,
+      voucher: { ...voucher, bills: [{ payer: owner.address, amount: '0' }] },
+    }
+    await assert.rejects(callEdge({ address: addressOf(1), httpPort }, paymentApi.voucher, { body }), refusal)
   })
 
   test('a report of an edge whose clock is an hour ahead does not count', async () => {

@@ -58,7 +58,8 @@ export const paymentApi = defineRoutes({
   voucher: {
     method: 'POST',
     path: '/inxt/vouchers',
-    summary: 'Signs a voucher if the usage reports show that the edge earned its amounts.',
+    summary:
+      'Signs a voucher if the edge asks for it, and the usage reports show that it earned the amounts.',
     caller: 'anybody',
     refusal: 'payment/refused',
     rate: { perS: 10, burst: 50 },
@@ -72,6 +73,10 @@ export const paymentApi = defineRoutes({
         end: wholeNumber,
         bills: v.pipe(v.array(bill), v.minLength(1), v.maxLength(500)),
       }),
+      signature: about(
+        v.optional(hex(65)),
+        'The owner or the operator key of the edge signs the request (EIP-191). It is refused without a signature.',
+      ),
     }),
     response: v.object({ signature: hex(65) }),
   },

@@ -110,7 +110,7 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
   const wallet = await chain.openWallet()
   const terminal = options.json ? quiet : createTerminal()
   const calls = await terminal.step('vouchers approved', () =>
-    Promise.all(unpaid.claims.map(claim => approvedClaim(chain, unpaid, claim))),
+    Promise.all(unpaid.claims.map(claim => approvedClaim(chain, unpaid, claim, wallet))),
   )
   const missing = unpaid.claims.reduce((sum, claim) => sum + totalOf(claim) - claim.payable, 0n)
   if (missing > 0n)

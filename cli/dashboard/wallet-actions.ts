@@ -137,7 +137,7 @@ export const actions: Readonly<Record<string, Action>> = {
     const wallet = await chain.openWallet()
     for (const claim of unpaid.claims) {
       const call = await steps.step('other edges approve the claim', () =>
-        approvedClaim(chain, unpaid, claim),
+        approvedClaim(chain, unpaid, claim, wallet),
       )
       await steps.step('the claim is paid', () => wallet.send(call))
     }

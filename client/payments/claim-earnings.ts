@@ -5,6 +5,7 @@ import { paymentApi } from '../../base/api/payments.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   type Earning,
   historyStart,
@@ -22,7 +23,12 @@ import {
 } from '../../registry-contract/payments/io/payment-contract.ts'
 import { type EntryOnChain, readEdgeEntry } from '../../registry-contract/payments/io/read-payments.ts'
 import { periodStart } from '../../registry-contract/payments/usage-report.ts'
-import { signerOf, type Voucher, voucherDigest } from '../../registry-contract/payments/voucher.ts'
+import {
+  requestText,
+  signerOf,
+  type Voucher,
+  voucherDigest,
+} from '../../registry-contract/payments/voucher.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { fetchEarnings, type Reports, sendReports } from './usage-reports.ts'
@@ -145,19 +151,29 @@ async function endpointsOf(chain: OpenChain): Promise<readonly EdgeEndpoint[]> {
 }
 
 /**
- * The transaction that pays a claim, signed by enough approvers. Fault `payment/refused` with the reason of the last
- * one that refused.
+ * The transaction that pays a claim, signed by enough approvers. `requester` is the owner or the operator key of the
+ * edge. Fault `payment/refused` with the reason of the last approver that refused.
  */
-export async function approvedClaim(chain: OpenChain, unpaid: Unpaid, claim: Claim): Promise<Call> {
+export async function approvedClaim(
+  chain: OpenChain,
+  unpaid: Unpaid,
+  claim: Claim,
+  requester: Pick<Wallet, 'sign'>,
+): Promise<Call> {
   const { addresses } = chain
   const { voucher, approvers } = claim
   const contracts = paymentContracts(addresses)
-  const digest = voucherDigest({ chainId: addresses.chainId, contract: contracts.payments }, voucher)
+  const domain = { chainId: addresses.chainId, contract: contracts.payments }
+  const digest = voucherDigest(domain, voucher)
   const edges = await listEdges(chain)
   const from = historyStart(voucher.start, unpaid.periodS)
   const reports = [...unpaid.reports.values()].flat().filter(({ start }) => start >= from)
   const bills = voucher.bills.map(({ payer, amount }) => ({ payer, amount: `${amount}` }))
-  const body = { peerKey: unpaid.peerKey, voucher: { ...voucher, bills } }
+  const body = {
+    peerKey: unpaid.peerKey,
+    voucher: { ...voucher, bills },
+    signature: await requester.sign(requestText(domain, voucher)),
+  }
   let refusal: unknown
   const ask = async (key: string): Promise<string | undefined> => {
     const edge = edges.find(({ operatorKey }) => operatorKey === key)

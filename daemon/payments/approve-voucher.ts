@@ -1,15 +1,34 @@
 // Approves vouchers: this edge computes from the reports of all edges what one of them earned, and does not sign a
-// higher amount.
+// higher amount. A paid voucher ends its span even if the amount is lower, so only that edge may ask for one.
 
 import { Fault } from '../../base/fault.ts'
+import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { createEarnings } from '../../registry-contract/payments/calculate-earnings.ts'
 import type { EntryOnChain, PaymentTerms } from '../../registry-contract/payments/io/read-payments.ts'
 import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
-import type { Voucher } from '../../registry-contract/payments/voucher.ts'
+import { requesterOf, type Voucher, type VoucherDomain } from '../../registry-contract/payments/voucher.ts'
 
 export interface VoucherRequest {
   readonly peerKey: string
   readonly voucher: Voucher
+  readonly signature?: string | undefined
+}
+
+/** Throws `payment/refused` unless the owner or the operator key of `edge` has signed the request. */
+export function requireRequested(
+  { voucher, signature = '' }: VoucherRequest,
+  domain: VoucherDomain,
+  edge: Pick<EdgeEntry, 'owner' | 'operatorKey'> | undefined,
+): void {
+  const requester = requesterOf(domain, voucher, signature)
+  if (requester !== undefined && [edge?.owner, edge?.operatorKey].includes(requester)) return
+  throw new Fault(
+    'payment/refused',
+    'the request is not signed by the owner or the operator key of the edge',
+    {
+      hint: 'Claim with one of these wallets and a current version of inxt.',
+    },
+  )
 }
 
 /** A voucher spans at most this many days, which is about how long accounts keep an allowance. */

@@ -19,7 +19,7 @@ import { createClientLimits } from '../http/api-rate-limits.ts'
 import type { Network } from '../live-network.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 import type { EdgePrices } from '../selection/admitted-edges.ts'
-import { requireEarned } from './approve-voucher.ts'
+import { requireEarned, requireRequested } from './approve-voucher.ts'
 import { createCreditCheck } from './credit-check.ts'
 import { ReportedPrices } from './edge-prices.ts'
 import { openReportStore, type ReportStore } from './io/usage-report-store.ts'
@@ -100,6 +100,7 @@ function voucherRoute(
     throw new Fault('payment/refused', 'this edge has no wallet, so it approves no vouchers')
   }
   return serve(paymentApi.voucher, async ({ body: request }) => {
+    requireRequested(request, { chainId, contract }, exchange.entryOf(request.peerKey))
     await requireEarned(request, {
       terms: await exchange.terms(),
       now: nowS(),

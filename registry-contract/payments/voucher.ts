@@ -75,6 +75,19 @@ export function voucherDigest({ chainId, contract }: VoucherDomain, voucher: Vou
   return keccak_256(concatBytes([Uint8Array.of(0x19, 0x01), fromHex(domain)!, fromHex(message)!]))
 }
 
+/** The edge signs this text to ask for approvals. The digest binds it to one voucher, contract and chain. */
+export function requestText(domain: VoucherDomain, voucher: Voucher): string {
+  const total = voucher.bills.reduce((sum, { amount }) => sum + amount, 0n)
+  const digest = toHex(voucherDigest(domain, voucher))
+  return `INXT: collect the earnings of edge entry ${voucher.entry}\nINXT wei: ${total}\nvoucher: 0x${digest}`
+}
+
+/** Returns the address that signed `requestText` (EIP-191), or undefined. */
+export function requesterOf(domain: VoucherDomain, voucher: Voucher, signature: string): string | undefined {
+  const request = requestText(domain, voucher)
+  return signerOf(keccak_256(utf8(`\x19Ethereum Signed Message:\n${request.length}${request}`)), signature)
+}
+
 /** 65 bytes as 0x and hexadecimal digits, as Ethereum writes signatures. */
 export function signDigest(digest: Uint8Array, privateKey: Uint8Array): string {
   const signed = secp256k1.sign(digest, privateKey, { prehash: false, format: 'recovered' })
