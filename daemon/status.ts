@@ -2,12 +2,14 @@
 
 import type { EdgeProblem, EdgeStatus } from '../base/api/edge.ts'
 import { realClock } from '../base/io/clock.ts'
+import { startInterval } from '../base/io/interval.ts'
 import { programVersion } from '../base/io/version.ts'
 import { formatCid } from '../content/dag/cid.ts'
 import { siteBlocksMax } from '../content/replication/pinned-sites.ts'
 import { zoneProblem } from '../resolver/owner-zones/explain-zone-problem.ts'
 import type { ZoneStatus } from '../resolver/owner-zones/zone-entry.ts'
 import { withOldNames } from './admin/renamed-metrics.ts'
+import { ExpiringNames, searchEveryMs } from './chain/expiring-names.ts'
 import type { ContentPart } from './content/content.ts'
 import type { EdgeContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
@@ -30,6 +32,7 @@ export function createStatus(
 ): () => EdgeStatus {
   const startedAt = Math.round(realClock.now())
   const { follower, overlay } = network
+  const expiring = watchExpiry(edgeContext, network)
   const rates = createRateMeter(edgeContext)
   return () => {
     const { height, healthy, behindMs, endpoints } = follower.status()
@@ -52,6 +55,7 @@ export function createStatus(
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),
       },
       names: follower.registry.nameCount(),
+      expiringNames: expiring.status(Date.now()),
       refused: follower.registry.rejectedEvents(),
       ...overlay.status(),
       frames: rates(),
@@ -72,6 +76,15 @@ export function createStatus(
       counts: withOldNames(edgeContext.meter.read()),
     }
   }
+}
+
+function watchExpiry({ log, stack }: EdgeContext, { follower }: Network): ExpiringNames {
+  const names = new ExpiringNames(follower.registry)
+  const search = (): Promise<void> => names.search(Date.now())
+  const onError = (error: unknown): void => log.error({ err: error }, 'searching for expiring names failed')
+  void search().catch(onError)
+  stack.defer(startInterval(searchEveryMs, search, onError))
+  return names
 }
 
 const problemsMax = 50

@@ -95,6 +95,17 @@ const edgeStatus = v.object({
     endpoints: v.array(v.object({ host: v.string(), state: v.string(), height: v.number() })),
   }),
   names: wholeNumber,
+  expiringNames: about(
+    v.optional(
+      v.object({
+        count: wholeNumber,
+        soonest: v.array(
+          v.object({ label: v.string(), expiresAt: v.pipe(wholeNumber, v.maxValue(8.64e15)) }),
+        ),
+      }),
+    ),
+    'Names with a site or a zone whose term ends within 30 days. At most 50 are listed.',
+  ),
   refused: about(
     v.array(
       v.object({

@@ -4,6 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { renewalMs } from '../../base/text/name-expiry.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { collectReceipts } from '../../client/publish/receipts.ts'
@@ -13,8 +14,6 @@ import type { CheckResult } from './edge/check-machine.ts'
 import { listed } from './publication-options.ts'
 
 const dayMs = 86_400_000
-/** Time to notice the warning and to renew. */
-const renewDays = 30
 const pageBytesMax = 16 * 1024 * 1024
 const pageMs = 15_000
 
@@ -26,7 +25,7 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
     const hint = expiresAt === 0 ? `inxt publish FOLDER ${name}` : `inxt name renew ${name}`
     return [{ name: 'name', state: 'failed', what, hint }]
   }
-  const isShort = days < renewDays
+  const isShort = days * dayMs < renewalMs
   const results: CheckResult[] = [
     {
       name: 'name',

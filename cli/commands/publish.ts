@@ -24,6 +24,7 @@ import {
   timeText,
 } from './publication-options.ts'
 import { keepReceipts, printReceipts } from './receipt.ts'
+import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface PublishOptions extends PublishingOptions {
   hidden: boolean
@@ -102,6 +103,7 @@ async function publishLive(
 ): Promise<void> {
   const published = await publishFolder(request)
   const done = { ...published, urls: readerLinks(published.urls, openedBy) }
+  warnOfExpiry(done.name, done)
   const receiptFile = await keepReceipts(done, request.network.suffix)
   if (options.json) return printJson({ ...done, receiptFile })
   printNotes(terminal, done)

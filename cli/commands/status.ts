@@ -3,6 +3,7 @@
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
+import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
@@ -36,6 +37,7 @@ export async function status(options: StatusOptions): Promise<void> {
   terminal.line(`\n  Ethereum endpoint: ${withoutKeys(network.rpc)}`)
   if (chosen === undefined) terminal.line('  No edge answers. `inxt devnet` starts the devnet.')
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
+  printProblems(terminal, reports, 'names', expiryWarnings)
   printProblems(terminal, reports, 'domains', ({ domains }) =>
     domains.problems.map(({ domain, site, what }) => `${domain}${site === '' ? '' : ` (${site})`} ${what}`),
   )
@@ -53,6 +55,17 @@ export async function status(options: StatusOptions): Promise<void> {
   )
   printSharedKeys(terminal, reports)
   terminal.line()
+}
+
+const expiringShown = 10
+
+function expiryWarnings({
+  expiringNames: { count, soonest } = { count: 0, soonest: [] },
+}: EdgeStatus): string[] {
+  const shown = soonest
+    .slice(0, expiringShown)
+    .flatMap(({ label, expiresAt }) => expiryWarning(printableText(label), expiresAt, Date.now()) ?? [])
+  return count > expiringShown ? [...shown, `${count} names expire within 30 days`] : shown
 }
 
 function chooseEdge(reports: readonly EdgeReport[], wanted: string | undefined): EdgeReport | undefined {

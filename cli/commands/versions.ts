@@ -31,6 +31,7 @@ import {
   versionIn,
 } from './publication-options.ts'
 import { keepReceipts, printReceipts } from './receipt.ts'
+import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface SwitchOptions extends PublishingOptions {
   folder?: string
@@ -108,6 +109,7 @@ async function change(request: {
     root,
     folder,
   })
+  warnOfExpiry(name, changed)
   const receiptFile = await keepReceipts(changed, network.suffix)
   if (options.json) return printJson({ ...changed, receiptFile })
   const { transaction, urls } = changed

@@ -142,6 +142,7 @@ async function expensesOf(
 }
 
 export interface PointedName {
+  readonly nameExpiresAt: number
   readonly sequence: number
   /** It is undefined if the name pointed to this root already. */
   readonly transaction: string | undefined
@@ -159,13 +160,20 @@ export async function pointName(
   const contenthash = contenthashOf(root)
   const before = await readName(chain.reader, chain.addresses, label)
   const hasZone = before.zonehash !== '0x'
+  const nameExpiresAt = before.expiresAt
   const present = before.contenthash.toLowerCase()
   if (present === contenthash)
-    return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone }
+    return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone, nameExpiresAt }
   if (present !== expected) throw conflict(label, present)
   if (isClearedFirst) await registrar.setContenthash(label, '0x')
   const { transaction, blockNumber } = await registrar.setContenthash(label, contenthash)
-  return { sequence: before.sequence + (isClearedFirst ? 2 : 1), transaction, blockNumber, hasZone }
+  return {
+    sequence: before.sequence + (isClearedFirst ? 2 : 1),
+    transaction,
+    blockNumber,
+    hasZone,
+    nameExpiresAt,
+  }
 }
 
 /** Fault publish/conflict if the name does not point to `root` any more. */

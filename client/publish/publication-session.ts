@@ -84,6 +84,8 @@ async function noConsent(): Promise<void> {
 }
 
 export interface LiveVersion extends Receipts {
+  /** The term of the name ends then, in ms since the epoch. */
+  readonly nameExpiresAt: number
   readonly sequence: number
   /** It is undefined if the name pointed to this root already. */
   readonly transaction: string | undefined

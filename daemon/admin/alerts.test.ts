@@ -15,6 +15,7 @@ const status = {
   version: '1.2.3',
   chain: { height: 42, healthy: true, behindMs: 1500, endpoints: [] },
   names: 7,
+  expiringNames: { count: 1, soonest: [{ label: 'mysite', expiresAt: 0 }] },
   serving: [],
   content: { blocks: 3, bytes: 300, bytesMax: 1000, holds: [] },
   domains: { served: 1, problems: [] },

@@ -13,6 +13,11 @@ const gauges: readonly [name: string, help: string, value: (status: EdgeStatus) 
   ['inxt_chain_healthy', '1 if the chain is followed without delay', ({ chain }) => Number(chain.healthy)],
   ['inxt_chain_delay_seconds', 'Age of the latest known block', ({ chain }) => seconds(chain.behindMs)],
   ['inxt_names', 'Registered names', ({ names }) => names],
+  [
+    'inxt_names_expiring',
+    'Names in use whose term ends within 30 days',
+    ({ expiringNames }) => expiringNames?.count ?? null,
+  ],
   ['inxt_live_edges', 'Edges that DNS may name', ({ serving }) => serving.length],
   [
     'inxt_unreachable_ports',
@@ -95,6 +100,17 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
     collect() {
       for (const kind of status === undefined ? [] : problemKinds)
         this.set({ kind }, Number(status!.problems?.some(problem => problem.kind === kind) ?? false))
+    },
+  })
+  new Gauge({
+    name: 'inxt_name_remaining_seconds',
+    help: 'Time until the term of a name ends, for the 50 soonest within 30 days',
+    labelNames: ['name'],
+    registers,
+    collect() {
+      this.reset()
+      for (const { label, expiresAt } of status?.expiringNames?.soonest ?? [])
+        this.set({ name: label }, Math.round((expiresAt - Date.now()) / 1000))
     },
   })
   for (const [name, help, value] of gauges) {

@@ -38,6 +38,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not follow the chain"
           description: The edge serves the names that it knows. Check the endpoints of chain.rpc, or add another one.
+      - alert: NameExpiring
+        expr: inxt_name_remaining_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The name {{ $labels.name }} expires in {{ $value | humanizeDuration }}"
+          description: Its site and zone stop then. Anybody can pay for `inxt name renew`.
       - alert: StoreFull
         expr: inxt_store_bytes / inxt_store_bytes_max > 0.95
         for: 1h

@@ -1,0 +1,13 @@
+// The warning before the term of a name ends.
+
+const dayMs = 86_400_000
+
+/** An owner has this time to notice the warning and to renew. */
+export const renewalMs = 30 * dayMs
+
+/** Returns undefined while there is more time than `renewalMs`. */
+export function expiryWarning(label: string, expiresAt: number, now: number): string | undefined {
+  if (expiresAt - now >= renewalMs) return undefined
+  const time = new Date(expiresAt).toISOString().slice(0, 16).replace('T', ' ')
+  return `${label} expires on ${time} UTC, and its site and zone stop then. Run: inxt name renew ${label}`
+}
