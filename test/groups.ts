@@ -1,6 +1,6 @@
 // All test files, and the processes that run them.
 //
-// The unit tests run in six processes, because starting one for each of some 500 files takes longer than the tests.
+// The unit tests run in a few processes, because starting one for each of some 500 files takes longer than the tests.
 // Most end-to-end files have a process of their own, and several run at once, because they wait for networks to form.
 
 import { globSync, readFileSync } from 'node:fs'
@@ -45,6 +45,9 @@ const unitGroups = [
   /^(edge|daemon)\//,
   /^(resolver|services)\//,
   /^test\/fuzz\//,
+  // Each of these changes the working directory and the environment of its process.
+  /^test\/command-errors\./,
+  /^test\/file-limits\./,
   /./,
 ]
 
