@@ -54,6 +54,8 @@ const protocol = '/inxt/channel/1'
 const streamsMax = 900
 /** All peers that are no edges share these streams by their network. Each stream can buffer some megabytes. */
 const publicStreamsMax = 128
+/** Registered edges share these, so that one of them cannot make this edge buffer without limit. */
+const edgeStreamsMax = 4096
 const openingBytesMax = 1024
 /** A new connection and the proof of both addresses take about ten round trips. */
 const openingMs = 4000
@@ -68,6 +70,7 @@ export class PeerChannel {
   readonly #earlier = new WeakSet<Connection>()
   readonly #broken = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
+  readonly #edgeStreams = new FairShare(edgeStreamsMax)
   #node: Libp2p | undefined
 
   constructor(options: PeerChannelOptions) {
@@ -154,7 +157,7 @@ export class PeerChannel {
     const stream = new ChannelStream(opened)
     const from = { peer: `${connection.remotePeer}`, address: hostOf(connection) }
     stream.setTimeout(openingMs, () => stream.destroy())
-    const isAllowed = this.#options.addressOf(from.peer) !== undefined || this.#admitPublic(stream, from)
+    const isAllowed = this.#admit(stream, from)
     const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))
     if (!opening) return void stream.destroy()
     try {
@@ -172,10 +175,11 @@ export class PeerChannel {
     }
   }
 
-  #admitPublic(stream: ChannelStream, { address }: Caller): boolean {
-    const network = networkOf(address, 24)
-    if (!this.#publicStreams.acquire(network)) return false
-    stream.once('close', () => this.#publicStreams.release(network))
+  #admit(stream: ChannelStream, { peer, address }: Caller): boolean {
+    const isEdge = this.#options.addressOf(peer) !== undefined
+    const [share, user] = isEdge ? [this.#edgeStreams, peer] : [this.#publicStreams, networkOf(address, 24)]
+    if (!share.acquire(user)) return false
+    stream.once('close', () => share.release(user))
     return true
   }
 }
