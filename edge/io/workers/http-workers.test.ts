@@ -9,6 +9,7 @@ import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { createIngress } from '../../ingress.ts'
 import type { Handler, IngressResponse } from '../../semantics/message.ts'
+import { emptyResponse } from '../../semantics/message.ts'
 import { content, routes } from '../../transcripts/testing-sites.ts'
 import type { HttpServer } from '../server.ts'
 import { createHttpWorkers } from './http-workers.ts'
@@ -25,7 +26,7 @@ const pipeline = createIngress({
   sites: { find: () => ({ root, sequence: 1 }) },
 })
 
-/** Two paths that show how a connection of a thread reaches the main thread; all others take the pipeline. */
+/** These paths show how a connection of a thread reaches the main thread; all others take the pipeline. */
 const ingress: Handler = request => {
   if (request.target === '/tunnel') {
     const fields = [
@@ -34,6 +35,8 @@ const ingress: Handler = request => {
     ] as const
     return { status: 101, fields, body: undefined, sizeBytes: undefined, tunnel: incoming => incoming }
   }
+  if (request.target === '/computed')
+    return { ...emptyResponse(200, []), source: () => ({ from: 'function' }) }
   if (request.target === '/left') {
     request.signal.addEventListener('abort', () => left.resolve())
     return new Promise<IngressResponse>(() => reached.resolve())
@@ -43,11 +46,13 @@ const ingress: Handler = request => {
 const [reached, left] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
 
 let bytesOfSite = 0
+const sources = new Set<string | undefined>()
 const workers = createHttpWorkers(count, {
   ingress,
   meter,
   log: silentLog,
-  onResponse(_host, _response, bytes) {
+  onResponse(_host, { source }, bytes) {
+    sources.add(source?.()?.from)
     bytesOfSite += bytes
   },
 })
@@ -78,7 +83,12 @@ describe('an HTTP server with two threads', () => {
     )
   })
 
-  test('uses a repeated response no longer when the site has changed', async () => {
+  test('tells the statistics that a function answered', async () => {
+    await read('/computed')
+    await eventually('the response is counted', () => sources.has('function'))
+  })
+
+  test('sends a known file no longer when the site has changed', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 })
     for (let i = 0; i < 5; i++) assert.match(await read('/', agent), /Welcome/)
     root = 'cid-bare'

@@ -87,7 +87,15 @@ export class RequestHost {
       this.#bodies.offer(id, body instanceof Uint8Array ? partsOf(body) : body, { trailers, ended })
     else if (tunnel === undefined) ended()
     const bytes = !isStreamed && body !== undefined ? new Uint8Array(body as Uint8Array) : undefined
-    const head = { status, fields, sizeBytes, isRelayed, representation, version }
+    const head = {
+      status,
+      fields,
+      sizeBytes,
+      isRelayed,
+      representation,
+      version,
+      source: response.source?.(),
+    }
     this.#post(
       { kind: 'response', id, response: { ...head, bytes, isStreamed, hasTunnel: tunnel !== undefined } },
       bytes === undefined ? [] : [bytes.buffer],

@@ -5,7 +5,7 @@ import type { FilePart } from '../../../base/file-part.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import type { SharedRates } from '../../../base/limits/concurrent-rate-limiter.ts'
-import type { Field, IngressRequest, IngressResponse } from '../../semantics/message.ts'
+import type { Field, IngressRequest, IngressResponse, Source } from '../../semantics/message.ts'
 import type { HttpLimits } from '../http-limits.ts'
 
 /** An error as data. Only Faults keep their class. */
@@ -52,18 +52,20 @@ export type SentResponse = Pick<
   'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'representation'
 > & {
   readonly bytes: Uint8Array | undefined
+  readonly source: Source | undefined
   readonly isStreamed: boolean
   readonly hasTunnel: boolean
   /** The version of everything that responses depend on, from before this one was made. */
   readonly version: number
 }
 
-/** Responses with the same `Host`, status and Cache-Status, for the statistics of sites. */
+/** Responses with the same `Host`, status, source and Cache-Status, for the statistics of sites. */
 export interface ResponseCount {
   readonly host: string
   readonly client: string
   readonly status: number
   readonly fields: readonly Field[]
+  readonly from: Source['from'] | undefined
   count: number
   bytes: number
 }

@@ -90,6 +90,7 @@ export class RemoteHandler {
       fields,
       sizeBytes,
       isRelayed,
+      source: () => sent.source,
       body: body?.stream ?? bytes,
       ...(body && { trailers: () => body.trailers() }),
       ...(sent.hasTunnel && {

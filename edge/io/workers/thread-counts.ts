@@ -48,14 +48,15 @@ export function createReport(clock: Clock, post: Post<FromThread>): Report {
   return {
     meter,
     answered: response => countResponse(meter, response),
-    response(host, { status, fields }, bytes, client) {
+    response(host, { status, fields, source }, bytes, client) {
       const cacheStatus = fieldValue(fields, 'cache-status')
-      const key = `${status} ${client} ${host} ${cacheStatus ?? ''}`
+      const from = source?.()?.from
+      const key = `${status} ${from} ${client} ${host} ${cacheStatus ?? ''}`
       let count = responses.get(key)
       if (count === undefined) {
         if (responses.size >= groupsMax) send()
         const kept = cacheStatus === undefined ? [] : ([['Cache-Status', cacheStatus]] as const)
-        count = { host, client, status, fields: kept, count: 0, bytes: 0 }
+        count = { host, client, status, fields: kept, from, count: 0, bytes: 0 }
         responses.set(key, count)
       }
       count.count++

@@ -90,8 +90,14 @@ export class Thread {
         break
       case 'counts':
         for (const [name, by] of Object.entries(message.counts)) meter.count(name, by)
-        for (const { host, client, status, fields, count, bytes } of message.responses) {
-          const response = { status, fields, body: undefined, sizeBytes: undefined }
+        for (const { host, client, status, fields, from, count, bytes } of message.responses) {
+          const response = {
+            status,
+            fields,
+            body: undefined,
+            sizeBytes: undefined,
+            source: () => from && { from },
+          }
           for (let i = 0; i < count; i++) onResponse?.(host, response, i === 0 ? bytes : 0, client)
         }
         break
