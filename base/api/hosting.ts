@@ -1,7 +1,7 @@
 // The routes for applications in containers, and for the machines that run them.
 
 import * as v from 'valibot'
-import { about, type Infer, knownWord, nonNegative, wholeNumber } from '../schema.ts'
+import { about, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
 const measuredMachine = v.object({
@@ -39,7 +39,7 @@ const machine = v.object({
 const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
   hashes: about(
-    v.record(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
+    recordOf(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
     'The SHA-256 of the encrypted copy of each volume.',
   ),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),

@@ -5,7 +5,7 @@
 
 import * as v from 'valibot'
 import { utf8 } from '../../base/bytes.ts'
-import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
+import { hex, type Infer, recordOf, wholeNumber } from '../../base/schema.ts'
 import { priceNames } from './prices.ts'
 
 export const nearMax = 8
@@ -34,7 +34,7 @@ export const usageReport = v.object({
   /** The period begins at this time, in seconds since the epoch. */
   start: wholeNumber,
   /** The prices are INXT wei in decimal digits. */
-  prices: v.record(v.picklist(priceNames), text(/^\d{1,30}$/)),
+  prices: recordOf(v.picklist(priceNames), text(/^\d{1,30}$/)),
   /** These edges were alive throughout the period, and have the shortest measured round trips. */
   near: keys(nearMax),
   /** These edges were alive throughout the period, and sent data that matched its hash. */

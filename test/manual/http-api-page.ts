@@ -127,5 +127,6 @@ function coreText({ type, item, value, options, literal }: Part): string {
   if (value !== undefined) return `${coreText(coreOf(value))}s by name`
   if (options !== undefined) return options.map(word => `\`${word}\``).join(', ')
   if (type === 'literal') return `\`${literal}\``
+  if (type === 'custom') return 'object'
   return type === 'unknown' ? 'value' : type
 }
