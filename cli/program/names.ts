@@ -11,6 +11,8 @@ const rootsOption = [
   'root servers to query, separated by commas (default: the public ones)',
 ] as const
 
+const printOption = ['--print', 'print the transactions, for an owner with several signers', false] as const
+
 export function addNames(program: Command): void {
   const name = program.command('name').description('register, renew, update, transfer and show names')
 
@@ -26,6 +28,7 @@ export function addNames(program: Command): void {
     .description('extend the registration of a name; anyone can pay for it')
     .argument(...nameWords)
     .option('--years <count>', 'additional period in years', wholeNumber, 1)
+    .option(...printOption)
     .action(async (name, options) => (await import('../commands/name/name.ts')).nameRenew(name, options))
 
   example(
@@ -35,6 +38,7 @@ export function addNames(program: Command): void {
     .description('transfer a name to another account, with its content and zone but without its data')
     .argument(...nameWords)
     .argument('<address>', 'Ethereum address of the new owner')
+    .option(...printOption)
     .action(async (name, to, options) =>
       (await import('../commands/name/name.ts')).nameTransfer(name, to, options),
     )
@@ -62,6 +66,7 @@ export function addNames(program: Command): void {
       'account that may set the content, such as a build server; `none` removes it',
     )
     .option('--zone-delegate <address>', 'account that may set the zone; `none` removes it')
+    .option(...printOption)
     .action(async (name, options) => (await import('../commands/name/name.ts')).nameSet(name, options))
 
   example(onChain(name.command('show')), 'inxt name show mysite')

@@ -11,7 +11,8 @@ import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { type Call, revertOf, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
-import type { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
+import { createExternalWallet } from '../../../registry-contract/io/wallet/external-wallet.ts'
+import { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
 import type { Attempt, Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { confirmExpenses } from '../../cost-confirmation.ts'
@@ -23,6 +24,8 @@ import { hashOf } from './parse-contenthash.ts'
 export interface NameOptions extends AccountOptions {
   yes: boolean
   json: boolean
+  /** The command prints the transactions that the owner has to send, and opens no wallet. */
+  print?: boolean
 }
 
 interface NameSession {
@@ -32,25 +35,47 @@ interface NameSession {
   readonly name: NormalizedLabel
   /** It prints nothing with --json. */
   readonly terminal: Terminal
+  readonly isPrinted: boolean
   agree(expenses: readonly Expense[]): Promise<void>
+}
+
+/** A command ends with the receipt of its last transaction, or with the transactions that it prints. */
+type Outcome = Receipt | readonly Call[]
+
+/** Returns a wallet without a key, which reads and estimates as the owner of the name. */
+async function openAsOwner(
+  { rpc, reader, addresses }: OpenChain,
+  label: string,
+): Promise<Pick<NameSession, 'wallet' | 'registrar'>> {
+  const wallet = createExternalWallet({
+    rpc,
+    chainId: addresses.chainId,
+    address: (await readName(reader, addresses, label)).owner,
+    chain: { name: addresses.suffix, url: '' },
+    request: () => Promise.reject(new Fault('wallet/refused', 'Nothing is signed with --print.')),
+  })
+  return { wallet, registrar: new NameTransactions({ wallet, addresses }) }
 }
 
 /** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
   options: NameOptions,
-  action: (session: NameSession) => Promise<Receipt>,
+  action: (session: NameSession) => Promise<Outcome>,
 ): Promise<void> {
   const name = await normalizeLabel(typed)
   await using chain = await openChainFor(options)
-  const terminal = options.json ? quiet : createTerminal()
+  const { print: isPrinted = false } = options
+  const terminal = options.json || isPrinted ? quiet : createTerminal()
   if (name.shown !== name.label) terminal.line(`\n  ${name.shown} is ${name.label} in the DNS`)
-  const { wallet, registrar } = await chain.openRegistrar()
+  const { wallet, registrar } = await (isPrinted ? openAsOwner(chain, name.label) : chain.openRegistrar())
   const agree: NameSession['agree'] = async expenses => {
     const { inxt } = await chain.balancesOf(wallet.address)
     await confirmExpenses(wallet, expenses, options, inxt)
   }
-  const { transaction } = await action({ chain, wallet, registrar, name, terminal, agree })
+  const outcome = await action({ chain, wallet, registrar, name, terminal, isPrinted, agree })
+  if (!('transaction' in outcome)) return printJson(outcome)
+  const { transaction } = outcome
   const { owner, expiresAt, sequence, contenthash, zonehash } = await readName(
     chain.reader,
     chain.addresses,
@@ -123,13 +148,15 @@ interface Transaction {
   readonly attempt?: Attempt
 }
 
-/** Estimates all transactions, asks for consent, and sends them. Returns the receipt of the last one. */
-async function carryOut(session: NameSession, transactions: readonly Transaction[]): Promise<Receipt> {
+/** Estimates all transactions, asks for consent, and sends them. Printed ones are only estimated. */
+async function carryOut(session: NameSession, transactions: readonly Transaction[]): Promise<Outcome> {
   const { wallet, terminal, agree } = session
   const expenses = transactions.map(async ({ todo, call, inxt = 0n }) => {
     return { what: todo, gas: await wallet.estimate(call), inxt }
   })
-  await agree(await Promise.all(expenses))
+  const estimated = await Promise.all(expenses)
+  if (session.isPrinted) return transactions.map(({ call }) => call)
+  await agree(estimated)
   let last: Receipt | undefined
   for (const { done, call, attempt } of transactions)
     last = await terminal.step(done, () => wallet.send(call, attempt))
@@ -141,6 +168,7 @@ export async function nameRenew(typed: string, options: NameOptions & { years: n
   await withSession(typed, options, async session => {
     const { registrar, name } = session
     const owner = await requireHolder(session)
+    if (session.isPrinted) return registrar.calls.approveAndRenew(name.label, years)
     const { rent } = await registrar.price(name.label, years)
     const call = await registrar.calls.renew(name.label, years)
     const term = yearsText(years)

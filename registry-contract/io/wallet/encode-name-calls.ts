@@ -1,5 +1,6 @@
 // Changes of a name that are one transaction each, encoded for the contracts of either deployment.
 
+import { Interface } from 'ethers/abi'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
@@ -14,6 +15,8 @@ import type { Attempt, Wallet } from './wallet.ts'
 export interface NameCalls {
   /** The wallet pays, and the name may belong to somebody else. Also throws `wallet/empty`. */
   renew(label: string, years: number): Promise<Call>
+  /** Returns an approval of the rent and the renewal, for an account that cannot sign a permit. */
+  approveAndRenew(label: string, years: number): Promise<Call[]>
   /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. */
   transfer(label: string, to: string): Promise<Call>
   /** The hash follows EIP-1577 and has at most 128 bytes in hexadecimal. `0x` removes the content. */
@@ -63,13 +66,25 @@ export function createNameCalls(
   const toRegistry = (name: string, ...values: unknown[]): Call => {
     return { to: addresses.contracts.NameRegistry.address, data: registry.encodeFunctionData(name, values) }
   }
+  const renewal = async (label: string, years: number): Promise<{ data: string; rent: bigint }> => {
+    const words: unknown[] = [requireLabel(label), requireYears(years)]
+    if (!isFirst) words.push((await readName(wallet, addresses, label)).owner)
+    const [rent] = await callView(registrar.address, registrar.calls, 'price', label, years)
+    return { data: registrar.calls.encodeFunctionData('renew', words), rent }
+  }
   return {
     async renew(label, years) {
-      const words: unknown[] = [requireLabel(label), requireYears(years)]
-      if (!isFirst) words.push((await readName(wallet, addresses, label)).owner)
-      const [rent] = await callView(registrar.address, registrar.calls, 'price', label, years)
-      const call = registrar.calls.encodeFunctionData('renew', words)
-      return { to: registrar.address, data: await payment.paying(registrar, [call], rent) }
+      const { data, rent } = await renewal(label, years)
+      return { to: registrar.address, data: await payment.paying(registrar, [data], rent) }
+    },
+    async approveAndRenew(label, years) {
+      const { data, rent } = await renewal(label, years)
+      const token = new Interface(['function approve(address spender, uint256 value)'])
+      const approval = token.encodeFunctionData('approve', [registrar.address, rent])
+      return [
+        { to: addresses.contracts.InxtToken.address, data: approval },
+        { to: registrar.address, data },
+      ]
     },
     async transfer(label, to) {
       const words = [wallet.address, requireHex(to, 'an address', 20, 20), node(label)]
