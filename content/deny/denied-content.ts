@@ -29,6 +29,8 @@ export class DeniedContent {
   /** The denied sites, and those with rules for paths. */
   readonly #sites = new SitesByRoot()
   readonly #sitesWithPaths = new SitesByRoot()
+  /** These labels point to a root that has rules for paths. */
+  readonly #rootsWithPaths = new Set<string>()
   readonly #partialRoots = new Set<string>()
 
   constructor(registry: RegisteredSites) {
@@ -58,11 +60,14 @@ export class DeniedContent {
   check(label: string): void {
     this.#sites.delete(label)
     this.#sitesWithPaths.delete(label)
+    this.#rootsWithPaths.delete(label)
     if (this.isEmpty) return
     const root = this.#registry.rootOf(label)
     if (root === undefined) return
     const names = this.#registry.namesOf(label)
-    if (this.#list.deniesName(names) || this.#list.deniesCid(parseCid(root))) this.#sites.set(label, root)
+    const cid = parseCid(root)
+    if (this.#list.hasPathsBelow(cid)) this.#rootsWithPaths.add(label)
+    if (this.#list.deniesName(names) || this.#list.deniesCid(cid)) this.#sites.set(label, root)
     else if (names.some(name => this.#list.hasPathsOf(name))) this.#sitesWithPaths.set(label, root)
   }
 
@@ -106,6 +111,23 @@ export class DeniedContent {
     const isDeniedBelow = (label: string): boolean =>
       this.#list.deniesName(this.#registry.namesOf(label), path)
     return labels.some(isDeniedBelow) || this.#list.deniesCid(parseCid(root), path)
+  }
+
+  /**
+   * Whether a rule names the requested path of a site, be it that of a file, a function or an origin. Every request
+   * asks, so a site without rules for paths costs two look-ups.
+   */
+  refusesRequest(label: string, root: string, segments: readonly string[]): boolean {
+    const byName = this.#sitesWithPaths.rootByLabel.has(label)
+    const byRoot = this.#rootsWithPaths.has(label)
+    if (!byName && !byRoot) return false
+    // An origin may decode a slash within a segment.
+    const path = segments.join('/').split('/').filter(Boolean).join('/')
+    const isDenied =
+      (byName && this.#list.deniesName(this.#registry.namesOf(label), path)) ||
+      (byRoot && this.#list.deniesCid(parseCid(root), path))
+    if (isDenied) this.markPartial(root)
+    return isDenied
   }
 
   /** Records that a denied block or path belongs to `root`. */

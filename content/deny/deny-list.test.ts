@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { describe, test } from 'node:test'
 import { CID } from 'multiformats/cid'
 import { DeniedContent } from './denied-content.ts'
@@ -100,6 +101,18 @@ describe('denied content', () => {
     assert.deepEqual([...denied.sites().keys()], ['bad'])
     assert.equal(denied.hasRoot(v1), false)
   })
+
+  const hashed = hash('sha256', 'shop.inxt/api/none')
+  for (const rule of ['/ipns/shop.inxt/api/none', 'shop/api/no*', `/ipfs/${v1}/api/none`, `//${hashed}`])
+    test(`${rule} refuses a request for which the site has no file`, () => {
+      const denied = contentOf(rule, { shop: v1, other: legacy })
+      assert.equal(denied.refusesRequest('shop', v1, ['api', 'some']), false)
+      assert.equal(denied.refusesRequest('other', legacy, ['api', 'none']), false)
+      assert.deepEqual([...denied.partialRoots()], [])
+      for (const segments of [['api', 'none'], ['api', '', 'none'], ['api/none']])
+        assert.ok(denied.refusesRequest('shop', v1, segments), `${segments}`)
+      assert.deepEqual([...denied.partialRoots()], [v1])
+    })
 
   test('a path below a domain is denied in the root of its site', () => {
     const denied = contentOf('/ipns/shop.example/old*', { shop: v1 })

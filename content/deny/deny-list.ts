@@ -83,9 +83,14 @@ export class DenyList {
     return names.reduce((last, name) => later(last, this.#match(`/ipns/${name}`, name, path)), 0) > 0
   }
 
-  /** Whether a readable rule names a path below this name. */
+  /** Whether a rule may name a path below this name. A double hash may stand for any path. */
   hasPathsOf(name: string): boolean {
-    return this.#subjectsWithPaths.has(`/ipns/${name}`)
+    return this.#hashed.size > 0 || this.#legacy.size > 0 || this.#subjectsWithPaths.has(`/ipns/${name}`)
+  }
+
+  /** Whether a readable rule names a path below this CID. */
+  hasPathsBelow(cid: CID): boolean {
+    return this.#subjectsWithPaths.size > 0 && this.#subjectsWithPaths.has(subjectOf(cid))
   }
 
   #match(subject: string, legacySubject: string, path: string): Rule {

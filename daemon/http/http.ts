@@ -199,6 +199,7 @@ function sitesOf(network: Network, { labelOf: bound, payments, content }: HttpSo
   return {
     ...(bound && { labelOfDomain: bound }),
     pending: label => content.versions.pending(label),
+    refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find(label) {
       const now = Math.floor(realClock.now() / 1000)
       if (now !== second) known.clear()

@@ -51,7 +51,10 @@ function bench(answersRest: boolean, fields: readonly Field[] = []) {
     routes: {},
     meter: createMeter(),
     functions,
-    sites: { find: label => ({ root: label, sequence: 1 }) },
+    sites: {
+      find: label => ({ root: label, sequence: 1 }),
+      refusesPath: (_label, _root, segments) => segments.at(-1) === 'denied',
+    },
     edgeName: 'this',
   })
   const send = async (method: string, url: string, more: { isForFiles?: boolean } = {}) => {
@@ -111,4 +114,12 @@ test('limits are named with status 503; a function reads files without calling i
   assert.equal((await send('GET', 'http://a.inxt/page', { isForFiles: true })).text, 'file')
   assert.equal((await send('GET', 'http://a.inxt/api/x', { isForFiles: true })).status, 404)
   assert.equal(asked.length, 1)
+})
+
+test('a path that the operator refuses reaches no function', async () => {
+  const { send, asked } = bench(true)
+  for (const method of ['GET', 'POST'])
+    for (const path of ['api/denied', 'api/%64enied/?a=b', 'denied'])
+      assert.equal((await send(method, `http://site.inxt/${path}`)).status, 451, `${method} ${path}`)
+  assert.deepEqual(asked, [])
 })
