@@ -143,7 +143,11 @@ export const faultCodes = {
   'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
   'publish/discloses': [
     'Everybody could read this version, so nothing was sent.',
-    'Keep the site closed with --encrypt, or open it with --make-public. The dashboard has both under Settings.',
+    'Keep the site closed with --encrypt and its key, or open it with --make-public. The dashboard has both under Settings.',
+  ],
+  'publish/locks-out': [
+    'The present links and passphrases would not open this version, so nothing was sent.',
+    'Use the key or passphrase of the last version, or change it on purpose with --new-key.',
   ],
   'publish/timeout': [
     'The network did not confirm in time.',

@@ -19,7 +19,7 @@ export type { OnProgress, ProgressEvent } from './progress.ts'
 export type { Publication } from './publish/publish.ts'
 export type { EdgeReport } from './status.ts'
 
-export interface PublishOptions extends Omit<PublishRequest, 'folder' | 'name'> {
+export interface PublishOptions extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey'> {
   /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
   readonly encrypt?: boolean
 }
@@ -34,7 +34,7 @@ export async function publish(folder: string, name: string, options: PublishOpti
   const request = { ...options, folder, name }
   if (!options.encrypt) return publishFolder(request)
   const { label } = await normalizeLabel(name)
-  const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined)
+  const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined, options.newKey)
   const published = await withEncryptedFolder(request, key, publishFolder)
   return { ...published, urls: readerLinks(published.urls, key) }
 }

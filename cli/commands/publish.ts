@@ -33,6 +33,7 @@ interface PublishOptions extends PublishingOptions {
   dryRun: boolean
   build: boolean
   encrypt: boolean
+  newKey: boolean
   readerPassphraseFile?: string
 }
 
@@ -75,8 +76,8 @@ export async function publish(
   setFlagsFromString('--semi-space-growth-factor=1')
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
-  const { hidden, include } = options
-  const request = { ...sessionOptions(options, network, terminal), ...site, hidden, include }
+  const { hidden, include, newKey } = options
+  const request = { ...sessionOptions(options, network, terminal), ...site, hidden, include, newKey }
   const run = (request: PublishRequest, openedBy?: SiteKey): Promise<void> => {
     if (options.dryRun) return dryRun(request, options, terminal)
     if (options.preview) return publishPreview(request, options, terminal, openedBy)
@@ -84,11 +85,12 @@ export async function publish(
   }
   if (!encrypt) {
     await tryFunctions(request, terminal)
-    if (options.readerPassphraseFile === undefined) return run(request)
-    throw new Fault('input/invalid', '--reader-passphrase-file is only for sites with --encrypt')
+    if (options.readerPassphraseFile === undefined && !newKey) return run(request)
+    const option = newKey ? '--new-key' : '--reader-passphrase-file'
+    throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
   }
   const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')
-  const key = await readSiteKey(`${site.name}.${network.suffix}`, options.readerPassphraseFile)
+  const key = await readSiteKey(`${site.name}.${network.suffix}`, options.readerPassphraseFile, newKey)
   await withEncryptedFolder(request, key, (encrypted, notes) => {
     for (const note of notes) terminal.line(`  ${terminal.paint('yellow', 'note')} ${note}`)
     return run(encrypted, key)

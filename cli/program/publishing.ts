@@ -39,6 +39,11 @@ export function addPublishing(program: Command): void {
     .option('--dry-run', 'show what would change and what it would cost, and do nothing', false)
     .option('--no-build', 'do not run the build command of inxt.json')
     .option('--encrypt', 'encrypt the site: only people with its link or passphrase can read it', false)
+    .option(
+      '--new-key',
+      'with --encrypt: change the key or passphrase, so that present links stop working',
+      false,
+    )
     .option('--reader-passphrase-file <file>', 'with --encrypt: file with the passphrase for readers')
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')

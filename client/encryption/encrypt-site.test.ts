@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { FolderRequest } from '../publish/hash-and-upload.ts'
+import { indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { readSiteKey, withEncryptedFolder } from './io/encrypted-folder.ts'
 import { keyFromPassphrase, readerLink, type SiteKey } from './site-key.ts'
 
@@ -38,6 +39,8 @@ test('an encrypted site shows neither names nor content, and changes only where 
     assert.doesNotMatch(text, /secret-plans|video|moving|our eyes|PASSWORD/, path)
   }
   const sealed = before.get('inxt-index')!
+  const start = sealed.subarray(0, indexStartBytes)
+  assert.deepEqual([opensIndex(key, start), opensIndex({ key: Buffer.alloc(32) }, start)], [true, false])
   const indexKey = new Uint8Array(hkdfSync('sha256', key.key, new Uint8Array(0), 'inxt index 1', 32))
   const decipher = createDecipheriv('aes-256-gcm', indexKey, sealed.subarray(0, 12))
   decipher.setAuthTag(sealed.subarray(-16))
@@ -67,8 +70,15 @@ test('the key of a site is kept, or made from a passphrase of some length', asyn
     await rm(folder, { recursive: true })
   })
   const first = await readSiteKey('mysite.inxt', undefined)
-  assert.deepEqual(await readSiteKey('mysite.inxt', undefined), first)
-  assert.notDeepEqual(await readSiteKey('other.inxt', undefined), first)
+  assert.deepEqual(await readdir(folder), [], 'a refused publication leaves no key')
+  await first.store!()
+  assert.deepEqual(await readSiteKey('mysite.inxt', undefined), { key: first.key })
+  assert.notDeepEqual((await readSiteKey('other.inxt', undefined)).key, first.key)
+  const second = await readSiteKey('mysite.inxt', undefined, true)
+  await second.store!()
+  assert.notDeepEqual(second.key, first.key)
+  assert.deepEqual(await readSiteKey('mysite.inxt', undefined), { key: second.key })
+  assert.equal((await readdir(join(folder, 'inxt', 'site-keys'))).length, 2, 'the former key is kept')
   assert.match(readerLink('https://mysite.inxt/', first), /^https:\/\/mysite\.inxt\/#key=[\w-]{43}$/)
 
   const file = join(folder, 'phrase')

@@ -10,7 +10,7 @@
 // The key of a file is an HMAC of its path and content, and its name is a hash of this key. So an unchanged file is the
 // same in the next version and is not uploaded again, and no key encrypts two contents.
 
-import { createCipheriv, createHash, createHmac, hkdfSync } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createHash, createHmac, hkdfSync } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { type FolderScan, type ScannedFile, scanFolder } from '../../content/io/scan-folder.ts'
@@ -19,6 +19,7 @@ import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { iterations, type SiteKey } from './site-key.ts'
 
 const chunkBytes = 262_144
+const indexPurpose = 'inxt index 1'
 /** Rules have no effect, because the edge would have to read them. */
 const ruleFiles = ['_redirects', '_headers']
 
@@ -44,9 +45,7 @@ export async function encryptSite(
   onBytes: (bytes: number) => void,
 ): Promise<EncryptedSite> {
   const scan = await scanFolder(folder, selection)
-  const secretOf = (purpose: string): Uint8Array =>
-    new Uint8Array(hkdfSync('sha256', key, new Uint8Array(0), purpose, 32))
-  const filesSecret = secretOf('inxt files 1')
+  const filesSecret = secretOf(key, 'inxt files 1')
   const entries: [path: string, entry: readonly [key: string, sizeBytes: number, mediaType: string]][] = []
   for (const [path, file] of scan.files) {
     if (ruleFiles.includes(path)) continue
@@ -65,11 +64,26 @@ export async function encryptSite(
   }
   const index = utf8(JSON.stringify({ files: Object.fromEntries(entries) }))
   // Made from the content, so that the same site has the same CID, and two indexes never share an IV.
-  const iv = createHmac('sha256', secretOf('inxt index iv 1')).update(index).digest().subarray(0, 12)
-  await files.write('inxt-index', [iv, seal(secretOf('inxt index 1'), iv, index)])
+  const iv = createHmac('sha256', secretOf(key, 'inxt index iv 1')).update(index).digest().subarray(0, 12)
+  await files.write('inxt-index', [iv, seal(secretOf(key, indexPurpose), iv, index)])
   await writeReader(files, salt)
   const ignored = ruleFiles.filter(name => scan.files.has(name))
   return { scan, notes: ignored.map(name => `${name} has no effect in an encrypted site`) }
+}
+
+function secretOf(key: Uint8Array, purpose: string): Uint8Array {
+  return new Uint8Array(hkdfSync('sha256', key, new Uint8Array(0), purpose, 32))
+}
+
+/** The start of `inxt-index` is the IV and the encrypted form of this text. */
+const indexStart = '{"files":{'
+export const indexStartBytes = 12 + indexStart.length
+
+/** Whether a version was encrypted with this key. `start` has the first `indexStartBytes` of its index. */
+export function opensIndex({ key }: SiteKey, start: Uint8Array): boolean {
+  if (start.length !== indexStartBytes) return false
+  const decipher = createDecipheriv('aes-256-gcm', secretOf(key, indexPurpose), start.subarray(0, 12))
+  return decipher.update(start.subarray(12)).toString('latin1') === indexStart
 }
 
 async function* encrypted(

@@ -1,13 +1,15 @@
-// Prevents that a readable version replaces an encrypted site by accident.
+// Prevents that a readable version replaces an encrypted site by accident, or one that has another key.
 //
 // The site's last version decides, so the check works on any machine. Its root block is checked by hash, and all edges
 // are asked for it. If none has it, nobody can tell whether the site was encrypted, and the publisher must decide.
 
+import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
-import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { readFile } from '../../content/dag/read-file.ts'
+import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
@@ -17,7 +19,9 @@ import { cidOf } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { hasSiteKey } from './io/stored-site-key.ts'
+import { indexStartBytes, opensIndex } from './encrypt-site.ts'
+import { hasSiteKey, siteKeyFile } from './io/stored-site-key.ts'
+import type { SiteKey } from './site-key.ts'
 
 export interface NextVersion {
   readonly name: string
@@ -27,6 +31,8 @@ export interface NextVersion {
   readonly makePublic: boolean | undefined
   /** A dry run does not know the account that will publish. */
   readonly publisher: string | undefined
+  /** The version is encrypted with this key, which must be that of the last version. */
+  readonly sameKey?: SiteKey | undefined
 }
 
 /** encrypt-site.ts writes these entries into the root, and no others. */
@@ -36,11 +42,11 @@ const entries = new Set([...markers, 'inxt-files', 'index.html', '_redirects', '
 /** `unpublish` adds an empty version. Several in a row are rare. */
 const versionsRead = 8
 
-/** Call this before any block leaves the machine. Faults: publish/discloses, chain/*. */
+/** Call this before any block leaves the machine. Faults: publish/discloses, publish/locks-out, chain/*. */
 export async function keepEncrypted(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
-  { name, version, makePublic, publisher }: NextVersion,
+  { name, version, makePublic, publisher, sameKey }: NextVersion,
 ): Promise<void> {
   const { owner, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   if (makePublic && (publisher ?? owner).toLowerCase() === owner) return
@@ -54,24 +60,54 @@ export async function keepEncrypted(
     cidOf(contenthash) ?? (await siteHistory(chain, name, versionsRead)).find(({ cid }) => cid)?.cid
   // The hash cache knows only versions that were published straight from a folder.
   if (last === formatCid(root) || (last && last === folder?.earlier?.root)) return
+  const host = `${name}.${chain.addresses.suffix}`
   // Without any version, an encrypted preview from this machine counts.
-  const wasEncrypted = last
-    ? await isEncrypted(parseCid(last), stored.get)
-    : await hasSiteKey(`${name}.${chain.addresses.suffix}`)
+  const wasEncrypted = last ? await isEncrypted(parseCid(last), stored.get) : await hasSiteKey(host)
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
+  if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return
   if (makePublic)
     throw new Fault(
       'publish/discloses',
       `${name} is encrypted, and only its owner ${owner} can make it public`,
       {
-        hint: 'Add --encrypt, or use the wallet of the owner.',
+        hint: `${await howToEncrypt(host)} Or use the wallet of the owner.`,
       },
     )
   const what = wasEncrypted
     ? `${name} is encrypted, and this version is not`
     : `no edge has the last version of ${name}, so it may have been encrypted`
-  throw new Fault('publish/discloses', what)
+  throw new Fault('publish/discloses', what, {
+    hint: `${await howToEncrypt(host)} To open the site to everybody, add --make-public. The dashboard has both under Settings.`,
+  })
+}
+
+function howToBringKey(host: string): string {
+  return `copy ${siteKeyFile(host)} from the machine that published the last version, or give its passphrase with --reader-passphrase-file`
+}
+
+async function howToEncrypt(host: string): Promise<string> {
+  const add = 'To keep the site closed, add --encrypt'
+  return (await hasSiteKey(host)) ? `${add}.` : `${add}, and ${howToBringKey(host)}.`
+}
+
+/** If no edge has the last version, a key that existed before is taken to be its key. */
+async function requireSameKey(host: string, key: SiteKey, last: CID, get: GetBlock): Promise<void> {
+  const start = await readIndexStart(last, get).catch(withoutFault)
+  const isNew = key.store !== undefined
+  if (start === undefined ? !isNew : opensIndex(key, start)) return
+  const given = key.salt === undefined ? 'the key on this machine' : 'this passphrase'
+  const what = isNew
+    ? `${host} ${start === undefined ? 'may be' : 'is'} encrypted, and this machine does not have its key`
+    : `${given} does not open the last version of ${host}`
+  throw new Fault('publish/locks-out', what, {
+    hint: `To keep the links, ${howToBringKey(host)}. To change the key on purpose, publish with --encrypt --new-key.`,
+  })
+}
+
+async function readIndexStart(root: CID, get: GetBlock): Promise<Uint8Array | undefined> {
+  const index = await resolvePath(get, root, 'inxt-index')
+  return index.kind === 'file' ? buffer(readFile({ get, cid: index.cid, end: indexStartBytes })) : undefined
 }
 
 /**

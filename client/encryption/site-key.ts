@@ -6,6 +6,8 @@ export interface SiteKey {
   readonly key: Uint8Array
   /** Browsers need the salt to compute the key from a passphrase. */
   readonly salt?: Uint8Array
+  /** Only a key that was made just now has this. It is called when the publication has passed its checks. */
+  readonly store?: () => Promise<void>
 }
 
 /** Rounds of PBKDF2-SHA-256, as OWASP recommends (2023): half a second for each guess. */

@@ -49,6 +49,7 @@ export async function planPublication(
     version: imported,
     makePublic: request.makePublic,
     publisher: undefined,
+    sameKey: request.newKey ? undefined : request.siteKey,
   })
   const record = await readName(chain.reader, addresses, name)
   const isFree = (await chain.reader.now()) * 1000 >= record.expiresAt

@@ -9,6 +9,7 @@ import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import type { SkippedEntry } from '../../content/io/scan-folder.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import { becomesEncrypted, keepEncrypted } from '../encryption/keep-encrypted.ts'
+import type { SiteKey } from '../encryption/site-key.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
@@ -24,6 +25,10 @@ export interface FolderRequest extends SessionOptions, SelectionOptions {
   readonly name: string
   /** The folder will not exist at the next publication. */
   readonly isTemporary?: boolean
+  /** The folder is encrypted with this key. */
+  readonly siteKey?: SiteKey
+  /** An encrypted site gets another key, so that its present links do not open this version. */
+  readonly newKey?: boolean | undefined
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
 }
@@ -65,7 +70,8 @@ export async function withStoredFolder<T>(
   await using session = await openSession(request, edges)
   const { account, monitor, steps, deadlineMs, copies } = session
   const next = { name, version: imported, makePublic: request.makePublic, publisher: account.wallet.address }
-  await keepEncrypted(account.chain, edges, next)
+  const sameKey = request.newKey ? undefined : request.siteKey
+  await keepEncrypted(account.chain, edges, { ...next, sameKey })
   const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
   const owned = await ownName(
     account,
@@ -75,6 +81,7 @@ export async function withStoredFolder<T>(
     steps,
     clearsFirst,
   )
+  await request.siteKey?.store?.()
   const { root } = summary
   const grant = await signGrant(account.wallet, name, root)
   const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)

@@ -138,12 +138,15 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     await succeed('inxt publish --encrypt team team')
     await write('salaries', 'team')
     const { root: secret } = await json<Publication>('inxt publish --dry-run --make-public team team')
-    const refuses = async (line: string): Promise<void> => {
+    const refuses = async (line: string, fault = 'publish/discloses'): Promise<void> => {
       const { code, stdout } = await run(`HOME=$PWD/other ${line} --json`)
-      assert.deepEqual([code, JSON.parse(stdout).error?.code], [1, 'publish/discloses'], line)
+      assert.deepEqual([code, JSON.parse(stdout).error?.code], [1, fault], line)
     }
     await refuses('inxt publish team team')
     await refuses('inxt publish --preview team team')
+    await refuses('inxt publish --encrypt team team', 'publish/locks-out')
+    await succeed('HOME=$PWD/other inxt publish --encrypt --new-key --dry-run team team')
+    await succeed('inxt publish --encrypt --dry-run team team')
     await refuses(`inxt promote team ${plain}`)
     await refuses(`inxt name set team --content ${plain}`)
     const library = publishFolder({

@@ -10,7 +10,7 @@ import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
 import { type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
 import { keyFromPassphrase, type SiteKey } from '../site-key.ts'
-import { storedSiteKey } from './stored-site-key.ts'
+import { newSiteKey, storedSiteKey } from './stored-site-key.ts'
 
 /** A passphrase of a few words; the cost of PBKDF2 cannot replace them. */
 const passphraseLengthMin = 12
@@ -38,7 +38,7 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
     if (scan.files.size === 0)
       throw new Fault('input/invalid', `${request.folder} contains no files to publish`)
     const selection = { hidden: false, include: [], ignore: [] }
-    return await action({ ...request, ...selection, folder, isTemporary: true }, notes)
+    return await action({ ...request, ...selection, folder, isTemporary: true, siteKey: key }, notes)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
@@ -120,8 +120,12 @@ async function readScript(name: string): Promise<string> {
 }
 
 /** Fault input/invalid for a short passphrase, config/unreadable. */
-export async function readSiteKey(host: string, passphraseFile: string | undefined): Promise<SiteKey> {
-  if (passphraseFile === undefined) return { key: await storedSiteKey(host) }
+export async function readSiteKey(
+  host: string,
+  passphraseFile: string | undefined,
+  isNew = false,
+): Promise<SiteKey> {
+  if (passphraseFile === undefined) return (isNew ? undefined : await storedSiteKey(host)) ?? newSiteKey(host)
   const text = (await readWholeFile(passphraseFile, fileLimits.secret)).toString('utf8')
   if (text.trim().length < passphraseLengthMin) {
     throw new Fault('input/invalid', `the passphrase for readers has ${text.trim().length} characters`, {

@@ -6,27 +6,36 @@ import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readBytes, readJson, writeWhole } from '../../../base/io/file.ts'
+import type { SiteKey } from '../site-key.ts'
 
 const keyFile = v.object({ version: v.literal(1), key: v.pipe(v.string(), v.regex(/^[\w-]{43}$/)) })
 
-const fileOf = (host: string): string => join(settingsFolder(), 'site-keys', `${host}.json`)
+export const siteKeyFile = (host: string): string => join(settingsFolder(), 'site-keys', `${host}.json`)
 
 export async function hasSiteKey(host: string): Promise<boolean> {
-  return (await readBytes(fileOf(host), fileLimits.secret)) !== undefined
+  return (await readBytes(siteKeyFile(host), fileLimits.secret)) !== undefined
 }
 
-/** Creates the key if there is none. Faults: state/broken, state/unwritten. */
-export async function storedSiteKey(host: string): Promise<Uint8Array> {
-  const file = fileOf(host)
+/** Returns undefined if this machine has no key. Fault state/broken. */
+export async function storedSiteKey(host: string): Promise<SiteKey | undefined> {
+  const file = siteKeyFile(host)
   const stored = await readJson(file, fileLimits.secret)
-  if (v.is(keyFile, stored)) return Buffer.from(stored.key, 'base64url')
-  if (stored !== undefined) {
-    throw new Fault('state/broken', `${file} contains no key of a site`, {
-      hint: 'Restore the file, or delete it: then readers need a new link.',
-    })
-  }
+  if (stored === undefined) return undefined
+  if (v.is(keyFile, stored)) return { key: Buffer.from(stored.key, 'base64url') }
+  throw new Fault('state/broken', `${file} contains no key of a site`, {
+    hint: 'Restore the file, or publish with --new-key: then readers need a new link.',
+  })
+}
+
+/** The former key is kept beside the new one, because it still opens the earlier versions. */
+export function newSiteKey(host: string): SiteKey {
   const key = randomBytes(32)
-  const text = JSON.stringify({ version: 1, key: key.toString('base64url') })
-  await writeWhole(file, `${text}\n`, { file: 0o600, folder: 0o700 })
-  return key
+  const store = async (): Promise<void> => {
+    const file = siteKeyFile(host)
+    const modes = { file: 0o600, folder: 0o700 }
+    const former = await readBytes(file, fileLimits.secret)
+    if (former !== undefined) await writeWhole(`${file}.until-${Date.now()}`, former, modes)
+    await writeWhole(file, `${JSON.stringify({ version: 1, key: key.toString('base64url') })}\n`, modes)
+  }
+  return { key, store }
 }
