@@ -170,7 +170,8 @@ async function joinNetwork(context: ServiceContext) {
     ownLoad: createLoadMeter(context),
   })
   loads = clients.loads
-  return { events, chain, overlay, network, reputation, content, health, clients }
+  const access = openSiteAccess(context, chain, network)
+  return { events, chain, overlay, network, reputation, content, health, clients, access }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
@@ -209,11 +210,12 @@ async function openNaming(context: ServiceContext, { events, network, content }:
 
 function reportStatus(
   context: ServiceContext,
-  { network, content, reputation, health }: Core,
+  { network, content, reputation, health, access }: Core,
   naming: Naming,
 ) {
   const reachability = observePorts(context, network, reputation.reports)
   const status = createStatus(context, network, content, {
+    rulesHeight: () => access.height,
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
@@ -235,12 +237,11 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
     isSite: host => naming.labelOf(host) !== undefined,
   })
   const tenures = await followOwners(context, core)
-  const access = openSiteAccess(context, chain, network)
-  const host = createHost(context, { ...core, ...naming, ...admission, access, payments, origins, tenures })
+  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins, tenures })
   const services = await openServices(host)
   await tenures.endMigration()
   naming.addRecordsOf(services)
-  return { ...admission, access, payments, origins, services, tenures, logs: host.sites.logs }
+  return { ...admission, payments, origins, services, tenures, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {

@@ -15,6 +15,7 @@ import type { EdgeContext } from './edge-context.ts'
 import type { Network } from './live-network.ts'
 
 export interface PartStatus {
+  readonly rulesHeight: () => number
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
@@ -50,6 +51,7 @@ export function createStatus(
       problems: parts.problems(),
       chain: {
         height,
+        rulesHeight: parts.rulesHeight(),
         healthy,
         behindMs: Number.isFinite(behindMs) ? Math.round(behindMs) : null,
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),

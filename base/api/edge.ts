@@ -87,6 +87,10 @@ const edgeStatus = v.object({
   ),
   chain: v.object({
     height: v.number(),
+    rulesHeight: about(
+      v.optional(v.number()),
+      'Changes of scopes and Redis passwords up to this block are in force.',
+    ),
     healthy: v.boolean(),
     behindMs: about(
       v.nullable(v.number()),

@@ -24,6 +24,7 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { confirmAccessChange } from './confirm-access-change.ts'
 
 interface KeyOptions extends AccountOptions {
   yes: boolean
@@ -80,8 +81,8 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
     const what = `send ${amountText(missingWei)} ETH to it, for gas`
     steps.push({ what, call: { to: address, data: '0x', value: `0x${missingWei.toString(16)}` } })
   }
-  await carryOut(wallet, steps, options)
-  if (options.json) return printJson({ name, address, file, scopes })
+  const unconfirmedEdges = await carryOut(chain, wallet, steps, options)
+  if (options.json) return printJson({ name, address, file, scopes, unconfirmedEdges })
   const terminal = createTerminal()
   terminal.line(`\n  ${address} can publish ${name}.`)
   for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
@@ -119,14 +120,15 @@ export async function deployKeyRevoke(typed: string, options: KeyOptions): Promi
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const before = await delegateOf(chain, name)
+  let unconfirmedEdges: string[] = []
   if (before !== undefined) {
     const { wallet, registrar } = await chain.openRegistrar()
     await requireOwner(chain, name, wallet.address)
     const call = await registrar.calls.setDelegate(name, zeroAddress)
     const what = `stop ${before} from publishing ${name}`
-    await carryOut(wallet, [{ what, call }], options)
+    unconfirmedEdges = await carryOut(chain, wallet, [{ what, call }], options)
   }
-  if (options.json) return printJson({ name, revoked: before ?? null })
+  if (options.json) return printJson({ name, revoked: before ?? null, unconfirmedEdges })
   const text = before === undefined ? `${name} has no deploy key` : `${before} can publish ${name} no more`
   createTerminal().line(`\n  ${text}.\n`)
 }
@@ -184,12 +186,15 @@ interface Step {
   readonly call: Call
 }
 
-async function carryOut(wallet: Wallet, steps: readonly Step[], options: KeyOptions): Promise<void> {
-  if (steps.length === 0) return
+/** Returns the addresses of the edges that did not confirm the change. */
+async function carryOut(chain: OpenChain, wallet: Wallet, steps: readonly Step[], options: KeyOptions): Promise<string[]> {
+  if (steps.length === 0) return []
   const expenses = await Promise.all(
     steps.map(async ({ what, call }) => ({ what, gas: await wallet.estimate(call), inxt: 0n })),
   )
   await confirmExpenses(wallet, expenses, options)
   const terminal = options.json ? quiet : createTerminal()
-  for (const { what, call } of steps) await terminal.step(what, () => wallet.send(call))
+  let block = 0
+  for (const { what, call } of steps) block = (await terminal.step(what, () => wallet.send(call))).blockNumber
+  return confirmAccessChange(chain, block, options)
 }

@@ -11,13 +11,14 @@ import { SiteAccess } from './site-access.ts'
 
 function createWorld() {
   const texts = new Map<string, string>()
-  const state = { publishers: ['owner', 'key'] as [string, string], isDown: false, reads: 0 }
+  const state = { publishers: ['owner', 'key'] as [string, string], isDown: false, reads: 0, height: 1 }
   const answer = async (text: string): Promise<string> => {
     if (state.isDown) throw new Fault('chain/unreachable', 'no endpoint answers')
     return text
   }
   const access = new SiteAccess({
     network: '1:0x',
+    height: () => state.height,
     publishersOf: () => state.publishers,
     records: {
       read(_, key) {
@@ -68,4 +69,16 @@ test('without the chain, known rules stay and unknown ones permit nothing', asyn
   await assert.rejects(access.refresh(), { code: 'chain/unreachable' })
   assert.equal(isValid(), true)
   await assert.rejects(access.watchScope('shop', 'key', 'logs'), /cannot read the rules of access of shop/)
+})
+
+test('a block is confirmed only when its rules are in force', async () => {
+  const { texts, state, access } = createWorld()
+  assert.equal(access.height, 1)
+  const mayReadLogs = await access.watchScope('shop', 'key', 'logs')
+  await access.refresh()
+  texts.set(scopesKey('key'), formatScopes([]))
+  state.height = 2
+  assert.deepEqual([access.height, mayReadLogs()], [1, true])
+  await access.refresh()
+  assert.deepEqual([access.height, mayReadLogs()], [2, false])
 })

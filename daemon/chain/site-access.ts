@@ -25,6 +25,8 @@ import type { ChainPart } from './chain.ts'
 export interface SiteAccessOptions {
   readonly network: string
   readonly records: TextRecords
+  /** Returns the newest block that the edge has read. */
+  readonly height?: () => number
   /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
 }
@@ -50,10 +52,17 @@ export class SiteAccess {
   })
   readonly #reads = createSingleFlight<Rule>()
   #version: string | undefined
+  #refreshedHeight = -1
 
   constructor(options: SiteAccessOptions) {
     this.network = options.network
     this.#options = options
+  }
+
+  /** Every change of a rule up to this block is in force. */
+  get height(): number {
+    const knowsNone = this.#rules.size === 0 && this.#reads.size() === 0
+    return knowsNone ? (this.#options.height?.() ?? -1) : this.#refreshedHeight
   }
 
   /** Returns a function that says whether `account` has the scope at the time of each call. Fault chain/unreachable. */
@@ -77,14 +86,17 @@ export class SiteAccess {
   /** Reads the known rules again if any record has changed. Fault chain/unreachable. */
   async refresh(): Promise<void> {
     if (this.#rules.size === 0) return
+    const height = this.#options.height?.() ?? -1
+    const wasReading = this.#reads.size() > 0
     const version = await this.#options.records.version()
-    if (version === this.#version) return
-    for (const rule of [...this.#rules.values()]) {
+    for (const rule of version === this.#version ? [] : [...this.#rules.values()]) {
       const text = await this.#read(rule.label, rule.key)
       if (rule.text !== undefined) rule.text = text
     }
     // A rule that is being read for the first time may be older than this version.
-    if (this.#reads.size() === 0) this.#version = version
+    if (wasReading || this.#reads.size() > 0) return
+    this.#version = version
+    this.#refreshedHeight = height
   }
 
   #rule(label: string, key: string): Rule | Promise<Rule> {
@@ -114,7 +126,7 @@ export class SiteAccess {
 /** Reads the rules from the majority of the edge's endpoints. */
 export function openSiteAccess(
   { log, stack }: EdgeContext,
-  { endpoints, addresses }: ChainPart,
+  { endpoints, addresses, follower }: ChainPart,
   network: Pick<Network, 'name'>,
 ): SiteAccess {
   const publishersOf: SiteAccessOptions['publishersOf'] = label => {
@@ -133,7 +145,8 @@ export function openSiteAccess(
   const call = (method: string, params: readonly unknown[]): Promise<unknown> =>
     vote('a text record', endpoint => endpoint.call(method, params), String)
   const records = textRecordsAt({ call }, addresses)
-  const access = new SiteAccess({ network: networkIdOf(addresses), records, publishersOf })
+  const height = (): number => follower.status().height
+  const access = new SiteAccess({ network: networkIdOf(addresses), records, publishersOf, height })
   const onError = (err: unknown): void => {
     if (!isFault(err)) log.error({ err }, 'reading the rules of access failed because of a bug')
   }

@@ -63,17 +63,9 @@ describe('access to a site', { timeout: 400_000 }, () => {
       )
     const asKey = ['--wallet', file, '--passphrase-file', passphrase]
     assert.match(await make(), /It can also register its services\.\n/)
-    await until(
-      'the edges know the key',
-      30_000,
-      async () => /lacks the scope "logs"/.test((await run('logs', 'welcome', ...asKey)).stderr) || undefined,
-    )
+    assert.match((await run('logs', 'welcome', ...asKey)).stderr, /lacks the scope "logs"/)
     assert.match(await make('--scope', 'logs,values'), /read its logs and use its key-value store/)
-    await until(
-      'it reads logs',
-      30_000,
-      async () => (await run('logs', 'welcome', ...asKey)).code === 0 || undefined,
-    )
+    await succeed('logs', 'welcome', ...asKey)
     const [url] = await redisUrls(...asKey)
     await until('it uses values', 30_000, async () => (await works(url!)) || undefined)
     assert.match((await run('stats', 'welcome', ...asKey)).stderr, /lacks the scope "statistics"/)
@@ -81,5 +73,7 @@ describe('access to a site', { timeout: 400_000 }, () => {
       'logs',
       'values',
     ])
+    assert.match(await make('--scope', 'values'), /(\d+) of \1 edges have applied the change/)
+    assert.match((await run('logs', 'welcome', ...asKey)).stderr, /lacks the scope "logs"/)
   })
 })

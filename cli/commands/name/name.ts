@@ -18,6 +18,7 @@ import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract
 import { confirmExpenses } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { hashOf } from './parse-contenthash.ts'
 
@@ -60,7 +61,7 @@ async function openAsOwner(
 /** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
-  options: NameOptions,
+  options: NameOptions & { readonly changesAccess?: boolean },
   action: (session: NameSession) => Promise<Outcome>,
 ): Promise<void> {
   const name = await normalizeLabel(typed)
@@ -75,7 +76,10 @@ async function withSession(
   }
   const outcome = await action({ chain, wallet, registrar, name, terminal, isPrinted, agree })
   if (!('transaction' in outcome)) return printJson(outcome)
-  const { transaction } = outcome
+  const { transaction, blockNumber } = outcome
+  const unconfirmedEdges = options.changesAccess
+    ? await confirmAccessChange(chain, blockNumber, options)
+    : undefined
   const { owner, expiresAt, sequence, contenthash, zonehash } = await readName(
     chain.reader,
     chain.addresses,
@@ -83,7 +87,7 @@ async function withSession(
   )
   if (options.json) {
     const done = { name: name.label, owner, expiresAt, sequence, contenthash, zonehash, transaction }
-    printJson(done)
+    printJson({ ...done, unconfirmedEdges })
     return
   }
   terminal.line(`\n  ${name.label}: ${owner}, until ${dayText(expiresAt)}, change ${sequence}`)
@@ -194,7 +198,7 @@ function termOr(error: unknown, label: string): unknown {
 
 export async function nameTransfer(typed: string, toTyped: string, options: NameOptions): Promise<void> {
   const to = requireAddress(toTyped, 'an address')
-  await withSession(typed, options, async session => {
+  await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
     await requireOwner(session)
     if (to === session.wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
@@ -248,7 +252,7 @@ interface SetOptions extends NameOptions {
 /** Sends one transaction for each changed value. */
 export async function nameSet(typed: string, options: SetOptions): Promise<void> {
   const { content, zone, delegate, zoneDelegate } = options
-  await withSession(typed, options, async session => {
+  await withSession(typed, { ...options, changesAccess: delegate !== undefined }, async session => {
     await requireHolder(session)
     const { calls } = session.registrar
     const { label } = session.name

@@ -1,0 +1,30 @@
+// Waits until edges enforce a change of who may use a name: another owner, deploy key or scope.
+
+import { edgeApi } from '../base/api/edge.ts'
+import { withoutFault } from '../base/fault.ts'
+import { delay } from '../base/io/clock.ts'
+import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
+
+const pollMs = 200
+const timeoutMs = 3000
+const failuresMax = 2
+
+/** Returns the addresses of the edges that do not answer, or have not applied the block at the deadline. */
+export async function awaitAccessChange(
+  edges: readonly EdgeEndpoint[],
+  block: number,
+  deadlineMs = 120_000,
+): Promise<string[]> {
+  const endsAt = performance.now() + deadlineMs
+  const confirms = async (edge: EdgeEndpoint): Promise<boolean> => {
+    for (let failures = 0; failures < failuresMax && performance.now() < endsAt; await delay(pollMs)) {
+      const chain = (await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault))?.chain
+      failures = chain === undefined ? failures + 1 : 0
+      // Edges of release 42b76520 have no rules.
+      if (chain !== undefined && Math.min(chain.height, chain.rulesHeight ?? block) >= block) return true
+    }
+    return false
+  }
+  const confirmed = await Promise.all(edges.map(confirms))
+  return edges.filter((_, i) => !confirmed[i]).map(({ address }) => address)
+}
