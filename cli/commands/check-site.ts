@@ -16,6 +16,7 @@ import { listed } from './publication-options.ts'
 const dayMs = 86_400_000
 const pageBytesMax = 16 * 1024 * 1024
 const pageMs = 15_000
+const refusalHint = "The site is on the operator's deny list there. Only the operator can change that."
 
 export async function checkSite(chain: OpenChain, network: Network, name: string): Promise<CheckResult[]> {
   const { expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
@@ -41,16 +42,28 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
     return [...results, { name: 'version', state: 'failed', what, hint: `inxt publish FOLDER ${name}` }]
   }
   const { edges } = network
-  const { withoutReceipt } = await collectReceipts(edges, name, root)
+  const { withoutReceipt, refusedBy } = await collectReceipts(edges, name, root)
   const live = edges.filter(({ address }) => !withoutReceipt.includes(address))
-  results.push(edgesResult('version', edges, withoutReceipt, 'serve the version on chain', 'inxt status'))
+  const willing = edges.filter(({ address }) => !refusedBy.includes(address))
+  const late = withoutReceipt.filter(address => !refusedBy.includes(address))
+  if (refusedBy.length > 0)
+    results.push(edgesResult('operators', edges, refusedBy, 'accept the site', refusalHint))
+  if (willing.length > 0)
+    results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
   if (live.length === 0) return results
   results.push(await storageResult(live, root, name))
   const failed = await failingPages(live, `${name}.${network.suffix}`)
-  return [
-    ...results,
-    edgesResult('page', live, failed, 'send the start page', 'Does the site have an index.html?'),
-  ]
+  const hint = [...new Set(failed.map(({ status }) => pageHint(status)))].join(' ')
+  const addresses = failed.map(({ address }) => address)
+  return [...results, edgesResult('page', live, addresses, 'send the start page', hint)]
+}
+
+function pageHint(status: number | undefined): string {
+  if (status === undefined) return 'An edge did not answer: inxt status'
+  if (status === 404) return 'Does the site have an index.html?'
+  if (status === 451)
+    return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
+  return `The start page has status ${status}. Open it to read the reason.`
 }
 
 /** Some edges may fail: readers are sent to the others. */
@@ -82,13 +95,18 @@ async function storageResult(
   return { name: 'storage', state, what, hint: `Publish the site again: inxt publish FOLDER ${site}` }
 }
 
-/** Addresses of edges that do not answer with a page. */
-async function failingPages(edges: readonly NetworkEdge[], host: string): Promise<string[]> {
+interface FailedPage {
+  readonly address: string
+  /** It is undefined if the edge did not answer. */
+  readonly status: number | undefined
+}
+
+async function failingPages(edges: readonly NetworkEdge[], host: string): Promise<FailedPage[]> {
   const client = createHttpClient({ connectionsMax: 1 })
-  const ask = async ({ address, httpPort }: NetworkEdge): Promise<string[]> => {
+  const ask = async ({ address, httpPort }: NetworkEdge): Promise<FailedPage[]> => {
     const request = { headers: { host }, bytesMax: pageBytesMax, totalMs: pageMs }
     const answer = await client.request(`http://${address}:${httpPort}/`, request).catch(() => undefined)
-    return answer !== undefined && answer.status < 400 ? [] : [address]
+    return answer !== undefined && answer.status < 400 ? [] : [{ address, status: answer?.status }]
   }
   try {
     return (await Promise.all(edges.map(ask))).flat()

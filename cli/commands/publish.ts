@@ -115,11 +115,16 @@ async function publishLive(
     done.edges.map(({ address, resolvedMs }) => [
       address,
       durationText(resolvedMs),
-      done.holders.includes(address) ? 'all of it' : '',
+      done.refusedBy.includes(address)
+        ? 'refuses the site'
+        : done.holders.includes(address)
+          ? 'all of it'
+          : '',
     ]),
   )
   const duration = durationText(performance.now() - startedAt)
-  const served = `live on ${counted(done.edges.length, 'edge')} in ${duration}`
+  const serving = done.edges.filter(({ address }) => !done.refusedBy.includes(address))
+  const served = `live on ${counted(serving.length, 'edge')} in ${duration}`
   terminal.line()
   terminal.line(`  ${counted(done.files, 'file')}, ${sizeText(done.bytes)}, ${served}`)
   terminal.line(`  root  ${done.root}`)

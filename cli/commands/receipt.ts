@@ -27,13 +27,15 @@ export async function keepReceipts(
 
 export function printReceipts(
   terminal: Terminal,
-  { receipts, withoutReceipt }: Receipts,
+  { receipts, withoutReceipt, refusedBy }: Receipts,
   file: string | null,
 ): void {
   const count = receipts.length + withoutReceipt.length
   terminal.line(`  ${receipts.length} of ${counted(count, 'edge')} signed that they serve it`)
-  if (withoutReceipt.length > 0)
-    terminal.line(`  ${terminal.paint('yellow', 'note')} not signed by ${listed(withoutReceipt)}`)
+  const note = (text: string): void => terminal.line(`  ${terminal.paint('yellow', 'note')} ${text}`)
+  const silent = withoutReceipt.filter(address => !refusedBy.includes(address))
+  if (silent.length > 0) note(`not signed by ${listed(silent)}`)
+  if (refusedBy.length > 0) note(`refused by the operator of ${listed(refusedBy)}`)
   if (file !== null) terminal.line(`  receipts  ${file}`)
 }
 

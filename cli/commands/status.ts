@@ -10,6 +10,7 @@ import { type EdgeReport, edgeReports } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
+import { counted } from './publication-options.ts'
 
 interface StatusOptions extends NetworkOptions {
   json: boolean
@@ -46,6 +47,9 @@ export async function status(options: StatusOptions): Promise<void> {
   )
   printProblems(terminal, reports, 'data', ({ address, isExcluded }) =>
     isExcluded ? [`${address}: other edges received wrong data from it, so DNS does not name it`] : [],
+  )
+  printProblems(terminal, reports, 'sites', ({ address, content: { deniedSites = 0 } }) =>
+    deniedSites === 0 ? [] : [`${address}: its operator refuses ${counted(deniedSites, 'site')}`],
   )
   printProblems(terminal, reports, 'zones', ({ zones }) =>
     zones.problems.map(({ site, what }) => `${site}: ${what}`),

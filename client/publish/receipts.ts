@@ -18,8 +18,10 @@ import { siteHistory } from './version-history.ts'
 
 export interface Receipts {
   readonly receipts: readonly Receipt[]
-  /** The edges at these addresses signed no receipt: they are unreachable, late, or of the first release. */
+  /** The edges at these addresses signed no receipt: they are unreachable, late, refusing, or of the first release. */
   readonly withoutReceipt: readonly string[]
+  /** The operators of the edges at these addresses refuse the site. */
+  readonly refusedBy: readonly string[]
 }
 
 const timeoutMs = 3000
@@ -36,13 +38,14 @@ export async function collectReceipts(
       return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
     } catch (error) {
       if (!isFault(error)) throw error
-      return { edge, receipt: undefined }
+      return { edge, receipt: undefined, isRefused: error.code === 'content/denied' }
     }
   })
   const answers = await Promise.all(asked)
   return {
     receipts: answers.flatMap(({ receipt }) => receipt ?? []),
     withoutReceipt: answers.flatMap(({ edge, receipt }) => (receipt === undefined ? [edge.address] : [])),
+    refusedBy: answers.flatMap(({ edge, isRefused }) => (isRefused ? [edge.address] : [])),
   }
 }
 

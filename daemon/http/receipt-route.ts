@@ -7,6 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { receiptText } from '../../base/publication-receipt.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { ContentPart } from '../content/content.ts'
@@ -16,7 +17,7 @@ import type { Network } from '../live-network.ts'
 interface ReceiptOptions {
   readonly chainId: number
   readonly suffix: string
-  /** Returns the version that this edge serves, or undefined if it serves none. */
+  /** Returns the version that this edge serves, or undefined if it serves none. Fault content/denied. */
   readonly versionOf: (
     label: string,
   ) => Promise<{ readonly root: string; readonly sequence: number } | undefined>
@@ -63,7 +64,8 @@ export function receiptRoute(
     suffix: settings['edge.suffix'],
     async versionOf(label) {
       await versions.pending(label)
-      return denied.sites().has(label) ? undefined : versions.find(label)
+      if (denied.sites().has(label)) throw deniedFault(label)
+      return versions.find(label)
     },
     head: follower.registry.head,
     storesAll: root => pinnedSites.isComplete(parseCid(root)),

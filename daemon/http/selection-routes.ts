@@ -13,13 +13,13 @@ import type { EdgeSelector } from '../selection/select-edges.ts'
 
 export function selectionRoutes(
   { settings }: EdgeContext,
-  { liveEdges: serving, members, follower }: Network,
+  { liveEdges: serving, members, follower, withdrawals }: Network,
   clients: EdgeSelector,
   answering: Pick<WhyOptions, 'respond' | 'admittedTo' | 'reputationOf'>,
 ): Routes {
   const registered = (): LiveEdge[] => follower.registry.edges().map(withPeer)
   const suffix = settings['edge.suffix']
-  const sources = { ...answering, suffix, clients, serving, members, registered }
+  const sources = { ...answering, suffix, clients, serving, members, registered, withdrawals }
   return {
     ...serve(peerApi.load, () => clients.loads.answer()),
     ...serve(edgeApi.why, ({ query, client }) => explainAnswer(sources, query.name, query.client ?? client)),

@@ -7,6 +7,7 @@
 import type { WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import type { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { networkBitsOf } from '../../resolver/selection/client-network.ts'
@@ -32,6 +33,8 @@ type SelectionReason =
   | 'operator map'
   | 'not signed by the owner'
   | 'not admitted by the owner'
+  | 'refused by its operator'
+  | 'cannot serve all of the site'
   | 'excluded for its reputation'
   | 'ports closed'
   | 'not alive'
@@ -48,6 +51,7 @@ export interface WhyOptions {
   readonly members: () => readonly LiveEdge[]
   readonly registered: () => readonly LiveEdge[]
   readonly admittedTo: AdmittedTo
+  readonly withdrawals: Pick<Withdrawals, 'of'>
   readonly reputationOf: (peer: PeerId) => EdgeReputation
 }
 
@@ -72,10 +76,11 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
     .sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)) || distance(a) - distance(b))
     .slice(0, candidatesMax)
     .sort((a, b) => distance(a) - distance(b))
-  const admitted = options.admittedTo(host.slice(0, -1 - options.suffix.length))
+  const label = host.slice(0, -1 - options.suffix.length)
+  const admitted = options.admittedTo(label)
   const reasonServing = (edge: LiveEdge): SelectionReason =>
     admitted !== undefined && !admitted.includes(edge)
-      ? 'not admitted by the owner'
+      ? reasonNotAdmitted(edge, label, options)
       : reasonOf(edge, description, options, serving.filter(isNamed))
   const peers = new Set(serving.map(({ peer }) => peer))
   const leftOut = options.registered().filter(({ peer }) => !peers.has(peer))
@@ -109,6 +114,13 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
       ...leftOut.slice(0, candidatesMax).map(edge => candidateOf(edge, reasonLeftOut(edge))),
     ],
   }
+}
+
+function reasonNotAdmitted({ peer }: LiveEdge, label: string, { withdrawals }: WhyOptions): SelectionReason {
+  const withdrawal = withdrawals.of(peer)
+  if (withdrawal?.deniedSites.includes(label)) return 'refused by its operator'
+  if (withdrawal?.incompleteSites.includes(label)) return 'cannot serve all of the site'
+  return 'not admitted by the owner'
 }
 
 function sourceOf({ choice, isPlaced }: ClientDescription): WhyResponse['source'] {

@@ -227,6 +227,7 @@ describe('the explanation of an answer', () => {
     serving: () => edges.slice(0, 4),
     members: () => edges.slice(0, 4),
     admittedTo: label => (label === 'site' ? edges.slice(0, 3) : undefined),
+    withdrawals: { of: () => undefined },
     registered: () => edges,
     reputationOf: () => ({ score: 1, excluded: false, evidence: [] }),
   })
@@ -257,6 +258,29 @@ describe('the explanation of an answer', () => {
         ['5', false, 'not alive', 200],
       ],
     )
+  })
+
+  test('tells a withdrawal from a rule of the owner', async () => {
+    const options = optionsFor(await open({ serving: () => edges.slice(0, 4) }))
+    const none = {
+      hasWrongClock: false,
+      hasFullDisk: false,
+      deniedSites: [],
+      incompleteSites: [],
+      deniedRoots: [],
+    }
+    for (const [withdrawal, reason] of [
+      [{ ...none, deniedSites: ['site'] }, 'refused by its operator'],
+      [{ ...none, incompleteSites: ['site'] }, 'cannot serve all of the site'],
+      [{ ...none, deniedSites: ['other'] }, 'not admitted by the owner'],
+    ] as const) {
+      const { candidates } = explainAnswer(
+        { ...options, withdrawals: { of: () => withdrawal } },
+        'site',
+        '198.51.100.7',
+      )
+      assert.equal(candidates[3]!.reason, reason)
+    }
   })
 
   test('refuses what is not a site or an address', async () => {
