@@ -170,21 +170,55 @@ export const faultCodes = {
 
 export type FaultCode = keyof typeof faultCodes
 
+/** These replace the texts of the list that speak of a command line. */
+const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undefined, hint: string]>> = {
+  'input/invalid': ['The request contains an error.', 'Correct what is named above, then try again.'],
+  'input/declined': [undefined, 'Try again, and confirm the question.'],
+  'state/locked': [undefined, 'Stop that process.'],
+  'chain/mismatch': [undefined, 'Use an endpoint of the matching chain.'],
+  'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
+  'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
+  'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
+  'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],
+  'publish/too-few-copies': [undefined, 'Try again when more edges work.'],
+}
+
+/** For `name/invalid`, which clients of release 42b76520 expect if a valid label has no owner or no site. */
+export const unknownNameMeaning = 'The edge knows no such site.'
+
 export class Fault extends Error {
   readonly code: FaultCode
   /** The hint says what to try. It comes from the list, unless the thrower knows a better one. */
   readonly hint: string
+  /** The meaning comes from the list too, unless the code covers several cases. */
+  readonly meaning: string
 
-  constructor(code: FaultCode, what: string, options: { hint?: string; cause?: unknown } = {}) {
+  constructor(
+    code: FaultCode,
+    what: string,
+    options: { meaning?: string | undefined; hint?: string | undefined; cause?: unknown } = {},
+  ) {
     super(printableLines(what), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = 'Fault'
     this.code = code
+    this.meaning = printableLines(options.meaning ?? faultCodes[code][0])
     this.hint = printableLines(options.hint ?? faultCodes[code][1])
   }
 
   /** Returns the three lines of an error message. */
   lines(): [what: string, meaning: string, hint: string] {
-    return [this.message, faultCodes[this.code][0], this.hint]
+    return [this.message, this.meaning, this.hint]
+  }
+
+  /** Returns the three lines for an HTTP response, whose reader has typed no command. */
+  responseLines(): [what: string, meaning: string, hint: string] {
+    const [listedMeaning, listedHint] = faultCodes[this.code]
+    const [meaning, hint] = responseTexts[this.code] ?? []
+    return [
+      this.message,
+      this.meaning === listedMeaning ? (meaning ?? this.meaning) : this.meaning,
+      this.hint === listedHint ? (hint ?? this.hint) : this.hint,
+    ]
   }
 }
 

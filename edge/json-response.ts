@@ -1,4 +1,4 @@
-// JSON responses of the edge's own interface. Errors contain the same three lines that the command line prints.
+// JSON responses of the edge's own interface. Errors contain three lines, like those of a command.
 //
 // `code` comes from a closed list, so scripts can rely on it while the text may change.
 
@@ -42,7 +42,7 @@ export function errorJson(
 
 /** Converts the Fault of a route: 4xx if the client can fix the request, 5xx if it can only retry. */
 export function faultJson(fault: Fault): IngressResponse {
-  const [what, meaning, hint] = fault.lines()
+  const [what, meaning, hint] = fault.responseLines()
   return json(statusOf[fault.code], { code: fault.code, what, meaning, hint } satisfies Problem)
 }
 

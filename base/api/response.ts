@@ -11,7 +11,12 @@ export type JsonRoute = RouteDefinition & { readonly response: Schema }
 const problem = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ code: v.optional(v.string(), ''), what: v.string(), hint: v.optional(v.string()) }),
+  v.object({
+    code: v.optional(v.string(), ''),
+    what: v.string(),
+    meaning: v.optional(v.string()),
+    hint: v.optional(v.string()),
+  }),
 )
 
 /** The HTTP server sends these statuses without the code of a Fault. */
@@ -32,12 +37,17 @@ export function readResponse<R extends JsonRoute>(
       `the response of ${edge} to ${route.path}`,
     ) as ResponseOf<R>
   const sent = v.safeParse(problem, text)
-  const { code = '', what = `status ${status} for ${route.path}`, hint } = sent.success ? sent.output : {}
-  throw new Fault(
-    codeOf(route, status, code),
-    `${edge}: ${printableText(what)}`,
-    hint === undefined ? {} : { hint: printableText(hint) },
-  )
+  const {
+    code = '',
+    what = `status ${status} for ${route.path}`,
+    meaning,
+    hint,
+  } = sent.success ? sent.output : {}
+  const ownCode = codeOf(route, status, code)
+  throw new Fault(ownCode, `${edge}: ${printableText(what)}`, {
+    meaning: ownCode === code && meaning ? printableText(meaning) : undefined,
+    hint: hint && printableText(hint),
+  })
 }
 
 function codeOf({ refusal = 'access/denied' }: RouteDefinition, status: number, sent: string): FaultCode {

@@ -4,6 +4,7 @@
 import { stat } from 'node:fs/promises'
 import { Fault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import { requireOwner } from '../../client/require-owner.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
@@ -166,28 +167,18 @@ async function delegateOf({ reader, addresses }: OpenChain, name: string): Promi
   return delegate === zeroAddress ? undefined : delegate
 }
 
-export async function requireOwner(
-  { reader, addresses }: OpenChain,
-  name: string,
-  wallet: string,
-): Promise<void> {
-  const { owner, expiresAt } = await readName(reader, addresses, name)
-  if ((await reader.now()) * 1000 >= expiresAt) {
-    throw new Fault('input/invalid', `the name ${name} is not registered`, {
-      hint: `Register it first: inxt name register ${name}`,
-    })
-  }
-  if (owner !== wallet.toLowerCase())
-    throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet}`)
-}
-
 interface Step {
   readonly what: string
   readonly call: Call
 }
 
 /** Returns the addresses of the edges that did not confirm the change. */
-async function carryOut(chain: OpenChain, wallet: Wallet, steps: readonly Step[], options: KeyOptions): Promise<string[]> {
+async function carryOut(
+  chain: OpenChain,
+  wallet: Wallet,
+  steps: readonly Step[],
+  options: KeyOptions,
+): Promise<string[]> {
   if (steps.length === 0) return []
   const expenses = await Promise.all(
     steps.map(async ({ what, call }) => ({ what, gas: await wallet.estimate(call), inxt: 0n })),

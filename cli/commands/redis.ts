@@ -6,6 +6,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
+import { requireOwner } from '../../client/require-owner.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -17,7 +18,7 @@ import { readAdmission } from '../edges-of-site.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'
-import { requireOwner, scopesOf } from './deploy-key.ts'
+import { scopesOf } from './deploy-key.ts'
 
 interface RedisOptions extends AccountOptions {
   json: boolean

@@ -9,6 +9,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { fileLimits, readStandardInput, readTextFile } from '../../base/io/file.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
+import { requireOwner } from '../../client/require-owner.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -139,12 +140,11 @@ async function change(
 ): Promise<void> {
   const { edges: live } = await findEdges(options)
   await using chain = await openChainFor(options)
-  const [{ owner, zonehash }, wallet] = await Promise.all([
+  const [{ zonehash }, wallet] = await Promise.all([
     readName(chain.reader, chain.addresses, name),
     chain.openWallet(),
   ])
-  if (owner !== wallet.address.toLowerCase())
-    throw new Fault('name/taken', `${name} belongs to ${owner}; the wallet is ${wallet.address}`)
+  await requireOwner(chain, name, wallet.address)
   await using channel = await PrivateEdges.open(chain)
   const [admitted, proofs] = await Promise.all([
     admittedEdges(chain, live, name, cidOf(zonehash)),

@@ -79,7 +79,7 @@ async function resultOf(running: Promise<unknown>): Promise<ActionEvent> {
     return { result: (await running) ?? null }
   } catch (error) {
     if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
-    const [what, meaning, hint] = error.lines()
+    const [what, meaning, hint] = error.responseLines()
     return { error: { what, meaning, hint } }
   }
 }

@@ -50,6 +50,7 @@ export function addNames(program: Command): void {
     .description('before a transfer: let the next owner have the values, logs, statistics and volumes')
     .argument(...nameWords)
     .argument('<address>', 'Ethereum address of the next owner; `none` withdraws the offer')
+    .option('--yes', 'has no effect, because the offer costs nothing', false)
     .action(async (name, to, options) =>
       (await import('../commands/name/hand-over.ts')).nameHandOver(name, to, options),
     )

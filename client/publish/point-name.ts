@@ -87,7 +87,11 @@ export async function ownName(
   const { owner, delegate, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   const isFree = (await chain.reader.now()) * 1000 >= expiresAt
   const isAllowed = [owner, delegate].includes(registrar.address)
-  if (!isFree && !isAllowed) throw new Fault('name/taken', `${name} belongs to ${owner}`)
+  if (!isFree && !isAllowed)
+    throw new Fault('name/taken', `${name} belongs to ${owner}`, {
+      meaning: `The wallet ${registrar.address} is neither the owner of the name nor its deploy key.`,
+      hint: `If it was a deploy key, it is revoked or replaced, and the owner must run: inxt deploy-key new ${name}. If the name is not yours, choose another one.`,
+    })
   // Also rejects a name in its grace period, before anybody is asked for consent.
   if (isFree) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }

@@ -124,7 +124,11 @@ export async function openOwner(chain: OpenChain, name: string): Promise<Account
     throw new Fault('input/invalid', `the name ${name} is not registered`, { hint })
   }
   const account = await chain.openRegistrar()
-  if (owner !== account.registrar.address) throw new Fault('name/taken', `${name} belongs to ${owner}`)
+  if (owner !== account.registrar.address)
+    throw new Fault('name/taken', `${name} belongs to ${owner}`, {
+      meaning: 'Only the owner of the name can do this.',
+      hint: 'Use the wallet of the owner.',
+    })
   return account
 }
 

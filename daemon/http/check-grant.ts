@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { GrantPurpose } from '../../base/api/route.ts'
-import { assert, Fault } from '../../base/fault.ts'
+import { assert, Fault, unknownNameMeaning } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck, UncheckedRequest } from '../../edge/serve-route.ts'
@@ -52,6 +52,7 @@ export function createGrantCheck(
     const publishers = publishersOf(grant.name)
     if (publishers === undefined) {
       throw new Fault('name/invalid', `the name ${grant.name} is not registered`, {
+        meaning: unknownNameMeaning,
         hint: 'If it was registered just now, the edge sees it with the next block: try again.',
       })
     }

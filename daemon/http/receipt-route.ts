@@ -3,7 +3,7 @@
 import type { Receipt } from '../../base/api/edge.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, unknownNameMeaning } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { receiptText } from '../../base/publication-receipt.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -36,7 +36,10 @@ function createReceiptRoute(options: ReceiptOptions): Routes {
   const receiptFor = async (label: string): Promise<Receipt> => {
     const [version, block] = [await versionOf(label), head()]
     if (version === undefined || block === undefined)
-      throw new Fault('name/invalid', `this edge serves no site named ${label}`)
+      throw new Fault('content/missing', `this edge serves no site named ${label}`, {
+        meaning: unknownNameMeaning,
+        hint: 'Check the name. If it was published just now, try again.',
+      })
     const { root, sequence } = version
     const facts = {
       chainId,

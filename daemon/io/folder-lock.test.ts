@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -13,6 +13,8 @@ test('a folder has one owner at a time; the lock of a dead process does not coun
   t.after(() => rm(folder, { recursive: true }))
   const release = await lockFolder(join(folder, 'deep'))
   await assert.rejects(lockFolder(join(folder, 'deep')), (e: unknown) => isFault(e, 'state/locked'))
+  await cp(join(folder, 'deep'), join(folder, 'copy'), { recursive: true })
+  await (await lockFolder(join(folder, 'copy')))()
   await release()
   const stale = [`${process.pid} 1`, '999999999 5', 'nonsense', '']
   for (const text of stale) {

@@ -1,9 +1,10 @@
 // A lock file: one process per data folder, since two would overwrite each other's state.
 //
 // The file contains the owner's process id and start time. After a crash the id may belong to another process, which
-// has another start time. On systems without /proc, a live id alone counts as the owner.
+// has another start time. On systems without /proc, a live id alone counts as the owner. The file also contains the
+// inode of the folder, because a copy of a running edge's folder has a lock that is not its own.
 
-import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { link, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
@@ -21,10 +22,11 @@ export async function lockFolder(
   makeRoom?: () => Promise<unknown>,
 ): Promise<() => Promise<void>> {
   const file = join(folder, 'lock')
-  const owner = `${process.pid} ${await startOf(process.pid)}\n`
   try {
     await mkdir(folder, { recursive: true })
-    await removeStaleLock(folder, file)
+    const inode = `${(await stat(folder, { bigint: true })).ino}`
+    const owner = `${process.pid} ${await startOf(process.pid)} ${inode}\n`
+    await removeStaleLock(folder, file, inode)
     const isMade = await createLock(file, owner).catch(async cause => {
       if (makeRoom === undefined || !isDiskFull(cause)) throw cause
       await makeRoom()
@@ -39,15 +41,15 @@ export async function lockFolder(
 }
 
 /** Throws Fault state/locked if the owner of the lock is alive. */
-async function removeStaleLock(folder: string, file: string): Promise<void> {
+async function removeStaleLock(folder: string, file: string, inode: string): Promise<void> {
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined
     throw error
   })
   if (text === undefined) return
-  const [pid = '', start = ''] = text.trim().split(' ')
+  const [pid = '', start = '', lockedInode = inode] = text.trim().split(' ')
   const waitsUntil = realClock.now() + endingMs
-  while (await isAlive(Number(pid), start)) {
+  while (lockedInode === inode && (await isAlive(Number(pid), start))) {
     if (realClock.now() > waitsUntil) throw new Fault('state/locked', `${folder} is in use by process ${pid}`)
     await delay(50)
   }
@@ -85,9 +87,9 @@ async function isAlive(pid: number, start: string): Promise<boolean> {
  */
 export async function startOf(pid: number): Promise<string> {
   try {
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
+    const text = await readFile(`/proc/${pid}/stat`, 'utf8')
     // The second field is the name of the program in parentheses, which may contain spaces.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
     return /^[ZX]/.test(fields[0]!) ? 'ended' : (fields[19] ?? '-')
   } catch {
     return '-'

@@ -72,7 +72,7 @@ function responseOf(request: IngressRequest, answer: OriginAnswer): IngressRespo
 const retryAfterS = 5
 
 function failed(fault: Fault): IngressResponse {
-  const [what, meaning, hint] = fault.lines()
+  const [what, meaning, hint] = fault.responseLines()
   const isBusy = fault.code !== 'function/failed'
   const retry: Field[] = isBusy ? [['Retry-After', `${retryAfterS}`]] : []
   // Another edge that passed the request on tries the next one.

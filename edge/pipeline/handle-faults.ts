@@ -48,7 +48,7 @@ export function faultOf(error: unknown, { signal }: IngressRequest): Fault | und
 const timeoutCodes: readonly FaultCode[] = ['net/unreachable', 'chain/unreachable', 'publish/timeout']
 
 export function faultPage(fault: Fault): IngressResponse {
-  const [what, meaning, hint] = fault.lines()
+  const [what, meaning, hint] = fault.responseLines()
   if (fault.code === 'content/denied')
     return errorPage({ status: 451, title: 'This edge refuses the content', what, meaning, hint })
   const late = timeoutCodes.includes(fault.code)

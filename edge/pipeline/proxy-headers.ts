@@ -41,7 +41,7 @@ function admitProxied(origin: Pick<Origin, 'name'>): IngressStep {
       admitted = { ...context, authority }
     } catch (error) {
       if (!isFault(error)) throw error
-      const [what, meaning, hint] = error.lines()
+      const [what, meaning, hint] = error.responseLines()
       const status = error.code === 'bytes/too-large' ? 414 : 400
       return errorPage({ status, title: 'Invalid request', what, meaning, hint })
     }

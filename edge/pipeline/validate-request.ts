@@ -47,7 +47,7 @@ function methodRefused(method: string): IngressResponse {
 }
 
 function invalidRequest(fault: Fault): IngressResponse {
-  const [what, meaning, hint] = fault.lines()
+  const [what, meaning, hint] = fault.responseLines()
   const long = fault.code === 'bytes/too-large'
   const title = long ? 'URL too long' : 'Invalid request'
   return errorPage({ status: long ? 414 : 400, title, what, meaning, hint })

@@ -4,7 +4,7 @@
 //   observer/failing     the services that fail the checks of an edge; passed between edges only, and not stored
 
 import { concatBytes, toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
 import { hasGoodSignature, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { createVerify, type Sign } from '../../overlay/signature.ts'
 import type { FailureReport, FailureReports } from './health-reports.ts'
@@ -64,6 +64,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     if (isForwarded) unowned.set(entry.key, entry.record)
     if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
     throw new Fault('name/invalid', `the name ${entry.site} is not registered`, {
+      meaning: unknownNameMeaning,
       hint: 'If it was registered just now, the edge sees it with the next block: try again.',
     })
   }

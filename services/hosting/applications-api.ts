@@ -12,7 +12,11 @@ import type { Runner } from './io/run-applications.ts'
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
     const found = await find(name, signal)
-    if (found === undefined) throw new Fault('name/invalid', `there is no application ${name}`)
+    if (found === undefined)
+      throw new Fault('name/invalid', `there is no application ${name}`, {
+        meaning: 'The edge runs no application under this name.',
+        hint: 'Check the name, or deploy the application first.',
+      })
     const { root, application } = found
     await states.refresh(name, application.machines)
     const machines = application.machines.map(peer => {

@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { hostingApi } from '../../base/api/hosting.ts'
 import type { QueryOf } from '../../base/api/route.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -131,7 +131,11 @@ export function nearestCountries(
 function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer: string) => number | null {
   if (site === null) return peer => peers.rttMs(peer) ?? null
   const root = sites.rootOf(site)
-  if (root === undefined) throw new Fault('name/invalid', `${site} is no published site`)
+  if (root === undefined)
+    throw new Fault('name/invalid', `${site} is no published site`, {
+      meaning: unknownNameMeaning,
+      hint: 'Check the name, or publish the site first.',
+    })
   const edges = peers.responsibleFor(root, nearMax)
   return peer => {
     const times = edges.flatMap(edge => peers.rttBetweenMs(edge.peer, peer) ?? [])

@@ -3,6 +3,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
+import { requireOwner } from '../../../client/require-owner.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { handoverApi, offerText } from '../../../services/handover/api.ts'
@@ -10,7 +11,7 @@ import { offerMs } from '../../../services/tenures.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
-import { dayText, requireOwner } from './name.ts'
+import { dayText } from './name.ts'
 
 const timeoutMs = 5000
 const concurrentMax = 50
@@ -23,11 +24,10 @@ export async function nameHandOver(
   options: AccountOptions & { json: boolean },
 ): Promise<void> {
   const to = toTyped === 'none' ? null : requireAddress(toTyped, 'an address or none')
-  const name = await normalizeLabel(typed)
-  const { label } = name
+  const { label } = await normalizeLabel(typed)
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
-  await requireOwner({ chain, wallet, name })
+  await requireOwner(chain, label, wallet.address)
   if (to === wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
   const edges = await listEdges(chain)
   const terms = { to, at: Date.now() }

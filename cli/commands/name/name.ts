@@ -5,6 +5,7 @@ import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
+import { requireOwner } from '../../../client/require-owner.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
@@ -18,7 +19,6 @@ import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract
 import { confirmExpenses } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
-import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { hashOf } from './parse-contenthash.ts'
 
@@ -200,7 +200,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
   const to = requireAddress(toTyped, 'an address')
   await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
-    await requireOwner(session)
+    await requireOwner(session.chain, label, session.wallet.address)
     if (to === session.wallet.address) throw new Fault('input/invalid', `${label} belongs to ${to} already.`)
     const call = await session.registrar.calls.transfer(label, to)
     // Standard error, so that the notice also appears with --json.
@@ -287,19 +287,6 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
     }
     return carryOut(session, steps)
   })
-}
-
-/** The contracts would reject the call, too, but with a less helpful error. */
-export async function requireOwner({
-  chain,
-  wallet,
-  name,
-}: Pick<NameSession, 'chain' | 'wallet' | 'name'>): Promise<void> {
-  const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name.label)
-  const now = (await chain.reader.now()) * 1000
-  if (owner === wallet.address && now < expiresAt) return
-  const what = now < expiresAt ? `belongs to ${owner}` : 'has no owner now'
-  throw new Fault('name/taken', `${name.label} ${what}; the wallet is ${wallet.address}.`)
 }
 
 /**
