@@ -110,9 +110,17 @@ async function isComplete(file: string, known: WatchedFile, now: number, log: Lo
   const isCut = known.endedWithNewline && !(await endsWithNewline(file))
   const isShorter = known.latest.size < known.reported.size
   // Also a copy that was aborted leaves a shorter file whose last line is incomplete.
-  if (isWritten === false || known.latest.isRenamed)
-    return !(isCut && isShorter) || quietMs >= suspiciousPauseMs
-  return quietMs >= (isCut || isShorter ? suspiciousPauseMs : pauseMs)
+  const isClosed = isWritten === false || known.latest.isRenamed
+  const isSuspicious = isClosed ? isCut && isShorter : isCut || isShorter
+  if (!isSuspicious) return isClosed || quietMs >= pauseMs
+  if (quietMs >= pauseMs && !known.isWarned) {
+    known.isWarned = true
+    log.warn(
+      { file, waitS: suspiciousPauseMs / 1000 },
+      'a changed file looks cut off, so it is loaded only if it stays as it is',
+    )
+  }
+  return quietMs >= suspiciousPauseMs
 }
 
 /** Also in UTF-16, where a line feed has two octets. */

@@ -63,11 +63,20 @@ describe('a deny list', () => {
 
   test('invalid lines are named, and the others hold', () => {
     const list = listOf(
-      ['/ipfs/nonsense', '//xyz', `/ipfs/${v1}/%ff`, 'a'.repeat(80_000), '<html>', 'shop'].join('\n'),
+      [
+        '/ipfs/nonsense',
+        '//xyz',
+        `/ipfs/${v1}/%ff`,
+        'a'.repeat(80_000),
+        '<html>',
+        'bad line ???',
+        'shop/a b',
+        'shop # why',
+      ].join('\n'),
     )
     assert.deepEqual(
       list.errors.map(error => error.split(': ')[0]),
-      [1, 2, 3, 4, 5].map(line => `test.deny:${line}`),
+      [1, 2, 3, 4, 5, 6, 7].map(line => `test.deny:${line}`),
     )
     assert.ok(list.deniesName(['shop']))
   })

@@ -59,12 +59,11 @@ export class DenyList {
     for (let start = 0, line = 1; start < text.length; line++) {
       const found = text.indexOf('\n', start)
       const end = found < 0 ? text.length : found
-      // Hints follow the rule after a space.
-      const [item = ''] = text.slice(start, end).trim().split(/\s/, 1)
+      const [item = '', hint] = text.slice(start, end).trim().split(/\s+/, 2)
       if (start >= headerEnd && item !== '' && item !== '---' && !item.startsWith('#')) {
         if (this.#size === rulesMax)
           throw new Fault('config/invalid', `${source}:${line}: a deny list has at most ${rulesMax} rules`)
-        const error = this.#addRule(item)
+        const error = this.#addRule(item, hint)
         if (error === undefined) this.#size++
         else if (this.errors.length < errorsMax) this.errors.push(`${source}:${line}: ${error}`)
       }
@@ -105,12 +104,15 @@ export class DenyList {
   }
 
   /** Returns the reason if the rule is invalid. */
-  #addRule(item: string): string | undefined {
+  #addRule(item: string, hint = '#'): string | undefined {
     if (item.length > ruleLengthMax) return `the rule is longer than ${ruleLengthMax} characters`
     const isAllowed = item.startsWith('!')
     const rule = (isAllowed ? -1 : 1) * (this.#size + 1)
     const text = isAllowed ? item.slice(1) : item
     if (text.startsWith('//')) return this.#addDoubleHash(text.slice(2), rule)
+    // The first word of a sentence, or the start of a path with a space, would deny something else than was meant.
+    if (!/^#|[:=]/.test(hint))
+      return 'only hints such as "reason:spam" or a comment may follow a rule; a space in a path is %20'
     const [, space, name = '', rest = '', star] = /^(?:\/(ip[fn]s)\/)?([^/*]*)(.*?)(\*?)$/.exec(text) ?? []
     const cid = cidIn(name)
     if (cid === undefined && space === 'ipfs') return `${JSON.stringify(name.slice(0, 80))} is not a CID`

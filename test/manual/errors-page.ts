@@ -30,5 +30,14 @@ The [HTTP API](http-api.md) uses the same codes. This page is generated from \`b
 | code | exit code | what it means | what to try |
 |---|--:|---|---|
 ${rows.join('\n')}
+
+Errors that HTTP itself defines have the code \`http/\` and their status. Only the HTTP API and the gateway send them.
+
+| code | what it means | what to try |
+|---|---|---|
+| \`http/404\` | The edge has no such route, or the gateway has no such content. | Check the path. An edge of an earlier version may lack the route. |
+| \`http/405\` | The route does not support the method. | Use a method from the \`Allow\` field of the response. |
+| \`http/403\` | A page of another origin sent the request. | Send it from a program. |
+| \`http/400\`, \`http/406\`, \`http/410\`, \`http/412\`, \`http/416\`, \`http/451\` | The gateway cannot answer the request as it is, or refuses the content. | Read \`what\` and \`hint\` in the response. |
 `
 }
