@@ -19,6 +19,7 @@ import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract
 import { confirmExpenses } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { hashOf } from './parse-contenthash.ts'
 
