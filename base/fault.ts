@@ -143,7 +143,7 @@ export const faultCodes = {
   'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
   'publish/discloses': [
     'Everybody could read this version, so nothing was sent.',
-    'Keep the site closed with --encrypt and its key, or open it with --make-public. The dashboard has both under Settings.',
+    'Keep the site closed with --encrypt and its key, or open it with --make-public.',
   ],
   'publish/locks-out': [
     'The present links and passphrases would not open this version, so nothing was sent.',
@@ -174,7 +174,7 @@ export type FaultCode = keyof typeof faultCodes
 const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undefined, hint: string]>> = {
   'input/invalid': ['The request contains an error.', 'Correct what is named above, then try again.'],
   'input/declined': [undefined, 'Try again, and confirm the question.'],
-  'state/locked': [undefined, 'Stop that process.'],
+  'state/locked': [undefined, 'Stop that process first.'],
   'chain/mismatch': [undefined, 'Use an endpoint of the matching chain.'],
   'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],

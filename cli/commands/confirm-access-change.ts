@@ -22,8 +22,8 @@ export async function confirmAccessChange(
   })
   if (late.length > 0)
     createTerminal(process.stderr).line(
-      `\n  warning: ${listed(late)} did not confirm the change. The former rights may apply there until block ${block}` +
-        '\n  has been read. `inxt status` shows the block of each edge.',
+      `\n  warning: ${listed(late)} did not confirm the change. The former rights may apply there until` +
+        `\n  block ${block} has been read. \`inxt status\` shows the block of each edge.`,
     )
   return late
 }

@@ -78,12 +78,15 @@ export async function keepEncrypted(
     ? `${name} is encrypted, and this version is not`
     : `no edge has the last version of ${name}, so it may have been encrypted`
   throw new Fault('publish/discloses', what, {
-    hint: `${await howToEncrypt(host)} To open the site to everybody, add --make-public. The dashboard has both under Settings.`,
+    hint:
+      `${await howToEncrypt(host)} To open the site to everybody, add --make-public. ` +
+      'The dashboard has both under Settings.',
   })
 }
 
 function howToBringKey(host: string): string {
-  return `copy ${siteKeyFile(host)} from the machine that published the last version, or give its passphrase with --reader-passphrase-file`
+  const copy = `copy ${siteKeyFile(host)} from the machine that published the last version`
+  return `${copy}, or give its passphrase with --reader-passphrase-file`
 }
 
 async function howToEncrypt(host: string): Promise<string> {

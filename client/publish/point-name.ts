@@ -90,7 +90,9 @@ export async function ownName(
   if (!isFree && !isAllowed)
     throw new Fault('name/taken', `${name} belongs to ${owner}`, {
       meaning: `The wallet ${registrar.address} is neither the owner of the name nor its deploy key.`,
-      hint: `If it was a deploy key, it is revoked or replaced, and the owner must run: inxt deploy-key new ${name}. If the name is not yours, choose another one.`,
+      hint:
+        `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt deploy-key new ${name}\`. ` +
+        'If the name is not yours, choose another one.',
     })
   // Also rejects a name in its grace period, before anybody is asked for consent.
   if (isFree) await registrar.requireFree(name)

@@ -35,9 +35,9 @@ Errors that HTTP itself defines have the code \`http/\` and their status. Only t
 
 | code | what it means | what to try |
 |---|---|---|
-| \`http/404\` | The edge has no such route, or the gateway has no such content. | Check the path. An edge of an earlier version may lack the route. |
+| \`http/404\` | There is no such route or content. | Check the path, and the version of the edge. |
 | \`http/405\` | The route does not support the method. | Use a method from the \`Allow\` field of the response. |
 | \`http/403\` | A page of another origin sent the request. | Send it from a program. |
-| \`http/400\`, \`http/406\`, \`http/410\`, \`http/412\`, \`http/416\`, \`http/451\` | The gateway cannot answer the request as it is, or refuses the content. | Read \`what\` and \`hint\` in the response. |
+| others, such as \`http/406\` | The gateway does not accept the request. | Read the hint in the response. |
 `
 }
