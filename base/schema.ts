@@ -39,16 +39,16 @@ export function knownWord<const Word extends string>(words: readonly Word[], fal
 }
 
 /** An object with any number of keys. `v.record` would silently drop the keys "constructor" and "prototype". */
-export function recordOf<Key extends v.GenericSchema<string>, Value extends Schema>(key: Key, value: Value) {
+export function recordOf<Value>(
+  key: v.GenericSchema<string>,
+  value: v.GenericSchema<Value>,
+): v.GenericSchema<Record<string, Value>> {
   const isValid = (input: unknown): boolean =>
     typeof input === 'object' &&
     input !== null &&
     !Array.isArray(input) &&
     Object.entries(input).every(entry => v.is(key, entry[0]) && v.is(value, entry[1]))
-  return v.custom<v.InferOutput<v.RecordSchema<Key, Value, undefined>>>(
-    isValid,
-    'has an invalid key or value',
-  )
+  return v.custom<Record<string, Value>>(isValid, 'has an invalid key or value')
 }
 
 const shownMax = 200
