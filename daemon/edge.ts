@@ -170,7 +170,7 @@ async function joinNetwork(context: ServiceContext) {
     ownLoad: createLoadMeter(context),
   })
   loads = clients.loads
-  const access = openSiteAccess(context, chain, network)
+  const access = await openSiteAccess(context, chain, network)
   return { events, chain, overlay, network, reputation, content, health, clients, access }
 }
 

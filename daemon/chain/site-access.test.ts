@@ -9,7 +9,7 @@ import {
 } from '../../registry-contract/signed/access-rules.ts'
 import { SiteAccess } from './site-access.ts'
 
-function createWorld() {
+function createWorld(restored: ReturnType<SiteAccess['known']> = []) {
   const texts = new Map<string, string>()
   const state = { publishers: ['owner', 'key'] as [string, string], isDown: false, reads: 0, height: 1 }
   const answer = async (text: string): Promise<string> => {
@@ -17,6 +17,7 @@ function createWorld() {
     return text
   }
   const access = new SiteAccess({
+    restored,
     network: '1:0x',
     height: () => state.height,
     publishersOf: () => state.publishers,
@@ -81,4 +82,22 @@ test('a block is confirmed only when its rules are in force', async () => {
   assert.deepEqual([access.height, mayReadLogs()], [1, true])
   await access.refresh()
   assert.deepEqual([access.height, mayReadLogs()], [2, false])
+})
+
+test('after a restart, earlier rules apply only until the chain answers', async () => {
+  const earlier = createWorld()
+  await earlier.access.watchGeneration('shop', 0)
+  const restart = () => {
+    const world = createWorld(earlier.access.known())
+    world.texts.set(generationKey, '1')
+    return world
+  }
+  assert.equal((await restart().access.watchGeneration('shop', 0))(), false)
+  const { state, access } = restart()
+  state.isDown = true
+  const isValid = await access.watchGeneration('shop', 0)
+  assert.equal(isValid(), true)
+  state.isDown = false
+  await access.refresh()
+  assert.equal(isValid(), false)
 })

@@ -1,13 +1,16 @@
 // Decides what the owner and the deploy key of a name may do, by the rules on chain (signed/access-rules.ts).
 //
 // A rule is read when it is first needed. After that, one request per refresh shows whether any rule has changed. While
-// the chain is unreachable, known rules stay in force, and an unknown rule permits nothing.
+// the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
+import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import {
@@ -29,7 +32,15 @@ export interface SiteAccessOptions {
   readonly height?: () => number
   /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
+  /** An earlier run knew these rules. They apply only while the chain is unreachable. */
+  readonly restored?: readonly KnownRule[]
+  /** Called when `known` has changed. */
+  readonly onChange?: () => void
 }
+
+type KnownRule = readonly [id: string, text: string]
+
+const rulesFile = v.object({ version: v.literal(1), rules: v.array(v.tuple([v.string(), v.string()])) })
 
 interface Rule {
   readonly label: string
@@ -51,12 +62,20 @@ export class SiteAccess {
     },
   })
   readonly #reads = createSingleFlight<Rule>()
+  readonly #restored: Map<string, string>
   #version: string | undefined
   #refreshedHeight = -1
 
   constructor(options: SiteAccessOptions) {
     this.network = options.network
     this.#options = options
+    this.#restored = new Map(options.restored)
+  }
+
+  /** Returns the rules for the next run. */
+  known(): KnownRule[] {
+    const read = Array.from(this.#rules, ([id, { text }]): KnownRule => [id, text!])
+    return [...read, ...this.#restored].slice(0, rulesMax)
   }
 
   /** Every change of a rule up to this block is in force. */
@@ -91,7 +110,9 @@ export class SiteAccess {
     const version = await this.#options.records.version()
     for (const rule of version === this.#version ? [] : [...this.#rules.values()]) {
       const text = await this.#read(rule.label, rule.key)
-      if (rule.text !== undefined) rule.text = text
+      if (rule.text === undefined || rule.text === text) continue
+      rule.text = text
+      this.#options.onChange?.()
     }
     // A rule that is being read for the first time may be older than this version.
     if (wasReading || this.#reads.size() > 0) return
@@ -104,8 +125,17 @@ export class SiteAccess {
     return (
       this.#rules.get(id) ??
       this.#reads.join(id, async () => {
-        const rule = { label, key, text: await this.#read(label, key) }
+        const text = await this.#read(label, key).catch(error => {
+          const earlier = this.#restored.get(id)
+          if (earlier === undefined || !isFault(error)) throw error
+          // The next refresh reads it, even if no record has changed since the last one.
+          this.#version = undefined
+          return earlier
+        })
+        const rule = { label, key, text }
         this.#rules.set(id, rule)
+        this.#restored.delete(id)
+        this.#options.onChange?.()
         return rule
       })
     )
@@ -124,11 +154,11 @@ export class SiteAccess {
 }
 
 /** Reads the rules from the majority of the edge's endpoints. */
-export function openSiteAccess(
-  { log, stack }: EdgeContext,
+export async function openSiteAccess(
+  { log, stack, folder }: EdgeContext,
   { endpoints, addresses, follower }: ChainPart,
   network: Pick<Network, 'name'>,
-): SiteAccess {
+): Promise<SiteAccess> {
   const publishersOf: SiteAccessOptions['publishersOf'] = label => {
     const name = network.name(label)
     return name && [name.owner, name.delegate]
@@ -146,7 +176,22 @@ export function openSiteAccess(
     vote('a text record', endpoint => endpoint.call(method, params), String)
   const records = textRecordsAt({ call }, addresses)
   const height = (): number => follower.status().height
-  const access = new SiteAccess({ network: networkIdOf(addresses), records, publishersOf, height })
+  const file = await openStateFile<KnownRule>(
+    join(folder, 'access-rules.json'),
+    {
+      parse: json => (v.is(rulesFile, json) ? json.rules : undefined),
+      text: () => JSON.stringify({ version: 1, rules: access.known() }),
+    },
+    log,
+  )
+  const access: SiteAccess = new SiteAccess({
+    network: networkIdOf(addresses),
+    records,
+    publishersOf,
+    height,
+    restored: file.restored,
+    onChange: file.write,
+  })
   const onError = (err: unknown): void => {
     if (!isFault(err)) log.error({ err }, 'reading the rules of access failed because of a bug')
   }
