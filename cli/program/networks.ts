@@ -18,25 +18,27 @@ export function addNetworks(program: Command): void {
     .argument('<source>', 'URL, profile file, folder of a devnet, or domain that publishes its network')
     .option('--name <name>', 'name for the network (default: its suffix)')
     .option('--rpc <url>', 'your own Ethereum endpoint, in place of that in the profile')
-    .action(async (source, options) => (await import('../commands/network.ts')).networkAdd(source, options))
+    .action(async (source, options) =>
+      (await import('../commands/network/network.ts')).networkAdd(source, options),
+    )
 
   example(withJson(network.command('list')), 'inxt network list')
     .description('list the added networks; * marks the one in use')
-    .action(async options => (await import('../commands/network.ts')).networkList(options))
+    .action(async options => (await import('../commands/network/network.ts')).networkList(options))
 
   example(network.command('use'), 'inxt network use inxt.example.org')
     .description('choose the network for commands without --network')
     .argument('<name>', 'name of an added network, or devnet')
-    .action(async name => (await import('../commands/network.ts')).networkUse(name))
+    .action(async name => (await import('../commands/network/network.ts')).networkUse(name))
 
   example(onNetwork(network.command('show')), 'inxt network show --data .inxt')
     .description('print the profile of a network, for others to add')
     .option(...publicRpc)
-    .action(async options => (await import('../commands/network.ts')).networkShow(options))
+    .action(async options => (await import('../commands/network/network.ts')).networkShow(options))
 
   example(withJson(onNetwork(network.command('delegation'))), 'inxt network delegation')
     .description('print the records that delegate the suffix to the edges, for the zone above it')
-    .action(async options => (await import('../commands/network.ts')).networkDelegation(options))
+    .action(async options => (await import('../commands/network/network.ts')).networkDelegation(options))
 
   example(withJson(onNetwork(program.command('status'))), 'inxt status --edge 2')
     .description('show the state of every edge: members, names, content, problems')

@@ -40,3 +40,14 @@ export function undoBlocksOn(chainId: number, wanted: number): number {
   const { blockMs } = knownChain(chainId)
   return blockMs < ethereum.blockMs ? Math.max(wanted, reversibleMs / blockMs) : wanted
 }
+
+/** The built-in chains of private networks have ids that begin with the bytes "INXT". */
+export const privateChainIds = { first: 0x494e5854 * 2 ** 20, count: 2 ** 20 } as const
+
+/**
+ * Returns whether a network runs on the built-in chain, where nothing costs money and names do not expire. The chain id
+ * decides, because transactions are signed for it: a profile cannot make a chain with money look free.
+ */
+export function isPrivateNetwork({ chainId }: { readonly chainId: number }): boolean {
+  return chainId >= privateChainIds.first && chainId < privateChainIds.first + privateChainIds.count
+}

@@ -1,7 +1,7 @@
 // `inxt network`: adds networks by their profile, lists them, chooses the one that commands use.
 
-import { isFault } from '../../base/fault.ts'
-import { withoutKeys } from '../../base/text/endpoint-url.ts'
+import { isFault } from '../../../base/fault.ts'
+import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import {
   addNetwork,
   currentNetwork,
@@ -9,13 +9,13 @@ import {
   listNetworks,
   openNetwork,
   useNetwork,
-} from '../../client/io/network-list.ts'
-import { addressesOf, profileOf } from '../../client/network-profile.ts'
-import { listEdges } from '../../client/registry-from-edges.ts'
-import { serverName } from '../../resolver/zone/edge-name-servers.ts'
-import { endpointsForOthers } from '../endpoints-for-others.ts'
-import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../open-chain.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+} from '../../../client/io/network-list.ts'
+import { addressesOf, profileOf } from '../../../client/network-profile.ts'
+import { listEdges } from '../../../client/registry-from-edges.ts'
+import { serverName } from '../../../resolver/zone/edge-name-servers.ts'
+import { endpointsForOthers } from '../../endpoints-for-others.ts'
+import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
 
 export async function networkAdd(
   source: string,
