@@ -1,6 +1,6 @@
 // Settings of TLS certificates: the authority, and how often it is used.
 
-import { path, type SettingDefinition } from './setting-definition.ts'
+import { onOff, path, type SettingDefinition } from './setting-definition.ts'
 
 export const certificateSettings = {
   'certificates.authority': {
@@ -39,6 +39,11 @@ export const certificateSettings = {
     description:
       'PEM file with the root certificates that verify the ACME server. If it is empty, those of Node.js are used.',
     advice: 'Set it for an ACME server of your own.',
+  },
+  'certificates.wildcards': {
+    ...onOff,
+    description: 'Whether edges order wildcard certificates, each of which covers all previews or all sites.',
+    advice: 'Set the same value on all edges. Turn it off if the authority issues no wildcards.',
   },
   'certificates.ordersPerHour': {
     default: 20,

@@ -16,13 +16,14 @@ import { changedSettings, isReloadable, reloadableSettings } from '../config/rel
 import { restoreReserve } from '../content/io/disk-space.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../edge/semantics/message.ts'
+import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Service } from '../services/host.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
-import { openCertificates } from './certificates/certificates.ts'
+import { type CertificatePart, openCertificates } from './certificates/certificates.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
 import { registerEdge } from './chain/edge-registration.ts'
 import { createProofs, publishNames } from './chain/name-proofs.ts'
@@ -175,12 +176,18 @@ async function joinNetwork(context: ServiceContext) {
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, { events, network, content }: Core) {
+async function openNaming(context: ServiceContext, { events, chain, network, content }: Core) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
   const subdomains = createCidSubdomains(network, previews, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
   let serviceRecords: Names['service']
-  const names = createNames(network, subdomains, (label, site, name) => serviceRecords?.(label, site, name))
+  let certificates: CertificatePart | undefined
+  const names = createNames(network, subdomains, {
+    service: (label, site, name) => serviceRecords?.(label, site, name),
+    challenges: parent => certificates?.dnsChallenges(parent) ?? [],
+    // Browsers take a name without a dot for a search term.
+    hasStartPage: context.settings['edge.suffix'].includes('.'),
+  })
   const domains = await openDomains(context, network, names)
   const ownerZones = await openZones(context, network, content, domains, events)
   domains.onChange(() => ownerZones.reconcile())
@@ -192,7 +199,14 @@ async function openNaming(context: ServiceContext, { events, network, content }:
     currentZones = dns?.withZones(currentZones, names) ?? currentZones
   }
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
-  const certificates = await openCertificates(context, network, domains, { zones, isPending }, subdomains)
+  const isPrivate = isPrivateNetwork(chain.addresses)
+  certificates = await openCertificates(context, network, {
+    isPrivate,
+    domains,
+    subdomains,
+    zones,
+    isPending,
+  })
   const { labelOf } = domains
   return {
     previews,

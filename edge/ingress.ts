@@ -3,7 +3,7 @@
 //   countRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
 //   ┌─────────────────────────────────────────────────────────────────────────────────┘
 //   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
-//   ├─ routesForSites: public state of the network, for pages
+//   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router
 //   └─ cidHosts/findSite ─ rulesAndSecurityHeaders ─ functions ─ originForOtherMethods ─ allowedMethods ─┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────┘
@@ -38,6 +38,7 @@ import { belowSites, routesForSites } from './pipeline/public-routes.ts'
 import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
 import { readPart, sendFile } from './pipeline/send-file.ts'
 import { serveRange } from './pipeline/serve-range.ts'
+import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { validateRequest } from './pipeline/validate-request.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
@@ -102,6 +103,7 @@ export function createIngress(options: IngressOptions): Handler {
       acmeChallenge(options.challenges ?? (async () => undefined)),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
+      startPage(suffixes, options.routes),
       tunnelledService(options.findTunnelled),
       cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes)),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),

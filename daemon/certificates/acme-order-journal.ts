@@ -7,11 +7,16 @@
 // and one that was only started counts as a failure. A certificate that is expired by the clock of this machine counts
 // as an unfinished order, and is there once the clock is right.
 
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import type { Session } from '../../edge/acme/acme-session.ts'
 import type { EarlierOrder } from '../../edge/acme/certificate-manager.ts'
-import { type Challenge, type ChallengeType, orderCertificate } from '../../edge/acme/order-certificate.ts'
+import {
+  type Challenge,
+  ChallengeFault,
+  type ChallengeType,
+  orderCertificate,
+} from '../../edge/acme/order-certificate.ts'
 import { createCsr } from '../../edge/acme/x509.ts'
 import type { EncryptedFiles } from '../io/encrypted-files.ts'
 
@@ -22,7 +27,7 @@ export interface OrdersOptions {
   readonly journal: EncryptedFiles
   readonly thumbprint: string
   readonly prepare: (challenge: Challenge) => Promise<() => void>
-  /** The challenges are listed best first. */
+  /** The challenges for names without a wildcard are listed best first. */
   readonly types: readonly ChallengeType[]
   /** One order at one authority may take this long. */
   readonly totalMs: number
@@ -40,6 +45,8 @@ interface PlacedOrder {
   /** It is DER in base64url. */
   readonly csr: string
   readonly key: string
+  /** The order continues with these challenges. Earlier versions did not record them. */
+  readonly types?: readonly ChallengeType[]
 }
 
 interface JournalEntry {
@@ -54,9 +61,12 @@ const orderLifetimeMs = 24 * 3_600_000
 export class AcmeOrders {
   readonly #options: OrdersOptions
   readonly #entries = new Map<string, JournalEntry>()
+  /** A type that failed comes last, because the cause is usually a port that other hosts use too. */
+  #types: readonly ChallengeType[]
 
   constructor(options: OrdersOptions) {
     this.#options = options
+    this.#types = options.types
   }
 
   /** Returns the orders of earlier runs. Fault `config/unreadable`. */
@@ -81,14 +91,15 @@ export class AcmeOrders {
    */
   async obtain(host: string, replaces: string | undefined, begin: () => void): Promise<IssuedCertificate> {
     const earlier = this.#placedOf(this.#entries.get(host))
-    if (earlier !== undefined) return this.#finish(host, replaces, earlier.authority, earlier)
+    if (earlier !== undefined)
+      return this.#finish(host, replaces, earlier.authority, earlier.types ?? this.#types, earlier)
     begin()
     const tries = (this.#entries.get(host)?.tries ?? 0) + 1
     await this.#write(host, { at: Date.now(), tries })
     let failure: unknown
     for (const authority of this.#options.sessions.keys()) {
       try {
-        return await this.#finish(host, replaces, authority)
+        return await this.#tryEachType(host, replaces, authority)
       } catch (error) {
         if (!isFault(error)) throw error
         failure = error
@@ -119,13 +130,39 @@ export class AcmeOrders {
     await this.#options.journal.write(host, entry)
   }
 
+  async #tryEachType(
+    host: string,
+    replaces: string | undefined,
+    authority: string,
+  ): Promise<IssuedCertificate> {
+    if (host.startsWith('*.')) return this.#finish(host, replaces, authority, ['dns-01'])
+    const failures: string[] = []
+    for (let types = this.#types; types.length > 0; ) {
+      try {
+        return await this.#finish(host, replaces, authority, types)
+      } catch (error) {
+        if (!(error instanceof ChallengeFault)) {
+          if (failures.length === 0 || !isFault(error, 'certificate/refused')) throw error
+          failures.push(error.message)
+          break
+        }
+        const isOther = (type: ChallengeType): boolean => type !== error.type
+        types = types.filter(isOther)
+        this.#types = this.#types.filter(isOther).concat(error.type)
+        failures.push(error.message)
+      }
+    }
+    throw new Fault('certificate/refused', failures.join('; '))
+  }
+
   async #finish(
     host: string,
     replaces: string | undefined,
     authority: string,
+    types: readonly ChallengeType[],
     placed?: PlacedOrder,
   ): Promise<IssuedCertificate> {
-    const { sessions, thumbprint, prepare, types, totalMs } = this.#options
+    const { sessions, thumbprint, prepare, totalMs } = this.#options
     const { csr, key } =
       placed === undefined
         ? await createCsr([host])
@@ -140,7 +177,7 @@ export class AcmeOrders {
         ...(replaces !== undefined && { replaces }),
         ...(placed && { placedUrl: placed.orderUrl }),
         onPlaced: orderUrl => {
-          const kept = { authority, orderUrl, csr: Buffer.from(csr).toString('base64url'), key }
+          const kept = { authority, orderUrl, csr: Buffer.from(csr).toString('base64url'), key, types }
           return this.#write(host, { ...this.#entries.get(host)!, placed: kept })
         },
         now: realClock.now,

@@ -24,6 +24,7 @@ import type { EncryptedFiles } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
+import type { DnsChallenges } from './dns-challenges.ts'
 
 /** This many edges are tried. The first reachable one orders. */
 const orderersMax = 3
@@ -46,6 +47,7 @@ export interface IssuerOptions {
   readonly requestFrom: (edge: LiveEdge, host: string) => Promise<Uint8Array>
   /** Returns the live edges that DNS may name for `host`. */
   readonly edgesOf: (host: string) => readonly LiveEdge[]
+  readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
 }
 
 export class CertificateIssuer {
@@ -219,10 +221,15 @@ export class CertificateIssuer {
     }
   }
 
-  async #publishChallenge({ host, keyAuthorization }: Challenge): Promise<() => void> {
-    const { records } = this.#options.network.overlay
-    this.#challenges.set(host, keyAuthorization)
-    await records.publish(recordKey(host), encodeCertificate(keyAuthorization), challengeTtlMs)
+  async #publishChallenge({ type, host, keyAuthorization }: Challenge): Promise<() => void> {
+    const { network, dnsChallenges } = this.#options
+    if (type !== 'dns-01') this.#challenges.set(host, keyAuthorization)
+    await network.overlay.records.publish(
+      recordKey(host),
+      encodeCertificate(keyAuthorization),
+      challengeTtlMs,
+    )
+    if (type === 'dns-01') await dnsChallenges.publish(host, keyAuthorization)
     return () => void this.#challenges.delete(host)
   }
 
@@ -288,4 +295,5 @@ async function readTrust(file: string): Promise<string> {
   }
 }
 
-const recordKey = (host: string): string => `certificate/${host}`
+/** Keys cannot contain an asterisk, and hosts no underscore. */
+const recordKey = (host: string): string => `certificate/${host.replace('*', '_')}`

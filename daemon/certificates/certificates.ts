@@ -2,6 +2,7 @@
 //
 //   handshake → certificate manager → one edge (by rendezvous hashing) orders → it shares the certificate, encrypted
 //                                       └ the challenge is a record in the P-Grid, so any edge can answer it
+//                                         (that of a wildcard is sent to the name servers)
 //
 // Authorities count certificates by name, so one edge orders for all. Only edges that DNS may name for a host order its
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
@@ -15,13 +16,9 @@ import { realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
+import type { Name } from '../../resolver/wire/name.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import {
-  createEdgeAuthorization,
-  createKeyAuthorization,
-  type EdgeAddress,
-  labelBelow,
-} from '../dns/edge-authorization.ts'
+import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
@@ -31,26 +28,32 @@ import type { Network } from '../live-network.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
 import type { SealedCertificate } from './earlier-certificate-exchange.ts'
+import { HostRules } from './host-rules.ts'
+import { openDnsChallenges } from './open-dns-challenges.ts'
 
-/**
- * `zones` returns the zones that DNS answers from, `isPending` whether the owner's zone for a host is not served yet.
- * Undefined if there is no authority. Faults: config/invalid, config/unreadable.
- */
+export interface CertificateSources {
+  readonly isPrivate: boolean
+  readonly domains: Pick<Domains, 'labelOf' | 'serves' | 'statusOf'>
+  readonly subdomains: CidSubdomains | undefined
+  /** Returns the zones that DNS answers from. */
+  readonly zones: () => readonly Zone[]
+  /** Whether the owner's zone for a host is not served yet. */
+  readonly isPending: (host: string) => boolean
+}
+
+/** Returns undefined if there is no authority. Faults: config/invalid, config/unreadable. */
 export async function openCertificates(
   context: EdgeContext,
   network: Network,
-  domains: Pick<Domains, 'labelOf' | 'serves'>,
-  { zones, isPending }: { zones: () => readonly Zone[]; isPending: (host: string) => boolean },
-  subdomains: CidSubdomains | undefined,
+  sources: CertificateSources,
 ): Promise<CertificatePart | undefined> {
   const { settings } = context
+  const { domains, subdomains, zones } = sources
   const suffix = settings['edge.suffix']
   const hasContent = (label: string | undefined): boolean => {
     const name = label === undefined ? undefined : network.name(label)
     return name !== undefined && network.rootOf(name) !== undefined
   }
-  const hasLabel = (host: string): boolean => hasContent(labelBelow(suffix, host))
-  const underSuffix = (host: string): boolean => hasLabel(host) || subdomains?.isHost(host) === true
   switch (settings['certificates.authority']) {
     case 'none':
       if (settings['http.tlsPort'] === 0) return undefined
@@ -58,25 +61,25 @@ export async function openCertificates(
         hint: 'Set certificates.authority to a URL or to local, or http.tlsPort to 0.',
       })
     case 'local':
-      return openLocal(context, underSuffix)
+      return openLocal(
+        context,
+        host => host === suffix || hasContent(labelBelow(suffix, host)) || subdomains?.isHost(host) === true,
+      )
     default: {
-      // A suffix of one label does not exist in the public DNS, so only custom domains can have certificates there.
-      const isInDns = (host: string): boolean =>
-        suffix.includes('.') && (hasLabel(host) || subdomains?.isPreviewHost(host) === true)
-      return openAuthority(context, network, {
-        isNamedInDns: createEdgeAuthorization(zones, isInDns),
-        hasSite: host => isInDns(host) || hasContent(siteOf(host, domains)),
-        isPending,
+      const { isPrivate } = sources
+      const usesWildcards = settings['certificates.wildcards'] === 'on'
+      const rules = new HostRules({
+        suffix,
+        isPrivate,
+        usesWildcards,
+        hasContent,
+        domains,
+        subdomains,
+        zones,
       })
+      return openAuthority(context, network, rules, sources)
     }
   }
-}
-
-/** Returns the site at the apex and `www` of a domain. Other names are unlimited, so they get no certificate. */
-function siteOf(host: string, { labelOf, serves }: Pick<Domains, 'labelOf' | 'serves'>): string | undefined {
-  const label = labelOf(host)
-  if (label === undefined) return undefined
-  return serves(host, label) || serves(host.replace(/^www\./, ''), label) ? label : undefined
 }
 
 /** The local authority is created for the first handshake, because its library takes memory. */
@@ -98,6 +101,7 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
       return (await (opening ??= open())).find(name)
     },
     challengeText: async () => undefined,
+    dnsChallenges: () => [],
     async sealedFor(host) {
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
@@ -108,6 +112,8 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
 export interface CertificatePart extends Certificates {
   /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
   challengeText(host: string, token: string): Promise<string | undefined>
+  /** Returns the TXT values at `_acme-challenge` below a name (RFC 8555 §8.4). */
+  dnsChallenges(parent: Name): readonly string[]
   /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
@@ -117,19 +123,11 @@ export interface CertificatePart extends Certificates {
 const shareWaitMs = 25_000
 const problemsMax = 50
 
-/** Hosts are in lower case, without a final dot. */
-interface HostRules {
-  /** Whether DNS may name an edge for a host. */
-  isNamedInDns(host: string, edge: EdgeAddress): boolean
-  hasSite(host: string): boolean
-  /** Whether the owner's zone for a host is not served yet. */
-  isPending(host: string): boolean
-}
-
 async function openAuthority(
   context: EdgeContext,
   network: Network,
-  { isNamedInDns, hasSite, isPending }: HostRules,
+  rules: HostRules,
+  { domains, isPending }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -142,17 +140,17 @@ async function openAuthority(
   const { settings, meter, log, stack } = context
   const { overlay } = network
   const edgesOf = (host: string): readonly LiveEdge[] =>
-    hasSite(host) ? network.liveEdges().filter(edge => isNamedInDns(host, edge)) : []
+    rules.hasCertificate(host) ? network.liveEdges().filter(edge => rules.admits(host, edge)) : []
   const isServed = (host: string): boolean => {
-    const self = network.self()
-    return self !== undefined && hasSite(host) && isNamedInDns(host, self)
+    const self = rules.hasCertificate(host) ? network.self() : undefined
+    return self !== undefined && rules.admits(host, self)
   }
   const sharing: SharingOptions = {
     date: Date.now,
     meter,
     mayHave: createKeyAuthorization(edgesOf, isPending),
     async find(host) {
-      const found = await manager.find(host, shareWaitMs)
+      const found = await manager.findExact(host, shareWaitMs)
       return found && utf8(JSON.stringify({ chain: found.chain, key: found.key }))
     },
     get perHourMax() {
@@ -161,7 +159,16 @@ async function openAuthority(
   }
   let exchange: CertificateExchange | undefined
   const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
-  const issuer = new CertificateIssuer({ context, network, files, journal, requestFrom, edgesOf })
+  const dnsChallenges = openDnsChallenges(context, network, domains, sharing.mayHave)
+  const issuer = new CertificateIssuer({
+    context,
+    network,
+    files,
+    journal,
+    requestFrom,
+    edgesOf,
+    dnsChallenges,
+  })
   const manager: CertificateManager = new CertificateManager({
     isServed,
     meter,
@@ -199,6 +206,7 @@ async function openAuthority(
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),
     challengeText: async (host, token) => (isServed(host) ? issuer.httpChallenge(host, token) : undefined),
+    dnsChallenges: parent => dnsChallenges.valuesAt(parent),
     status: () => ({
       held: manager.counts().certificates,
       problems: manager.problems(problemsMax),

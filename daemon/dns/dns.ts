@@ -106,10 +106,12 @@ function joined(others: () => readonly Zone[], own: Zone | undefined): () => rea
 export function createNames(
   network: Network,
   pages: CidSubdomains | undefined,
-  service: NonNullable<Names['service']>,
+  { service, challenges, hasStartPage }: Required<Pick<Names, 'service' | 'challenges' | 'hasStartPage'>>,
 ): Names {
   return {
     service,
+    challenges,
+    hasStartPage,
     ...(pages && { isRoot: pages.isRoot }),
     site(label) {
       const name = network.name(label)

@@ -62,6 +62,40 @@ describe('the certificate manager', () => {
     assert.equal(certificates.counts().waiting, 0)
   })
 
+  test('a wildcard serves all names below it, also after the edge has left DNS', async () => {
+    const { certificates, served, ordered } = world()
+    served.add('*.example')
+    const found = await Promise.all(['a.example', 'b.example'].map(host => certificates.find(host)))
+    assert.deepEqual(ordered, ['*.example'])
+    assert.ok(found[0] !== undefined && found[0] === found[1])
+    assert.equal(certificates.find('deep.a.example'), undefined)
+    served.clear()
+    assert.equal(certificates.find('a.example'), found[0])
+  })
+
+  test('a name has its own certificate while its wildcard fails, and only until then', async () => {
+    let isRefused = true
+    const { certificates, served, ordered, forgotten, pass, certificateFor } = world({
+      async obtain(host) {
+        ordered.push(host)
+        if (isRefused && host === '*.example') throw new Fault('certificate/refused', 'no wildcards')
+        return certificateFor(host)
+      },
+    })
+    const hostOf = async (name: string) => ((await certificates.find(name)) as StoredCertificate)?.host
+    served.add('*.example')
+    assert.deepEqual([await hostOf('a.example'), await hostOf('b.example')], ['a.example', undefined])
+    isRefused = false
+    pass(80 * dayMs)
+    assert.equal(await hostOf('a.example'), 'a.example', 'no handshake waits for the next attempt')
+    await certificates.findExact('*.example', 1000)
+    assert.equal(await hostOf('a.example'), '*.example')
+    certificates.reconcile()
+    pass(11 * dayMs)
+    certificates.reconcile()
+    assert.deepEqual([ordered, forgotten], [['*.example', 'a.example', '*.example'], ['a.example']])
+  })
+
   test('a client without a server name gets any current certificate', async () => {
     const { certificates, ordered } = world()
     assert.equal(certificates.find(undefined), undefined)

@@ -5,13 +5,17 @@
 // parallel and per hour. After a failure, a name waits longer each time, but less if no order was started, because the
 // edge that was queried may have rejected this one only for a moment. One edge of the network orders a name and shares
 // the certificate (`obtain`), because authorities count certificates by name.
+//
+// A wildcard that is served is used for all names below it. Only while it cannot be had do they get their own.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Random } from '../../base/random.ts'
 import type { Certificates } from '../tls/certificate-source.ts'
 import { backoffMs, checkDelayMs, type RenewalProposal, renewAt, type Validity } from './renewal.ts'
+import { wildcardFor } from './wildcard-names.ts'
 
 /** A certificate and its properties. */
 export interface StoredCertificate extends Certificate, Validity {
@@ -31,7 +35,7 @@ export interface EarlierOrder {
 }
 
 export interface CertificateManagerOptions {
-  /** Whether `host` (lower case, no final dot) is served here now. Must be cheap, because clients choose the name. */
+  /** Whether `host`, which may be a wildcard, is served here now. Must be cheap, because clients choose the name. */
   readonly isServed: (host: string) => boolean
   /**
    * Returns the certificate of the edge that ordered it, or orders one after calling `startOrder`, which throws if the
@@ -99,23 +103,38 @@ export class CertificateManager implements Certificates {
     return this.#options.isServed(serverName) ? this.#options.challenge(serverName) : undefined
   }
 
-  /** Waits at most `waitMs` for the first certificate of a name. */
-  find(
-    serverName: string | undefined,
-    waitMs = this.#options.handshakeWaitMs,
-  ): Certificate | undefined | Promise<Certificate | undefined> {
-    const { isServed: mayServe, meter } = this.#options
+  /** Returns a certificate that covers the name. Each order is awaited for `handshakeWaitMs` at most. */
+  find(serverName: string | undefined): Certificate | undefined | Promise<Certificate | undefined> {
     if (serverName === undefined) return this.#anyCertificate()
-    const held = this.#hosts.get(serverName)?.certificate
-    if (held !== undefined && this.#isCurrent(held)) return held
-    if (!mayServe(serverName)) {
-      meter.count('certificates.unknown')
+    const { isServed, handshakeWaitMs } = this.#options
+    const wildcard = wildcardFor(serverName)
+    if (!isServed(wildcard)) {
+      // An edge that has left DNS goes on serving with what it has.
+      const kept = this.#held(wildcard)
+      return kept !== undefined && !isServed(serverName) ? kept : this.findExact(serverName, handshakeWaitMs)
+    }
+    const own = this.#held(serverName)
+    if (own !== undefined && this.#held(wildcard) === undefined) {
+      this.#order(wildcard)
+      return own
+    }
+    const hasFailed = (): boolean => (this.#hosts.get(wildcard)?.failures ?? 0) > 0
+    // The next attempt for a wildcard that failed runs in the background.
+    return andThen(this.findExact(wildcard, hasFailed() ? 0 : handshakeWaitMs), found =>
+      found === undefined && hasFailed() ? this.findExact(serverName, handshakeWaitMs) : found,
+    )
+  }
+
+  /** Returns the certificate that was ordered for `host`. Waits at most `waitMs` for the first one. */
+  findExact(host: string, waitMs: number): Certificate | undefined | Promise<Certificate | undefined> {
+    const held = this.#held(host)
+    if (held !== undefined) return held
+    if (!this.#options.isServed(host)) {
+      this.#options.meter.count('certificates.unknown')
       return undefined
     }
-    const managed = this.#hostFor(serverName)
-    if (managed === undefined) return undefined
-    if (managed.running === undefined && this.#canOrder(managed)) this.#start(serverName, managed)
-    if (managed.running === undefined || this.#waiting >= waitersMax) return undefined
+    const managed = this.#order(host)
+    if (managed?.running === undefined || this.#waiting >= waitersMax || waitMs === 0) return undefined
     return this.#wait(managed, waitMs)
   }
 
@@ -141,14 +160,16 @@ export class CertificateManager implements Certificates {
     this.#orderedAt.sort((a, b) => a - b)
   }
 
-  /** Renews certificates that are due, and removes expired ones whose host is no longer served. */
+  /** Renews certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
   reconcile(): void {
     const { isServed: mayServe, calendarNow: date, now } = this.#options
     for (const [host, managed] of this.#hosts) {
       if (managed.running !== undefined) continue
       const { certificate } = managed
       const isHeld = certificate !== undefined && this.#isCurrent(certificate)
-      if (mayServe(host)) {
+      const wildcard = wildcardFor(host)
+      const isCovered = wildcard !== host && mayServe(wildcard) && this.#held(wildcard) !== undefined
+      if (mayServe(host) && !isCovered) {
         if (certificate === undefined) continue
         if (managed.renewAt <= date() && this.#canOrder(managed)) this.#start(host, managed)
         else if (managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
@@ -175,6 +196,19 @@ export class CertificateManager implements Certificates {
   problems(countMax: number): readonly { readonly host: string; readonly what: string }[] {
     const failing = [...this.#hosts].filter(([, { failures }]) => failures > 0)
     return failing.slice(0, countMax).map(([host, { failureReason: failure }]) => ({ host, what: failure }))
+  }
+
+  #held(host: string): StoredCertificate | undefined {
+    const certificate = this.#hosts.get(host)?.certificate
+    return certificate !== undefined && this.#isCurrent(certificate) ? certificate : undefined
+  }
+
+  /** Starts an order unless one is running or has to wait. */
+  #order(host: string): ManagedHost | undefined {
+    const managed = this.#hostFor(host)
+    if (managed !== undefined && managed.running === undefined && this.#canOrder(managed))
+      this.#start(host, managed)
+    return managed
   }
 
   #hostFor(host: string): ManagedHost | undefined {

@@ -9,11 +9,22 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { type AcmeResponse, authorityError, retryAfterMs, type Session } from './acme-session.ts'
 
-export type ChallengeType = 'tls-alpn-01' | 'http-01'
+export type ChallengeType = 'tls-alpn-01' | 'http-01' | 'dns-01'
+
+/** The authority did not find the answer. That ends the order (RFC 8555 §7.1.6), so another type needs a new one. */
+export class ChallengeFault extends Fault {
+  readonly type: ChallengeType
+
+  constructor(type: ChallengeType, cause: Fault) {
+    super('certificate/refused', `${type}: ${cause.message}`, { cause })
+    this.type = type
+  }
+}
 
 /** The authority must find this text at the host. It is no secret. */
 export interface Challenge {
   readonly type: ChallengeType
+  /** This is the name as it was ordered, which may be a wildcard. */
   readonly host: string
   readonly token: string
   /** `token.thumbprint`: the body of HTTP-01 (RFC 8555 §8.3). */
@@ -21,7 +32,7 @@ export interface Challenge {
 }
 
 export interface OrderOptions {
-  /** DNS names in lower case, without wildcards. */
+  /** The DNS names are in lower case. A wildcard needs DNS-01. */
   readonly names: readonly string[]
   /** PKCS #10 for exactly these names, DER. */
   readonly csr: Uint8Array
@@ -105,13 +116,17 @@ async function authorize(
 ): Promise<void> {
   const { reply, json } = await session.post(url, '')
   if (json['status'] === 'valid') return
-  const host = (json['identifier'] as { value?: unknown } | undefined)?.value
+  const name = (json['identifier'] as { value?: unknown } | undefined)?.value
+  // RFC 8555 §7.1.4: the authorization of a wildcard has the name without it.
+  const host = json['wildcard'] === true ? `*.${name}` : name
   if (typeof host !== 'string' || !options.names.includes(host)) throw authorityError(url, reply, json)
   const { challenge, challengeUrl } = chooseChallenge(json, host, options)
   const withdraw = await options.prepare(challenge)
   try {
     await session.post(challengeUrl, {})
-    await poll(session, url, ['valid'], options, deadline)
+    await poll(session, url, ['valid'], options, deadline).catch(error => {
+      throw isFault(error, 'certificate/refused') ? new ChallengeFault(challenge.type, error) : error
+    })
   } finally {
     withdraw()
   }

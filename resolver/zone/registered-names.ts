@@ -21,6 +21,10 @@ export interface Names {
    * are in lower case. If absent, there are no services.
    */
   service?(label: string, site: Name, name: Name): ZoneNode | undefined
+  /** Returns the TXT values of pending DNS-01 challenges for `parent`, which is in lower case. */
+  readonly challenges?: (parent: Name) => readonly string[]
+  /** Whether the suffix itself has the addresses of edges. */
+  readonly hasStartPage?: boolean
   /** Grows whenever a name changes; the number of the latest known block does. */
   serial(): number
 }

@@ -1,9 +1,10 @@
 // The zone of a suffix, with every registered name and every edge that answers for it.
 //
-//   inxt                     SOA, NS
+//   inxt                     SOA, NS; A, AAAA, HTTPS of live edges, for the start page
 //   <label>.inxt             A, AAAA, HTTPS of live edges; TXT with the content
 //   _dnslink.<label>.inxt    TXT with the content, where DNSLink looks first
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
+//   _acme-challenge.…        TXT while a wildcard certificate is ordered (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
 //   …<label>.inxt            services below a site (dns-sd-records.ts)
 //   ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
@@ -16,6 +17,7 @@ import { memoize } from '../../base/memoize.ts'
 import { classes, types } from '../wire/codes.ts'
 import { childOf, foldCase, labelsOf, type Name, parseName, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
+import { withChallenges } from './acme-challenges.ts'
 import type { EdgeAddress, Server, Servers } from './edge-name-servers.ts'
 import type { Names, Site } from './registered-names.ts'
 import type { Rrset } from './rrset.ts'
@@ -83,11 +85,12 @@ export function createSuffixZone(options: {
     ),
   )
   const soa = (): Rrset => soaOfSerial()()
-  return {
+  const startPage = names.hasStartPage ? addressesNode('') : emptyNode
+  const zone: Zone = {
     apex,
     soa,
     node(name, queried) {
-      if (name.length === apex.length) return apexNode(queried, soa, servers, ttls.serversS)
+      if (name.length === apex.length) return apexNode(queried, soa, servers, ttls.serversS, startPage)
       const firstEnd = 1 + name.charCodeAt(0)
       const first = name.slice(1, firstEnd)
       if (firstEnd + apex.length === name.length) {
@@ -106,6 +109,7 @@ export function createSuffixZone(options: {
       return isLdh(first) && names.isRoot?.(first) ? addressesNode(first) : undefined
     },
   }
+  return withChallenges(zone, names)
 }
 
 /** Returns whether `label` has 1 to 63 lower-case letters, digits and inner hyphens. A pattern would take longer. */
@@ -126,12 +130,18 @@ function siteOf(names: Names, label: string): Site | undefined {
 
 export const emptyNode: ZoneNode = { empty: true, rrset: () => undefined }
 
-function apexNode(apex: Name, soa: () => Rrset, servers: () => readonly Server[], ttlS: number): ZoneNode {
+function apexNode(
+  apex: Name,
+  soa: () => Rrset,
+  servers: () => readonly Server[],
+  ttlS: number,
+  startPage: ZoneNode,
+): ZoneNode {
   return {
     empty: false,
     rrset(type) {
       if (type === types.SOA) return soa()
-      return type === types.NS ? serverSet(servers().slice(0, serversMax), apex, ttlS) : undefined
+      return type === types.NS ? serverSet(servers().slice(0, serversMax), apex, ttlS) : startPage.rrset(type)
     },
   }
 }

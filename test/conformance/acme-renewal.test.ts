@@ -204,9 +204,15 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
   })
 
   /** Runs the process that orders until it ends, or kills it at the request `endsAt`. */
-  async function runOrder(place: string, host: string, endsAt?: RegExp, endCode = 0): Promise<string> {
+  async function runOrder(
+    place: string,
+    host: string,
+    endsAt?: RegExp,
+    endCode = 0,
+    types = 'http-01',
+  ): Promise<string> {
     const trust = pebble.own.certificateFile
-    const words = [child, place, directoryUrl, trust, `${pebble.httpPort}`, host]
+    const words = [child, place, directoryUrl, trust, `${pebble.httpPort}`, host, types]
     const running = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] })
     onRequest = path => {
       if (endsAt?.test(path)) running.kill('SIGKILL')
@@ -227,6 +233,13 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
     await writeFile(join(place, 'identity.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
     return place
   }
+
+  test('a failed type of challenge is followed by another one', async () => {
+    const host = 'fallback.example.test'
+    const printed = await runOrder(await openPlace('fallback'), host, undefined, 0, 'tls-alpn-01,http-01')
+    assert.deepEqual(parseCertificate(printed.slice(printed.indexOf('-----'))).names, [host])
+    assert.equal(orders.length, 2)
+  })
 
   const stages: [when: string, endsAt: RegExp, ordersInAll: number][] = [
     ['its order arrived', /^\/order-plz/, 2],

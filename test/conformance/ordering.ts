@@ -1,6 +1,6 @@
 // A process that orders one certificate as an edge does, with its journal, for a test that kills it. Arguments: folder,
-// ACME directory, file with the authority's root certificate, port of HTTP-01, host. It prints the orders of earlier
-// runs, then the certificate.
+// ACME directory, file with the authority's root certificate, port of HTTP-01, host, types of challenge. It prints
+// the orders of earlier runs, then the certificate.
 
 import { createPrivateKey } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,9 +13,11 @@ import { openEncryptedFiles } from '../../daemon/io/encrypted-files.ts'
 import { createSession } from '../../edge/acme/acme-session.ts'
 import { openAcmeTransport } from '../../edge/acme/io/acme-http-client.ts'
 import { thumbprint } from '../../edge/acme/jws.ts'
+import type { ChallengeType } from '../../edge/acme/order-certificate.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 
-const [folder, directoryUrl, trustFile, httpPort, host] = process.argv.slice(2) as [
+const [folder, directoryUrl, trustFile, httpPort, host, types] = process.argv.slice(2) as [
+  string,
   string,
   string,
   string,
@@ -49,7 +51,7 @@ const orders = new AcmeOrders({
     shown = type === 'http-01' ? keyAuthorization : ''
     return () => {}
   },
-  types: ['http-01'],
+  types: types.split(',') as ChallengeType[],
   totalMs: 60_000,
 })
 console.log(JSON.stringify(await orders.open()))

@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod, cp, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -273,7 +274,15 @@ describe('from the documentation alone', { skip: missing }, () => {
     const { url } = JSON.parse((await run(publisher, `${preview} --json`)).stdout) as { url: string }
     assert.match(url, /^https:\/\/bafy\w+\.ipfs\.inxt\.test\/$/)
     const shown = `curl --resolve ${new URL(url).host}:443:${addresses.join()} ${url}`
-    await until('the certificate of the preview is issued', 180_000, () => run(publisher, shown))
+    const namesOf = async (command: string): Promise<string | undefined> => {
+      const line = `${command} -o /dev/null -w '%{certs}'`
+      const { stdout } = await until(`a certificate for ${command}`, 180_000, () => run(publisher, line))
+      return new X509Certificate(stdout.slice(stdout.indexOf('-----BEGIN'))).subjectAltName
+    }
+    assert.equal(await namesOf(shown), `DNS:*.ipfs.${suffix}`)
+    assert.equal(await namesOf(read!), `DNS:${host}`, 'an open network has no wildcard for sites')
+    const [start] = await digShort(machines.address(2), 53, suffix)
+    assert.equal(await namesOf(`curl --resolve ${suffix}:443:${start} https://${suffix}/`), `DNS:${suffix}`)
     assert.match(await runAll(publisher, 'publishing.md', 'Use your own domain'), /ns1\.\w+\.example\.com/)
   })
 

@@ -1,0 +1,123 @@
+// DNS-01 challenges (RFC 8555 §8.4) for wildcard certificates.
+//
+// An authority asks any name server of the zone, and one wrong answer fails the order. So the edge that orders sends
+// the value to all of them, and queries each one before the authority is told to validate. Answers to queries never
+// wait, so the values are in memory and not in the P-Grid.
+
+import { createHash } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { challengeLabel } from '../../resolver/zone/acme-challenges.ts'
+
+export interface NameServer {
+  readonly address: string
+  readonly port: number
+  /** It is undefined unless the server is a live edge. */
+  readonly peer: PeerId | undefined
+}
+
+export interface DnsChallengesOptions {
+  readonly self: PeerId
+  /** Returns the name servers of the zone that contains `host`. */
+  readonly serversOf: (host: string) => readonly NameServer[]
+  /** Whether `peer` may have the key of `wildcard`. Others could get a certificate with the help of this edge. */
+  readonly mayOrder: (wildcard: string, peer: PeerId) => boolean
+  /** Passes the request to `receive` of another edge. */
+  readonly send: (peer: PeerId, request: Uint8Array) => Promise<unknown>
+  /** Returns the TXT values that a server answers, or undefined if it does not answer. */
+  readonly query: (server: NameServer, name: string) => Promise<readonly string[] | undefined>
+  readonly now: () => number
+  readonly pause: (ms: number) => Promise<void>
+}
+
+/** No order lasts longer. */
+const lifetimeMs = 240_000
+const confirmMs = 15_000
+const retryMs = 1000
+/** One edge orders at a time. This many values fit into an answer over UDP. */
+const valuesMax = 8
+const namesMax = 10_000
+const requestPattern = /^(\*\.[a-z0-9._-]{1,237}) ([\w-]{43})$/
+
+export class DnsChallenges {
+  readonly #options: DnsChallengesOptions
+  /** The key is the parent of the wildcard. */
+  readonly #pending = new LRUCache<Name, Map<PeerId, { value: string; endsAt: number }>>({ max: namesMax })
+
+  constructor(options: DnsChallengesOptions) {
+    this.#options = options
+  }
+
+  /** Returns the TXT values at `_acme-challenge` below `parent`. */
+  valuesAt(parent: Name): readonly string[] {
+    const now = this.#options.now()
+    const current = [...(this.#pending.get(parent)?.values() ?? [])].filter(({ endsAt }) => endsAt > now)
+    return [...new Set(current.map(({ value }) => value))]
+  }
+
+  /** Stores the challenge of another edge. Fault `certificate/refused`. */
+  receive(request: Uint8Array, from: PeerId): void {
+    const [, wildcard, value] = requestPattern.exec(fromUtf8(request) ?? '') ?? []
+    if (wildcard === undefined || !this.#options.mayOrder(wildcard, from))
+      throw new Fault(
+        'certificate/refused',
+        `edge ${from.slice(-8)} may not order ${wildcard ?? 'this name'}`,
+      )
+    this.#store(wildcard, from, value!)
+  }
+
+  /** Resolves when every name server that is up answers with the value. Fault `certificate/refused`. */
+  async publish(wildcard: string, keyAuthorization: string): Promise<void> {
+    const { self, serversOf, now, pause } = this.#options
+    const value = createHash('sha256').update(keyAuthorization).digest('base64url')
+    this.#store(wildcard, self, value)
+    const confirmed = new Set<string>()
+    const waiting = (): readonly NameServer[] =>
+      serversOf(parentHost(wildcard)).filter(({ address }) => !confirmed.has(address))
+    for (const deadline = now() + confirmMs; ; await pause(retryMs)) {
+      const confirm = async (server: NameServer): Promise<void> => {
+        if (await this.#confirm(server, wildcard, value)) confirmed.add(server.address)
+      }
+      await Promise.all(waiting().map(confirm))
+      const missing = waiting().map(({ address }) => address)
+      if (missing.length === 0) return
+      if (now() < deadline) continue
+      throw new Fault(
+        'certificate/refused',
+        `${wildcard}: these name servers do not answer the DNS-01 challenge: ${missing.join(', ')}`,
+        {
+          hint: 'Every name server must be an edge of this version, and edges must be able to sign the zone.',
+        },
+      )
+    }
+  }
+
+  async #confirm(server: NameServer, wildcard: string, value: string): Promise<boolean> {
+    const { self, send, query } = this.#options
+    let hasValue = server.peer === self
+    if (server.peer !== undefined && !hasValue) {
+      try {
+        await send(server.peer, utf8(`${wildcard} ${value}`))
+        hasValue = true
+      } catch (error) {
+        if (!isFault(error)) throw error
+      }
+    }
+    const values = await query(server, `${challengeLabel}.${parentHost(wildcard)}`)
+    // Resolvers skip a server that is down. An edge behind a router may not reach its own public address.
+    return values === undefined ? hasValue || server.peer === undefined : values.includes(value)
+  }
+
+  #store(wildcard: string, peer: PeerId, value: string): void {
+    const parent = parseName(parentHost(wildcard))
+    const values = this.#pending.get(parent) ?? new Map()
+    values.delete(peer)
+    values.set(peer, { value, endsAt: this.#options.now() + lifetimeMs })
+    if (values.size > valuesMax) values.delete(values.keys().next().value)
+    this.#pending.set(parent, values)
+  }
+}

@@ -1,0 +1,76 @@
+// Decides which hosts get a certificate of a public authority, and which edges may have its key.
+//
+// Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
+
+import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
+import { createEdgeAuthorization, type EdgeAddress, labelBelow } from '../dns/edge-authorization.ts'
+import type { Domains } from '../domains/domains.ts'
+import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
+
+export interface HostRulesOptions {
+  readonly suffix: string
+  /** Only invited edges take part in a private network. */
+  readonly isPrivate: boolean
+  readonly usesWildcards: boolean
+  readonly hasContent: (label: string) => boolean
+  readonly domains: Pick<Domains, 'labelOf' | 'serves'>
+  readonly subdomains: Pick<CidSubdomains, 'isPreviewHost'> | undefined
+  /** Returns the zones that DNS answers from. */
+  readonly zones: () => readonly Zone[]
+}
+
+export class HostRules {
+  readonly #options: HostRulesOptions
+  readonly #isNamedInDns: (host: string, edge: EdgeAddress) => boolean
+
+  constructor(options: HostRulesOptions) {
+    this.#options = options
+    this.#isNamedInDns = createEdgeAuthorization(options.zones, host => this.#isOfSuffix(host))
+  }
+
+  /** Whether the host gets a certificate. Clients choose the host, so this is cheap. */
+  hasCertificate(host: string): boolean {
+    if (host.startsWith('*.') && !this.#options.usesWildcards) return false
+    if (this.#isOfSuffix(host)) return true
+    const label = this.#siteOf(host)
+    return label !== undefined && this.#options.hasContent(label)
+  }
+
+  /** Whether `edge` may order the certificate, answer its challenges and get its key. */
+  admits(host: string, edge: EdgeAddress): boolean {
+    if (!this.hasCertificate(host) || !this.#isNamedInDns(host, edge)) return false
+    if (!host.startsWith('*.') || this.#options.isPrivate) return true
+    return this.#hostsAt(parentHost(host)).every(
+      other => !this.hasCertificate(other) || this.#isNamedInDns(other, edge),
+    )
+  }
+
+  #isOfSuffix(host: string): boolean {
+    const { suffix, isPrivate, subdomains, hasContent } = this.#options
+    // A suffix of one label does not exist in the public DNS.
+    if (!suffix.includes('.')) return false
+    const label = labelBelow(suffix, host)
+    // Any site may restrict its edges later, and a key cannot be taken back from a stranger.
+    if (label === '*') return isPrivate
+    if (label !== undefined) return hasContent(label)
+    if (host === suffix) return true
+    return subdomains !== undefined && (host === `*.ipfs.${suffix}` || subdomains.isPreviewHost(host))
+  }
+
+  /** Returns the site at the apex and `www` of a domain. Other names are unlimited, so they get no certificate. */
+  #siteOf(host: string): string | undefined {
+    const { labelOf, serves } = this.#options.domains
+    const label = labelOf(host)
+    if (label === undefined) return undefined
+    return serves(host, label) || serves(host.replace(/^www\./, ''), label) ? label : undefined
+  }
+
+  /**
+   * Returns the hosts that an edge with the wildcard below `parent` could impersonate. They include `parent`, which has
+   * the same challenge record.
+   */
+  #hostsAt(parent: string): readonly string[] {
+    return [parent, `www.${parent}`]
+  }
+}

@@ -1,0 +1,73 @@
+// Connects the DNS-01 challenges to the channel between edges, to the delegations of domains and to real queries.
+
+import { isFault } from '../../base/fault.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import { PeerRequests } from '../../overlay/io/peer-requests.ts'
+import { allowedServers } from '../../resolver/delegation/io/query-server.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import type { Domains } from '../domains/domains.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import { DnsChallenges, type DnsChallengesOptions, type NameServer } from './dns-challenges.ts'
+
+/** The suffix names its first 13 serving edges. Its parent zone may name some that have been displaced since. */
+const suffixServersMax = 64
+const timeoutMs = 2000
+
+export function openDnsChallenges(
+  { settings, log }: EdgeContext,
+  network: Network,
+  domains: Pick<Domains, 'statusOf'>,
+  mayOrder: DnsChallengesOptions['mayOrder'],
+): DnsChallenges {
+  const mayQuery = allowedServers(settings['domains.roots'].split(','))
+  const serversOf = (host: string): readonly NameServer[] => {
+    const edges = network.members()
+    if (host === settings['edge.suffix']) {
+      return edges
+        .slice(0, suffixServersMax)
+        .map(({ address, dnsPort, peer }) => ({ address, port: dnsPort, peer }))
+    }
+    const hosts = domains.statusOf(host)?.confirmed?.delegation.hosts
+    if (hosts === undefined) return host.includes('.') ? serversOf(parentHost(host)) : []
+    return hosts
+      .flatMap(({ addresses }) => addresses)
+      .map(address => {
+        const edge = edges.find(one => one.address === address || one.ipv6 === address)
+        return { address, port: edge?.dnsPort ?? 53, peer: edge?.peer }
+      })
+      .filter(({ address, peer }) => peer !== undefined || mayQuery(address))
+  }
+  const requests = new PeerRequests(network.overlay.channel, {
+    name: 'dns-challenges',
+    bytesMax: 512,
+    timeoutMs,
+    answer(request, from) {
+      challenges.receive(request, from)
+      return new Uint8Array()
+    },
+    onBug: err => log.error({ err }, 'storing a DNS challenge failed because of a bug'),
+  })
+  const challenges: DnsChallenges = new DnsChallenges({
+    self: network.overlay.peer,
+    serversOf,
+    mayOrder,
+    send: (peer, request) => requests.ask(peer, request),
+    query: queryTexts,
+    now: realClock.now,
+    pause: delay,
+  })
+  return challenges
+}
+
+async function queryTexts({ address, port }: NameServer, name: string): Promise<string[] | undefined> {
+  try {
+    const { answers } = await queryDns({ server: address, port, name, type: types.TXT, timeoutMs })
+    return answers.flatMap(({ data }) => (data.kind === 'text' ? Buffer.concat(data.strings).toString() : []))
+  } catch (error) {
+    if (isFault(error, 'net/unreachable')) return undefined
+    throw error
+  }
+}
