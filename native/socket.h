@@ -131,6 +131,10 @@ int Bind(const char* address, int port, int receive_bytes, bool has_thread, bool
   if (fd < 0) return -errno;
   const int on = 1;
   if (is_ipv6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+  // A forged ICMP message could otherwise make the kernel fragment answers, and fragments are easy to forge (RFC 9715).
+  const int omit = is_ipv6 ? IPV6_PMTUDISC_OMIT : IP_PMTUDISC_OMIT;
+  setsockopt(fd, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, is_ipv6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &omit,
+             sizeof(omit));
   if (has_thread) setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on));
   // The kernel may cap the size (net.core.rmem_max) or refuse it. The server works in both cases.
   setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
