@@ -34,4 +34,7 @@ test('every client gets its own answers, without an error of memory', t => {
   if (spawnSync('unshare', ['-rn', ...narrow, 'true']).status !== 0) return
   const inNarrow = run('unshare', '-rn', ...narrow, 'env', 'ONLY=exchange')
   assert.equal(inNarrow.status, 0, inNarrow.stderr)
+  const route = 'ip link set lo up && ip route add local 127.0.0.9 dev lo mtu 600 && exec "$@"'
+  const onNarrowPath = run('unshare', '-rn', 'sh', '-c', route, 'sh', 'env', 'ONLY=path')
+  assert.equal(onNarrowPath.status, 0, onNarrowPath.stderr)
 })

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 import type { Listener } from '../../base/io/listen.ts'
@@ -160,7 +161,22 @@ async function askOthers(): Promise<void> {
   server.close()
 }
 
+/** The route to 127.0.0.9 has a small MTU, as after a forged ICMP message. */
+async function ignorePathMtu(): Promise<void> {
+  const listener = serve('127.0.0.1', 0, 1, { respond: () => Buffer.alloc(1200) })
+  const client = createSocket('udp4').bind(0, '127.0.0.9')
+  client.send(Buffer.alloc(12), listener.port, '127.0.0.1')
+  await once(client, 'message')
+  const [names, counts] = readFileSync('/proc/net/snmp', 'utf8')
+    .split('\n')
+    .map(line => line.split(' '))
+  assert.equal(counts![names!.indexOf('FragCreates')], '0')
+  client.close()
+  await listener.close()
+}
+
 if (isMainThread && process.env.ONLY === 'exchange') await exchangeAll(1)
+else if (isMainThread && process.env.ONLY === 'path') await ignorePathMtu()
 else if (isMainThread) {
   await askOthers()
   for (const workers of [1, 3]) {
