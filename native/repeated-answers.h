@@ -1,5 +1,5 @@
 // Answers of the local resolver that the add-on sends by itself: to packets from this machine that equal an earlier one
-// in everything but the id. Programs build the same packet each time that they ask for a name.
+// in everything but the id and the letter case of the name. Programs build the same packet each time that they ask.
 //
 // JavaScript fills and clears the table (resolver/io/repeated-answers.ts), and only its thread reads it.
 
@@ -20,6 +20,7 @@ constexpr size_t kTtlsMax = 14;
 constexpr uint32_t kGroupEntries = 4;
 constexpr uint32_t kEntriesPerKey = 2 * kGroupEntries;
 constexpr size_t kIdBytes = 2;
+constexpr size_t kNameAt = 12;
 
 /** Only JavaScript knows which other machines may use the resolver. */
 bool IsLoopback(const sockaddr_in6& name) {
@@ -27,11 +28,12 @@ bool IsLoopback(const sockaddr_in6& name) {
   return ntohl(reinterpret_cast<const sockaddr_in*>(&name)->sin_addr.s_addr) >> 24 == 127;
 }
 
-/** A packet in words of eight octets, without its id. The rest of the last word is 0. */
+/** A packet in words of eight octets, without its id and capital letters. The rest of the last word is 0. */
 struct Query {
   uint64_t words[kQueryWords];
   size_t bytes;
   size_t count;
+  size_t name_bytes;
   uint32_t hash;
 
   /** Returns false for a packet that is too long for the table. */
@@ -42,6 +44,11 @@ struct Query {
     words[count - 1] = 0;
     memcpy(words, packet, bytes);
     memset(words, 0, kIdBytes);
+    uint8_t* octets = reinterpret_cast<uint8_t*>(words);
+    size_t at = kNameAt;
+    // Label lengths are below the codes of letters. A name with a zero inside is only compared more strictly.
+    for (; at < bytes && octets[at] != 0; at++) octets[at] |= (static_cast<uint8_t>(octets[at] - 'A') < 26) << 5;
+    name_bytes = at - kNameAt;
     uint64_t mixed = bytes;
     for (size_t i = 0; i < count; i++) {
       mixed = (mixed ^ words[i]) * 0x9e3779b97f4a7c15u;
@@ -129,6 +136,8 @@ class RepeatedAnswers {
       sent++;
       memcpy(output, entry.words + query.count, entry.answer_bytes);
       memcpy(output, packet, kIdBytes);
+      if (entry.answer_bytes >= kNameAt + query.name_bytes)
+        memcpy(output + kNameAt, packet + kNameAt, query.name_bytes);
       CountDown(entry.aging, output, now_ns);
       return entry.answer_bytes;
     }

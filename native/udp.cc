@@ -223,6 +223,5 @@ NAPI_MODULE_INIT() {
                  {"takeSent", TakeSent},
                  {"openUpstream", OpenUpstream},
                  {"ask", Ask},
-                 {"askAgain", AskAgain},
                  {"endQuery", EndQueryOf}});
 }

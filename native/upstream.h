@@ -241,22 +241,6 @@ napi_value Ask(napi_env env, napi_callback_info info) {
   return result;
 }
 
-/** askAgain(upstream, identifier, packet) sends the packet again from the same port. Returns whether that worked. */
-napi_value AskAgain(napi_env env, napi_callback_info info) {
-  size_t count = 3;
-  napi_value arguments[3], result;
-  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
-  double identifier = 0;
-  void* packet = nullptr;
-  size_t packet_bytes = 0;
-  napi_get_value_double(env, arguments[1], &identifier);
-  napi_get_typedarray_info(env, arguments[2], nullptr, &packet_bytes, &packet, nullptr, nullptr);
-  const UpstreamQuery* query = FindQuery(UpstreamOf(env, arguments[0]), identifier);
-  // This may be how the error of the first packet becomes known.
-  napi_get_boolean(env, query != nullptr && send(query->fd, packet, packet_bytes, 0) >= 0, &result);
-  return result;
-}
-
 /** endQuery(upstream, identifier) */
 napi_value EndQueryOf(napi_env env, napi_callback_info info) {
   size_t count = 2;

@@ -1,8 +1,10 @@
-// Caches zone cuts, so that a look-up begins near its end and the root servers are queried once in hours.
+// Caches zone cuts and the addresses of name servers, so that a look-up begins near its end and the root servers are
+// queried once in hours.
 //
 // A zone cut is stored under its own name and came from its parent, so false data affects only the zone of its author.
 // The least recently used entries are evicted; those that every look-up uses, such as `com`, stay.
 
+import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import { parentOf, rootName } from '../wire/name.ts'
 import type { Cut } from './read-reply.ts'
@@ -20,6 +22,12 @@ export interface DelegationCache {
    */
   isPlain(name: Name): boolean
   addPlain(name: Name): void
+  /** Returns the addresses of type A or AAAA that the zone of `host` gave; undefined if they are unknown. */
+  addressesOf(host: Name, type: number): readonly string[] | undefined
+  addAddresses(host: Name, type: number, addresses: readonly string[], ttlS: number): void
+  /** Returns the addresses that a cached zone cut above `host` has for it. */
+  glueOf(host: Name): readonly string[]
+  clear(): void
 }
 
 /**
@@ -33,6 +41,7 @@ const plainMs = 600_000
 export function createDelegationCache(root: Cut, countMax: number, now: () => number): DelegationCache {
   const kept = new Map<Name, { readonly cut: Cut; readonly endsAt: number }>()
   const plain = new Map<Name, number>()
+  const hosts = new Map<string, { readonly addresses: readonly string[]; readonly endsAt: number }>()
   const closest = (name: Name): Cut => {
     for (let at = name; at !== rootName; at = parentOf(at)) {
       const found = kept.get(at)
@@ -52,12 +61,34 @@ export function createDelegationCache(root: Cut, countMax: number, now: () => nu
       kept.set(cut.name, { cut, endsAt: now() + 1000 * Math.min(cut.ttlS, keptMaxS) })
       if (kept.size > countMax) kept.delete(kept.keys().next().value!)
     },
-    remove: cut => void kept.delete(cut.name),
+    remove(cut) {
+      kept.delete(cut.name)
+      for (const { name } of cut.hosts)
+        for (const type of [types.A, types.AAAA]) hosts.delete(`${type} ${name}`)
+    },
     isPlain: name => (plain.get(name) ?? 0) > now(),
     addPlain(name) {
       plain.delete(name)
       plain.set(name, now() + plainMs)
       if (plain.size > countMax) plain.delete(plain.keys().next().value!)
+    },
+    addressesOf(host, type) {
+      const found = hosts.size === 0 ? undefined : hosts.get(`${type} ${host}`)
+      return found !== undefined && found.endsAt > now() ? found.addresses : undefined
+    },
+    addAddresses(host, type, addresses, ttlS) {
+      hosts.set(`${type} ${host}`, { addresses, endsAt: now() + 1000 * Math.min(ttlS, keptMaxS) })
+      if (hosts.size > countMax) hosts.delete(hosts.keys().next().value!)
+    },
+    glueOf(host) {
+      for (let cut = closest(host); cut !== root; cut = closest(parentOf(cut.name))) {
+        const { addresses = [] } = cut.hosts.find(({ name }) => name === host) ?? {}
+        if (addresses.length > 0) return addresses
+      }
+      return []
+    },
+    clear() {
+      for (const map of [kept, plain, hosts]) map.clear()
     },
   }
 }

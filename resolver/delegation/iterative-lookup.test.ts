@@ -134,6 +134,42 @@ describe('from the root to the parent', () => {
   })
 })
 
+describe('addresses of name servers', () => {
+  const hosted = (...lines: string[]): World => {
+    const parent = zone(`hoster 3600 IN NS ns.hoster\nns.hoster 3600 IN A 192.0.2.7\n${lines.join('\n')}`)
+    const hoster =
+      'box 3600 IN A 192.0.2.8\nalias 3600 IN CNAME box\nsix 3600 IN A 192.0.2.99\nsix 3600 IN AAAA 2001:db8::8'
+    return {
+      ...world,
+      '192.0.2.1': { test: parent },
+      '192.0.2.2': { test: parent },
+      '192.0.2.7': { 'hoster.test': zone(hoster, '192.0.2.7') },
+      '192.0.2.8': { 'one.test': zone(other, '192.0.2.9') },
+      '2001:db8::8': { 'one.test': zone(other) },
+      '192.0.2.9': { 'two.test': zone(other, '192.0.2.10') },
+      '192.0.2.10': { 'three.test': zone(other) },
+    }
+  }
+  const rows: [what: string, domain: string, given: World][] = [
+    ['an alias as the name of a server', 'shop.one.test', hosted('one 3600 IN NS alias.hoster')],
+    ['a server that only answers over IPv6', 'shop.one.test', hosted('one 3600 IN NS six.hoster')],
+    [
+      'three levels without glue',
+      'shop.three.test',
+      hosted('one 3600 IN NS box.hoster', 'two 3600 IN NS ns.one', 'three 3600 IN NS ns.two'),
+    ],
+  ]
+  for (const [what, domain, given] of rows)
+    test(what, () => assert.equal(shown(domain, given), 'ns.other.net.; 3600 s; 0 DS'))
+
+  test('are cached', () => {
+    const internet = createInternet(hosted('one 3600 IN NS box.hoster'))
+    const cuts = createDelegationCache(rootOf(roots), 100, () => 0)
+    for (const label of ['shop', 'a', 'b']) runLookup(`${label}.one.test`, message(internet), { roots, cuts })
+    assert.equal(internet.questionLog.filter(line => line.includes('box.hoster')).length, 1)
+  })
+})
+
 describe('parents that fail or lie', () => {
   const without = (...addresses: string[]): World =>
     Object.fromEntries(Object.entries(world).filter(([address]) => !addresses.includes(address)))

@@ -1,28 +1,43 @@
 // An iterative resolver that begins at the root. It finds a domain's delegation at its parent zone, or the answer of a
 // name's own zone.
 //
-// It is a generator (RFC 1034 §5.3.3): it yields a question for one server and receives that server's message, or
-// undefined for no answer. The caller owns sockets and clocks. Servers above the parent learn only as much of the name
-// as they need (RFC 9156). Two servers of the parent are queried if there are two, and must agree; a wrong or outdated
-// server makes the result unclear, not false. A limit on questions bounds loops, long chains and circular referrals.
-// Rejected: the machine's forwarder, which would have to be trusted.
+// It is a generator (RFC 1034 §5.3.3): it yields a question for one server and receives what has happened since. The
+// caller owns sockets and clocks (`run-lookup.ts`). Servers above the parent learn only as much of the name as they
+// need (RFC 9156), unless they fail on that. Two servers of the parent are queried if there are two, and must agree; a
+// wrong or outdated server makes the result unclear, not false. A limit on questions bounds loops, long chains and
+// circular referrals. Rejected: the machine's forwarder, which would have to be trusted.
 
 import { addressText } from '../../base/ip-address.ts'
 import { type Random, shuffle } from '../../base/random.ts'
 import { types } from '../wire/codes.ts'
 import type { Message } from '../wire/message.ts'
-import { foldCase, labelsOf, type Name, parentOf, rootName } from '../wire/name.ts'
+import { foldCase, isWithin, labelsOf, type Name, parentOf, rootName } from '../wire/name.ts'
 import type { DelegationCache } from './delegation-cache.ts'
-import { type Cut, type Host, type Reply, replyOf } from './read-reply.ts'
+import { addressesMax, type Cut, type Host, type Reply } from './read-reply.ts'
+import type { ServerTimes } from './server-response-times.ts'
+import { type Candidate, type ServerReply, ZonePoll } from './zone-poll.ts'
 
 export interface Question {
   /** The server is an IP address. */
   readonly server: string
   readonly name: Name
   readonly type: number
+  /** The name is only the end of the one that is wanted. */
+  readonly isMinimised?: boolean
+  /** The server has failed to answer this question, so other forms of the query should be tried. */
+  readonly isRetry?: boolean
 }
 
-export type QuerySteps<T> = Generator<Question, T, Message | undefined>
+/** A step without a question waits for the servers that were asked in its poll. */
+export interface QueryStep {
+  readonly poll: number
+  readonly question?: Question
+}
+
+/** A message may come from any server of the poll. Undefined means that the awaited servers will not answer. */
+export type Received = { readonly server: string; readonly message: Message } | 'overdue' | undefined
+
+export type QuerySteps<T> = Generator<QueryStep, T, Received>
 
 export type LookupResult =
   | {
@@ -39,8 +54,10 @@ export type LookupResult =
 export interface IteratorOptions {
   readonly cache: DelegationCache
   readonly random: Random
-  /** Servers of a zone are queried in ascending order of this value, and in random order if it is equal. */
-  readonly rank?: (server: string) => number
+  /** Servers of equal rank are queried in random order. */
+  readonly times: Pick<ServerTimes, 'rank' | 'prefersIpv6'>
+  /** These servers are only queried if no other one answers. */
+  readonly avoided?: readonly string[] | undefined
   /** Receives every zone cut that is found, and the message of a server of `parent` that contains it. */
   readonly onReferral?: (cut: Cut, message: Message, parent: Name) => void
 }
@@ -52,22 +69,23 @@ export interface ZoneReply {
   readonly message: Message
 }
 
+export type RecordsResult = ZoneReply | { readonly kind: 'unclear'; readonly why: string }
+
 /** A normal domain takes 4 to 8 questions with an empty cache, and about 4 more for a host name without glue. */
 const questionsMax = 48
 /** MAX_MINIMISE_COUNT of RFC 9156 §2.3: number of labels that are revealed one at a time. */
 const minimisedMax = 10
 /** Resolving a host name may need other host names up to this depth. */
-const depthMax = 2
-/** One address of each family is tried for a host. */
-const addressesTried = 2
-
-interface ServerReply {
-  readonly zone: Cut
-  readonly host: Name
-  readonly server: string
-  readonly reply: Reply
-  readonly message?: Message | undefined
-}
+const depthMax = 5
+/** A referral with many host names must not cause as many look-ups (NXNSAttack, CVE-2020-12662). */
+const hostLookupsMax = 5
+const aliasesMax = 4
+/** When this many servers are silent, the form of the query is a likelier cause than the servers. */
+const overdueMax = 3
+const retriesMax = 2
+/** After this many failures, the servers of a domain get the whole name. */
+const minimisedFailuresMax = 2
+const missingAddressS = 300
 
 /** Makes the root zone from addresses of its servers. Their names are not needed. */
 export function rootOf(addresses: readonly string[]): Cut {
@@ -82,12 +100,14 @@ export function rootOf(addresses: readonly string[]): Cut {
 export function* lookUpDelegation(domain: Name, options: IteratorOptions): QuerySteps<LookupResult> {
   const iteration = new Iteration(options)
   const name = foldCase(domain)
-  const first = yield* iteration.followReferrals(name, types.NS, 0, true)
+  // Questions for NS also reveal a parent that has the same server as the zone above it.
+  const first = yield* iteration.followReferrals(name, types.NS, true, types.NS)
   const firstText = delegationText(first.reply, name)
   if (firstText === undefined) return unclear(first)
   let second: ServerReply | undefined
   if (first.zone.hosts.length > 1) {
-    second = yield* iteration.queryZone(first.zone, name, types.NS, 0, first.host)
+    const hosts = first.zone.hosts.filter(host => host.name !== first.host)
+    second = (yield* iteration.queryZone({ ...first.zone, hosts }, name, types.NS)).best
     const other = delegationText(second.reply, name)
     if (other === undefined) return unclear(second)
     if (other !== firstText) return { kind: 'unclear', why: 'two servers of the parent disagree' }
@@ -103,16 +123,18 @@ export function* lookUpRecords(
   name: Name,
   type: number,
   options: IteratorOptions,
-): QuerySteps<ZoneReply | { readonly kind: 'unclear'; readonly why: string }> {
+): QuerySteps<RecordsResult> {
   const iteration = new Iteration(options)
-  const found = yield* iteration.followReferrals(foldCase(name), type, 0, type === types.DS)
+  const found = yield* iteration.followReferrals(foldCase(name), type, type === types.DS)
   const { zone, server, message, reply } = found
-  if (reply.kind === 'lame' || reply.kind === 'referral' || message === undefined) return unclear(found)
+  // A parent that does not know the type DS refers to the child, which is as good as an empty answer.
+  if (reply.kind === 'lame' || message === undefined) return unclear(found)
   return { zone: zone.name, server, message }
 }
 
 function unclear({ zone, reply }: ServerReply): { readonly kind: 'unclear'; readonly why: string } {
-  const why = reply.kind === 'lame' ? reply.why : 'the answer refers to another zone'
+  const other = reply.kind === 'referral' ? 'the answer refers to another zone' : 'it has no authority'
+  const why = reply.kind === 'lame' ? reply.why : other
   const text = labelsOf(zone.name).join('.')
   return {
     kind: 'unclear',
@@ -123,14 +145,17 @@ function unclear({ zone, reply }: ServerReply): { readonly kind: 'unclear'; read
 /** The delegation of `name` in a form that can be compared; undefined for a reply that decides nothing. */
 function delegationText(reply: Reply, name: Name): string | undefined {
   if (reply.kind === 'lame') return undefined
-  if (!('cut' in reply)) return ''
+  if (!('cut' in reply)) return reply.isWeak === true ? undefined : ''
   return reply.cut.name === name ? reply.cut.hosts.map(host => host.name).join('\0') : undefined
 }
 
 /** One look-up shares its budget of questions with those for the addresses of its name servers. */
 class Iteration {
   readonly #options: IteratorOptions
+  /** The addresses of these hosts are being looked up. */
+  readonly #wantedHosts = new Set<Name>()
   #left = questionsMax
+  #polls = 0
 
   constructor(options: IteratorOptions) {
     this.#options = options
@@ -139,8 +164,11 @@ class Iteration {
   /** Returns the DS set at the parent (RFC 4035 §3.1.4.1), if all servers that replied agree on it. */
   *dsOf(name: Name, replies: readonly ServerReply[]): QuerySteps<readonly Uint8Array[] | undefined> {
     let agreed: readonly Uint8Array[] | undefined
-    for (const { zone, server } of replies) {
-      const { reply } = yield* this.#queryServer(zone, server, name, types.DS)
+    for (const { zone, host, server } of replies) {
+      const poll = new ZonePoll(this.#polls++, zone, name, types.DS, false)
+      if (!(yield* this.#askEach(poll, [{ host, server }]))) yield* this.#insist(poll)
+      yield* this.#awaitOverdue(poll)
+      const { reply } = poll.best
       if (reply.kind !== 'answer' && reply.kind !== 'nodata') return undefined
       const set = reply.kind === 'answer' ? [...reply.rdata].sort(Buffer.compare) : []
       if (agreed !== undefined && Buffer.compare(Buffer.concat(agreed), Buffer.concat(set)) !== 0)
@@ -150,105 +178,199 @@ class Iteration {
     return agreed
   }
 
-  /** Follows referrals to the zone of `name`, or to its parent zone if `endsAtParent`. */
-  *followReferrals(name: Name, type: number, depth: number, endsAtParent = false): QuerySteps<ServerReply> {
+  /**
+   * Follows referrals to the zone of `name`, or to its parent zone if `endsAtParent`. Below top-level domains,
+   * minimised questions ask for an address by default, because load balancers know little else.
+   */
+  *followReferrals(
+    name: Name,
+    type: number,
+    endsAtParent = false,
+    minimisedType: number = types.A,
+  ): QuerySteps<ServerReply> {
+    const { cache, onReferral } = this.#options
     const labelCount = labelsOf(name).length
-    const start = (): Cut =>
-      endsAtParent ? this.#options.cache.closestAbove(name) : this.#options.cache.closest(name)
+    const start = (): Cut => (endsAtParent ? cache.closestAbove(name) : cache.closest(name))
     const revealedAfter = (known: number): number => {
       let count = known + 1
-      while (count < labelCount && this.#options.cache.isPlain(ending(name, count))) count++
+      while (count < labelCount && cache.isPlain(ending(name, count))) count++
       return count
     }
     let zone = start()
     let isRemembered = zone.name !== rootName
     let revealed = revealedAfter(labelsOf(zone.name).length)
+    let rejected: Name | undefined
     for (let steps = 0; ; steps++) {
       const isLast = revealed >= labelCount || steps >= minimisedMax
       const queried = isLast ? name : ending(name, revealed)
-      const found = yield* this.queryZone(zone, queried, isLast ? type : types.NS, depth)
+      const hiddenType = isTop(zone) ? types.NS : minimisedType
+      const poll = yield* this.queryZone(zone, queried, isLast ? type : hiddenType, !isLast)
+      const found = poll.best
       const { reply } = found
-      if (reply.kind === 'lame' && isRemembered && this.#left > 0) {
-        this.#options.cache.remove(zone)
+      if (reply.kind === 'lame') {
+        if (this.#left <= 0) return found
+        if (!isLast && poll.failed.length > 0) {
+          rejected = queried
+          revealed = labelCount
+          continue
+        }
+        if (!isRemembered) return found
+        cache.remove(zone)
         zone = start()
         isRemembered = zone.name !== rootName
         revealed = revealedAfter(labelsOf(zone.name).length)
+        rejected = undefined
         continue
       }
-      const next = reply.kind === 'answer' && !isLast ? servedCut(found, reply.cut) : referredCut(reply)
-      if (next !== undefined && found.message !== undefined)
-        this.#options.onReferral?.(next, found.message, zone.name)
+      const isServed = reply.kind === 'answer' && !isLast && hiddenType === types.NS
+      const next = isServed ? servedCut(found, reply.cut) : referredCut(reply)
+      if (rejected !== undefined && next === undefined) cache.addPlain(rejected)
+      rejected = undefined
+      if (next !== undefined && found.message !== undefined) onReferral?.(next, found.message, zone.name)
       if (next === undefined || (endsAtParent && next.name === name)) {
-        if (isLast || reply.kind === 'lame') return found
-        if (reply.kind === 'nodata') this.#options.cache.addPlain(queried)
+        if (isLast) return found
+        if (reply.kind !== 'absent') cache.addPlain(queried)
         // Some servers deny a name that has names below it (RFC 9156 §2.3 step 6), so a denial is checked with the full
         // name.
         revealed = reply.kind === 'absent' ? labelCount : revealedAfter(revealed)
         continue
       }
-      this.#options.cache.add(next)
+      cache.add(next)
       zone = next
       isRemembered = false
       revealed = revealedAfter(labelsOf(zone.name).length)
     }
   }
 
-  /**
-   * Queries servers of `zone`, except `except`, until one gives a usable reply. Servers with known addresses come
-   * first.
-   */
-  *queryZone(zone: Cut, name: Name, type: number, depth: number, except?: Name): QuerySteps<ServerReply> {
-    const others = shuffle(
-      this.#options.random,
-      zone.hosts.filter(host => host.name !== except),
-    )
-    const rankOf = ({ addresses }: Host): number =>
-      addresses.length === 0 ? Number.MAX_VALUE : Math.min(...addresses.map(this.#options.rank ?? (() => 0)))
-    let last: ServerReply = {
-      zone,
-      host: rootName,
-      server: '',
-      reply: { kind: 'lame', why: 'no server has an address' },
+  /** Queries servers of `zone` until one gives a usable reply. What needs fewer questions is tried first. */
+  *queryZone(zone: Cut, name: Name, type: number, isMinimised = false): QuerySteps<ZonePoll> {
+    const poll = new ZonePoll(this.#polls++, zone, name, type, isMinimised)
+    const known = zone.hosts.flatMap(host => candidatesOf(host.name, this.#knownAddresses(host)))
+    if (yield* this.#askEach(poll, known)) return poll
+    if (isImpatient(poll) && poll.failed.length > 0) return poll
+    // The address of a host inside the zone would have to come from the servers that have just failed.
+    const outside = zone.hosts.filter(host => poll.asked.size === 0 || !isWithin(host.name, zone.name))
+    const hosts = shuffle(this.#options.random, outside)
+    const glueless = hosts.filter(({ addresses }) => addresses.length === 0)
+    const glued = hosts.filter(({ addresses }) => addresses.length > 0)
+    const isOver =
+      (yield* this.#askHosts(poll, glueless)) ||
+      (yield* this.#insist(poll)) ||
+      // Glue may be outdated, or of the address family that this machine lacks.
+      (yield* this.#askHosts(poll, glued)) ||
+      (yield* this.#askEach(poll, poll.deferred, true))
+    if (!isOver) yield* this.#awaitOverdue(poll)
+    return poll
+  }
+
+  #knownAddresses({ name, addresses }: Host): readonly string[] {
+    const { cache } = this.#options
+    return addresses.concat(cache.addressesOf(name, types.A) ?? [], cache.addressesOf(name, types.AAAA) ?? [])
+  }
+
+  /** The methods that ask return whether the poll is over. */
+  *#askEach(poll: ZonePoll, candidates: Candidate[], takesAvoided = false): QuerySteps<boolean> {
+    const { random, times, avoided } = this.#options
+    const ranked = shuffle(random, candidates).map(candidate => ({
+      candidate,
+      rank: times.rank(candidate.server),
+    }))
+    for (const { candidate } of ranked.sort((a, b) => a.rank - b.rank)) {
+      if (poll.asked.has(candidate.server)) continue
+      if (!takesAvoided && avoided?.includes(candidate.server)) poll.deferred.push(candidate)
+      else if (yield* this.#ask(poll, candidate, false)) return true
+      else if (poll.overdueCount >= overdueMax && poll.retries === 0 && (yield* this.#retry(poll)))
+        return true
     }
-    for (const host of others.sort((a, b) => rankOf(a) - rankOf(b))) {
-      for (const server of yield* this.#addressesOf(host, depth)) {
-        const { reply, message } = yield* this.#queryServer(zone, server, name, type)
-        last = { zone, host: host.name, server, reply, message }
-        if (reply.kind !== 'lame' || this.#left <= 0) return last
+    return false
+  }
+
+  *#askHosts(poll: ZonePoll, hosts: readonly Host[]): QuerySteps<boolean> {
+    const { cache, times } = this.#options
+    for (const { name } of hosts.slice(0, hostLookupsMax)) {
+      for (const type of times.prefersIpv6() ? [types.AAAA, types.A] : [types.A, types.AAAA]) {
+        const addresses = cache.addressesOf(name, type) ?? (yield* this.#lookUpAddresses(name, type))
+        if (yield* this.#askEach(poll, candidatesOf(name, addresses ?? []))) return true
+        if (addresses === undefined) break
       }
+      // The parent of the host's zone may know it better than that zone does.
+      if (yield* this.#askEach(poll, candidatesOf(name, cache.glueOf(name)))) return true
     }
-    return last
+    return false
   }
 
-  *#addressesOf(host: Host, depth: number): QuerySteps<readonly string[]> {
-    const { rank = () => 0 } = this.#options
-    if (host.addresses.length > 0) {
-      const shuffled = shuffle(this.#options.random, [...host.addresses])
-      return shuffled.sort((a, b) => rank(a) - rank(b)).slice(0, addressesTried)
-    }
-    if (depth >= depthMax) return []
-    for (const type of [types.A, types.AAAA]) {
-      const { reply } = yield* this.followReferrals(host.name, type, depth + 1)
-      if (reply.kind === 'answer') return reply.rdata.slice(0, addressesTried).map(addressText)
-      if (reply.kind !== 'nodata') break
-    }
-    return []
+  /** Asks failed servers again. */
+  *#insist(poll: ZonePoll): QuerySteps<boolean> {
+    if (isImpatient(poll) && poll.failed.length > 0) return true
+    const retries = Math.min(retriesMax, poll.failed.length + poll.overdueCount)
+    while (poll.retries < retries && poll.best.reply.kind === 'lame')
+      if (yield* this.#retry(poll)) return true
+    return false
   }
 
-  *#queryServer(
-    zone: Cut,
-    server: string,
-    name: Name,
-    type: number,
-  ): QuerySteps<Pick<ServerReply, 'reply' | 'message'>> {
-    const lame = (why: string) => ({ reply: { kind: 'lame', why } as const })
-    if (this.#left <= 0) return lame(`more than ${questionsMax} questions are needed`)
+  #retry(poll: ZonePoll): QuerySteps<boolean> {
+    return this.#ask(poll, poll.failed[poll.retries++ % poll.failed.length]!, true)
+  }
+
+  *#ask(poll: ZonePoll, candidate: Candidate, isRetry: boolean): QuerySteps<boolean> {
+    if (this.#left <= 0) {
+      poll.noteSilence(`more than ${questionsMax} questions are needed`)
+      return true
+    }
     this.#left--
-    const message = yield { server, name, type }
-    return message === undefined
-      ? lame('no answer')
-      : { reply: replyOf(message, zone.name, name, type), message }
+    const { name, type, isMinimised } = poll
+    const { server, host } = candidate
+    poll.asked.set(server, host)
+    const received = yield { poll: poll.id, question: { server, name, type, isMinimised, isRetry } }
+    if (typeof received === 'object') poll.receive(received.server, received.message)
+    else poll.noteSilence('no answer')
+    const isOpen = received === 'overdue' || (received !== undefined && received.server !== server)
+    if (isOpen && !poll.isAnswered) poll.noteOverdue(candidate)
+    return poll.isAnswered || (isImpatient(poll) && poll.failed.length >= minimisedFailuresMax)
   }
+
+  *#awaitOverdue(poll: ZonePoll): QuerySteps<void> {
+    while (poll.overdueCount > 0 && poll.best.reply.kind === 'lame') {
+      const received = yield { poll: poll.id }
+      if (typeof received !== 'object') return
+      poll.receive(received.server, received.message)
+    }
+  }
+
+  /** Returns undefined if the host does not exist or its zone does not answer. */
+  *#lookUpAddresses(host: Name, type: number): QuerySteps<readonly string[] | undefined> {
+    if (this.#wantedHosts.size >= depthMax || this.#wantedHosts.has(host) || this.#left <= 0) return undefined
+    this.#wantedHosts.add(host)
+    let { reply } = yield* this.followReferrals(host, type)
+    let ttlS = Number.POSITIVE_INFINITY
+    // RFC 2181 §10.3 forbids an alias here, but other resolvers follow it.
+    for (let aliases = 0; reply.kind === 'alias' && aliases < aliasesMax; aliases++) {
+      ttlS = Math.min(ttlS, reply.ttlS)
+      reply = (yield* this.followReferrals(reply.target, type)).reply
+    }
+    this.#wantedHosts.delete(host)
+    if (reply.kind !== 'answer' && reply.kind !== 'nodata') return undefined
+    const addresses = reply.kind === 'answer' ? reply.rdata.slice(0, addressesMax).map(addressText) : []
+    ttlS = Math.min(ttlS, reply.kind === 'answer' ? reply.cut.ttlS : missingAddressS)
+    this.#options.cache.addAddresses(host, type, addresses, ttlS)
+    return addresses
+  }
+}
+
+/**
+ * The servers of a domain soon get the whole name if they fail on a part of it. The root and the top-level domains,
+ * from which minimisation hides most, are asked with patience.
+ */
+function isImpatient({ isMinimised, zone }: ZonePoll): boolean {
+  return isMinimised && !isTop(zone)
+}
+
+function isTop(zone: Cut): boolean {
+  return parentOf(zone.name) === rootName
+}
+
+function candidatesOf(host: Name, addresses: readonly string[]): Candidate[] {
+  return addresses.map(server => ({ host, server }))
 }
 
 function referredCut(reply: Reply): Cut | undefined {

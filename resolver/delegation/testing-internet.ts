@@ -11,6 +11,7 @@ import { createZone } from '../zone/build-zone.ts'
 import { readZone } from '../zone/parse-zone-file.ts'
 import { createDelegationCache } from './delegation-cache.ts'
 import { type LookupResult, lookUpDelegation, type Question, rootOf } from './iterative-lookup.ts'
+import { ServerTimes } from './server-response-times.ts'
 
 /** A world has zone files by server address, then by apex. */
 export type World = Readonly<Record<string, Readonly<Record<string, string>>>>
@@ -78,11 +79,15 @@ export function runLookup(
   options: { roots: readonly string[]; seed?: number; cuts?: ReturnType<typeof createDelegationCache> },
 ): TestResult {
   const cuts = options.cuts ?? createDelegationCache(rootOf(options.roots), 100, () => 0)
-  const steps = lookUpDelegation(parseName(domain), { cache: cuts, random: seededRandom(options.seed ?? 1) })
+  const random = seededRandom(options.seed ?? 1)
+  const steps = lookUpDelegation(parseName(domain), { cache: cuts, random, times: new ServerTimes() })
   let questions = 0
-  for (let step = steps.next(); ; step = steps.next(answer(step.value))) {
+  for (let step = steps.next(); ; ) {
     if (step.done === true) return { finding: step.value, questions }
-    questions++
+    const { question } = step.value
+    if (question !== undefined) questions++
+    const message = question && answer(question)
+    step = steps.next(question && (message === undefined ? 'overdue' : { server: question.server, message }))
   }
 }
 

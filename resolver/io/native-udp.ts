@@ -58,8 +58,6 @@ export interface NativeUdp {
   openUpstream(onAnswers: (count: number) => void, input: Uint8Array, answers: Float64Array): NativeUpstream
   /** Sends a query from a new port. Returns its identifier, or -1 if the kernel refused. */
   ask(upstream: NativeUpstream, address: string, port: number, packet: Uint8Array): number
-  /** Returns false after an error. */
-  askAgain(upstream: NativeUpstream, query: number, packet: Uint8Array): boolean
   endQuery(upstream: NativeUpstream, query: number): void
 }
 

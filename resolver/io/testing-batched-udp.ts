@@ -136,15 +136,16 @@ async function askOthers(): Promise<void> {
   })
   const ask = (text: string, to = port): Promise<string | undefined> =>
     new Promise(resolve => {
-      const query = sendQuery('127.0.0.1', to, Buffer.from(text), datagram => {
-        clearInterval(again)
-        query!.end()
-        query!.end()
-        query!.repeat()
-        resolve(datagram && Buffer.from(datagram).toString())
-      })
+      const send = () =>
+        sendQuery('127.0.0.1', to, Buffer.from(text), datagram => {
+          clearInterval(again)
+          // A second call must do nothing.
+          for (const end of [...ends, ...ends]) end()
+          resolve(datagram && Buffer.from(datagram).toString())
+        })!
+      const ends = [send()]
       // The system may drop datagrams.
-      const again = setInterval(query!.repeat, 200)
+      const again = setInterval(() => ends.push(send()), 1000)
     })
   const texts = Array.from({ length: queries }, (_, i) => `${i} `.repeat(1 + 50 * (i % 9)))
   assert.deepEqual(await Promise.all(texts.map(text => ask(text))), texts)

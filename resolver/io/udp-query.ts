@@ -7,13 +7,6 @@ import { createSocket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import { type NativeUdp, nativeUdp } from './native-udp.ts'
 
-export interface UdpQuery {
-  /** Sends the packet again. */
-  repeat(): void
-  /** Closes the socket. */
-  end(): void
-}
-
 /** Gets a datagram, which is only valid until it returns; undefined if the server cannot be reached. */
 export type OnDatagram = (datagram: Uint8Array | undefined) => void
 
@@ -22,9 +15,9 @@ type SendQuery = (
   port: number,
   packet: Uint8Array,
   onDatagram: OnDatagram,
-) => UdpQuery | undefined
+) => (() => void) | undefined
 
-/** Returns undefined if the system refused to send. */
+/** Returns the function that closes the socket, or undefined if the system refused to send. */
 export const sendQuery: SendQuery = (...args) => {
   send ??= chooseSender()
   return send(...args)
@@ -56,39 +49,25 @@ function senderOf(native: NativeUdp): SendQuery {
     const query = native.ask(upstream, server, port, packet)
     if (query < 0) return undefined
     waiting.set(query, onDatagram)
-    return {
-      repeat() {
-        if (waiting.has(query) && !native.askAgain(upstream, query, packet)) onDatagram(undefined)
-      },
-      end: () => {
-        if (waiting.delete(query)) native.endQuery(upstream, query)
-      },
+    return () => {
+      if (waiting.delete(query)) native.endQuery(upstream, query)
     }
   }
 }
 
 const sendByNode: SendQuery = (server, port, packet, onDatagram) => {
   const socket = createSocket(isIPv6(server) ? 'udp6' : 'udp4')
-  let state: 'opening' | 'open' | 'ended' = 'opening'
+  let isEnded = false
   const receive: OnDatagram = datagram => {
-    if (state !== 'ended') onDatagram(datagram)
-  }
-  const repeat = (): void => {
-    if (state === 'open') socket.send(packet, error => error && receive(undefined))
+    if (!isEnded) onDatagram(datagram)
   }
   // Receives ICMP errors, and the error for an address family that this machine lacks.
   socket.on('error', () => receive(undefined))
   socket.on('message', receive)
-  socket.once('connect', () => {
-    if (state === 'opening') state = 'open'
-    repeat()
-  })
+  socket.once('connect', () => isEnded || socket.send(packet, error => error && receive(undefined)))
   socket.connect(port, server)
-  return {
-    repeat,
-    end() {
-      if (state !== 'ended') socket.close()
-      state = 'ended'
-    },
+  return () => {
+    if (!isEnded) socket.close()
+    isEnded = true
   }
 }

@@ -51,6 +51,7 @@ export function createDenialCache(): DenialCache {
       for (const set of sets) insert(zone.links, set, endsAt)
     },
     find(name, type, now) {
+      if (zones.size === 0 || type === types.ANY) return undefined
       for (let apex = name; ; apex = parentOf(apex)) {
         const zone = zones.get(apex)
         // The parent of a delegation answers for its DS.

@@ -13,7 +13,7 @@ import { QuestionCache, questionEnd } from './question-cache.ts'
 
 /** The sockets answer from this table by themselves (resolver/io/repeated-answers.ts). */
 export interface RepeatedAnswers {
-  /** Repeats `answer` to packets that equal `packet` in everything but the id. */
+  /** Repeats `answer` to packets that equal `packet` in everything but the id and the letter case. */
   set(packet: Uint8Array, answer: Uint8Array, aging: Aging): void
   clear(): void
 }

@@ -1,15 +1,16 @@
 // Forwarding: queries other resolvers in place of the servers of each zone. Their answers are validated like all
 // others.
 //
-// The fastest forwarder that answers is preferred (`server-response-times.ts`); when it fails, the next one is queried.
+// The fastest forwarder that answers is preferred. When it fails or is late, the next one is queried too.
 
+import type { Clock } from '../../base/io/clock.ts'
+import { createTimeoutQueue } from '../../base/limits/timeout-queue.ts'
+import type { ServerTimes } from '../delegation/server-response-times.ts'
 import { rcodes } from '../wire/codes.ts'
-import type { Message } from '../wire/message.ts'
-import { rcodeOf } from '../wire/message.ts'
-import { foldCase, type Name, rootName } from '../wire/name.ts'
-import type { Upstream } from './query-zone-servers.ts'
+import { type Message, rcodeOf } from '../wire/message.ts'
+import { type Name, rootName } from '../wire/name.ts'
+import type { Found, Upstream } from './query-zone-servers.ts'
 import { readAnswers } from './read-zone-answer.ts'
-import type { ServerTimes } from './server-response-times.ts'
 
 export interface Forwarder {
   /** The label is what the user wrote: `tls://9.9.9.9`. */
@@ -21,30 +22,53 @@ export interface Forwarder {
 }
 
 const triesMax = 3
+/** A forwarder needs several round trips of its own for a name that it has not cached. */
+export const overdueMs = 1000
 
 export function createForwarderQueries(
   forwarders: readonly Forwarder[],
   times: ServerTimes,
-  now: () => number,
+  clock: Clock,
 ): Upstream {
-  return async (name, type, endsAt, avoided) => {
-    let why = 'there is no forwarder'
-    const rank = (label: string): number => (label === avoided ? Number.MAX_VALUE : times.rank(label))
-    const byTime = forwarders.toSorted((a, b) => rank(a.label) - rank(b.label))
-    for (const { label, ask, problem } of byTime.slice(0, triesMax)) {
-      const startedAt = now()
-      if (startedAt >= endsAt) break
-      const message = await ask(name, type, endsAt - startedAt)
-      const answeredAt = now()
-      if (answeredAt < endsAt) times.report(label, message && answeredAt - startedAt)
-      if (message === undefined) {
-        why = `${label} ${problem?.() ?? 'did not answer'}`
-        continue
-      }
-      const answers = readAnswers(message, rootName, foldCase(name), type, true)
+  const whenOverdue = createTimeoutQueue(clock, overdueMs)
+  const askOne = (
+    forwarder: Forwarder,
+    name: Name,
+    type: number,
+    endsAt: number,
+  ): Promise<Found | string> => {
+    const { label } = forwarder
+    const startedAt = clock.now()
+    return forwarder.ask(name, type, endsAt - startedAt).then(message => {
+      times.report(label, message && clock.now() - startedAt)
+      if (message === undefined) return `${label} ${forwarder.problem?.() ?? 'did not answer'}`
+      const answers = readAnswers(message, rootName, name, type, true)
       if (answers.size > 0) return { answers, server: label }
-      why = `${label} returned ${rcodeOf(message) === rcodes.NOERROR ? 'no data' : `code ${rcodeOf(message)}`}`
-    }
-    return why
+      return `${label} returned ${rcodeOf(message) === rcodes.NOERROR ? 'no data' : `code ${rcodeOf(message)}`}`
+    })
+  }
+  if (forwarders.length === 0) return async () => 'there is no forwarder'
+  if (forwarders.length === 1) return (name, type, endsAt) => askOne(forwarders[0]!, name, type, endsAt)
+  return (name, type, endsAt, avoided) => {
+    const rank = ({ label }: Forwarder): number =>
+      avoided?.includes(label) ? Number.MAX_VALUE : times.rank(label)
+    const left = forwarders.toSorted((a, b) => rank(a) - rank(b)).slice(0, triesMax)
+    let open = 0
+    return new Promise((resolve, reject) => {
+      const askNext = (): void => {
+        const forwarder = left.shift()
+        if (forwarder === undefined) return
+        open++
+        const cancel = whenOverdue(askNext)
+        askOne(forwarder, name, type, endsAt).then(found => {
+          cancel()
+          open--
+          if (typeof found !== 'string') left.length = 0
+          if (typeof found !== 'string' || left.length + open === 0) resolve(found)
+          else askNext()
+        }, reject)
+      }
+      askNext()
+    })
   }
 }

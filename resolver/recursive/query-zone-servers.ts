@@ -1,17 +1,18 @@
 // Full recursion: queries the servers of the root, then those of each zone towards the name.
 //
-// The iterator in resolver/delegation decides which questions are needed; this file sends them, measures the servers
-// and reads the last answer. The DS records of a referral are passed on, which saves a question for each zone.
+// The iterator in resolver/delegation decides which questions are needed; this file sends them and reads the last
+// answer. The DS records of a referral are passed on, which saves a question for each zone.
 
 import type { Random } from '../../base/random.ts'
 import type { DelegationCache } from '../delegation/delegation-cache.ts'
-import { lookUpRecords, type Question } from '../delegation/iterative-lookup.ts'
+import { lookUpRecords } from '../delegation/iterative-lookup.ts'
+import { type Exchange, runLookup } from '../delegation/run-lookup.ts'
+import type { ServerTimes } from '../delegation/server-response-times.ts'
 import { classes, types } from '../wire/codes.ts'
 import type { Message } from '../wire/message.ts'
 import { foldCase, isWithin, type Name } from '../wire/name.ts'
 import { rrsetsOf } from '../zone/rrset.ts'
 import { readAnswers, type ZoneAnswer } from './read-zone-answer.ts'
-import type { ServerTimes } from './server-response-times.ts'
 import type { UnvalidatedAnswer } from './unvalidated-records.ts'
 
 /** An upstream finds the name's own answer, and further steps of its chain of aliases. */
@@ -22,13 +23,18 @@ export interface Found {
 }
 
 /**
- * Never rejects. The text says why there is no answer. It gives up at `endsAt`, a time of its clock. `avoided` is a
- * server that gave an invalid answer before: it is only queried if there is no other.
+ * Never rejects. The text says why there is no answer. It gives up at `endsAt`, a time of its clock. `avoided` are
+ * servers that gave an invalid answer before: they are only queried if there is no other.
  */
-export type Upstream = (name: Name, type: number, endsAt: number, avoided?: string) => Promise<Found | string>
+export type Upstream = (
+  name: Name,
+  type: number,
+  endsAt: number,
+  avoided?: readonly string[],
+) => Promise<Found | string>
 
 export interface RecursionOptions {
-  readonly exchange: (question: Question, limitMs: number) => Promise<Message | undefined>
+  readonly exchange: Exchange
   readonly cache: DelegationCache
   readonly random: Random
   readonly times: ServerTimes
@@ -45,36 +51,15 @@ export function createZoneServerQueries(options: RecursionOptions): Upstream {
     if (answer !== undefined) onDs(cut.name, { answer, source: 'a referral' })
   }
   return async (name, type, endsAt, avoided) => {
-    const firstAt = now()
-    const rank = (server: string): number => (server === avoided ? Number.MAX_VALUE : times.rank(server))
-    for (let attempt = 1; ; attempt++) {
-      const steps = lookUpRecords(name, type, { cache, random, rank, onReferral })
-      let isLost = false
-      let step = steps.next()
-      while (step.done !== true) {
-        const { server } = step.value
-        const askedAt = now()
-        const message = askedAt >= endsAt ? undefined : await exchange(step.value, endsAt - askedAt)
-        const answeredAt = now()
-        if (answeredAt < endsAt) times.report(server, message && answeredAt - askedAt)
-        isLost ||= message === undefined
-        step = steps.next(message)
-      }
-      const { value } = step
-      if (!('kind' in value)) {
-        const answers = readAnswers(value.message, value.zone, foldCase(name), type, false)
-        return { answers, server: value.server }
-      }
-      // Packets get lost, and a busy server is slow: the next attempt waits longer for each answer.
-      const isLate = attempt === attemptsMax || now() - firstAt > retriesMs
-      if (!isLost || isLate || now() >= endsAt) return value.why
+    const steps = lookUpRecords(name, type, { cache, random, times, avoided, onReferral })
+    const found = await runLookup(steps, exchange, () => endsAt - now())
+    if ('kind' in found) return found.why
+    return {
+      answers: readAnswers(found.message, found.zone, foldCase(name), type, false),
+      server: found.server,
     }
   }
 }
-
-/** Clients get an answer after 4.5 s at most. */
-const retriesMs = 2500
-const attemptsMax = 3
 
 /** The signed DS records of a referral, or the proof that there are none (RFC 4035 §3.1.4). */
 function dsIn(message: Message, zone: Name, parent: Name): ZoneAnswer | undefined {

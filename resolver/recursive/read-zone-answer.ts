@@ -49,6 +49,9 @@ export function readAnswers(
   if (rcode !== rcodes.NOERROR && rcode !== rcodes.NXDOMAIN && rcode !== rcodes.YXDOMAIN) return steps
   const mayRead = ({ class: code, name: owner }: ResourceRecord): boolean =>
     code === 1 && isWithin(foldCase(owner), zone)
+  const signatures = type === types.RRSIG ? signaturesAt(message, name) : undefined
+  if (signatures !== undefined)
+    return steps.set(name, { kind: 'answer', sets: [signatures], authorities: [], zone })
   const answers = setsByOwner(message.answers.slice(0, recordsMax).filter(mayRead).map(plainCase))
   const authorities = rrsetsOf(message.authorities.slice(0, 100).filter(mayRead).map(plainCase))
   const soa = authorities.find(set => set.type === types.SOA)
@@ -58,8 +61,8 @@ export function readAnswers(
   for (let at = name; steps.size < stepsMax && !steps.has(at); ) {
     const found = positive(answers, at, type, isForwarded ? at : zone, proofs)
     if (found === undefined) {
-      // An alias may lead to a zone below, about which this server knows nothing.
-      if (isOwn(at)) steps.set(at, negative(rcode, soa, proofs, soaZone!))
+      // An alias may lead to a zone below, whose names the server of the zone above may wrongly deny.
+      if (isOwn(at) && (isForwarded || at === name)) steps.set(at, negative(rcode, soa, proofs, soaZone!))
       else if (at === name) steps.set(at, negative(rcode, undefined, proofs, isForwarded ? at : zone))
       return steps
     }
@@ -69,6 +72,13 @@ export function readAnswers(
     at = foldCase(target)
   }
   return steps
+}
+
+/** Signatures are no RRset of their own, except as the answer to a question for them. */
+function signaturesAt({ answers }: Message, name: Name): Rrset | undefined {
+  const records = answers.filter(record => record.type === types.RRSIG && foldCase(record.name) === name)
+  if (records.length === 0) return undefined
+  return { name, type: types.RRSIG, ttlS: 0, data: records.map(({ data }) => data), signatures: [] }
 }
 
 /**
@@ -108,16 +118,17 @@ function positive(
   const answer = (kind: ZoneAnswer['kind'], sets: readonly Rrset[]): ZoneAnswer => {
     return { kind, sets, authorities: sets.some(isExpanded) ? proofs : [], zone }
   }
-  if (found.length > 0) return answer('answer', found)
-  for (let above = name; above !== ''; ) {
+  for (let above = name; above !== '' && (found.length === 0 || answers.size > 1); ) {
     above = parentOf(above)
     const dname = answers.get(above)?.find(set => set.type === types.DNAME)
     const alias = dname && computedAlias(name, above, dname)
-    if (alias !== undefined) return answer('alias', [dname!, alias])
+    if (alias !== undefined) return answer(type === types.CNAME ? 'answer' : 'alias', [dname!, alias])
   }
+  if (found.length > 0) return answer('answer', found)
   const cname = own.find(set => set.type === types.CNAME)
-  // Several CNAME records at one name are an error of the zone (RFC 2181 §10.1).
-  return cname?.data.length === 1 ? answer('alias', [cname]) : undefined
+  if (cname === undefined) return undefined
+  // Several CNAME records at one name are an error of the zone (RFC 2181 §10.1). Other resolvers follow the first.
+  return answer('alias', [cname.signatures.length > 0 ? cname : { ...cname, data: cname.data.slice(0, 1) }])
 }
 
 /** Returns the CNAME that a DNAME implies (RFC 6672 §3.1). */

@@ -3,6 +3,8 @@ import { describe, test } from 'node:test'
 import { parseType, rcodeText, types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
+import type { ResourceRecord } from '../wire/record.ts'
+import { coveredBy } from '../zone/rrset.ts'
 import type { RecursorOptions, Resolution } from './recursor.ts'
 import { createTestClock, testRecursor } from './testing-recursor.ts'
 import { createSignedWorld, rootServer, worldAt } from './testing-signed-internet.ts'
@@ -60,6 +62,7 @@ describe('answers and their validation', () => {
     ['nothing.expired.test A', 'bogus SERVFAIL (7)'],
     ['www.early.test A', 'bogus SERVFAIL (8)'],
     ['www.wrongds.test A', 'bogus SERVFAIL (9)'],
+    ['www.signed.test RRSIG', 'insecure NOERROR'],
     ['nothing. A', 'secure NXDOMAIN'],
     ['. NS', 'secure NOERROR ns.'],
   ]
@@ -172,19 +175,51 @@ test('one proof denies all names that it covers, but none that exist', async () 
 })
 
 describe('servers that fail or lie', () => {
-  test('another server is asked if one gives an invalid answer', async () => {
-    const { world, clock } = setUp()
-    const liar = '198.51.100.2'
-    let lies = 0
-    const answer = (question: Parameters<typeof world.answer>[0]) => {
-      const message = world.answer({ ...question, server: question.server.replace(liar, rootServer) })
-      if (message === undefined || question.server !== liar || question.type !== types.SOA) return message
-      lies++
-      return { ...message, answers: message.answers.filter(({ type }) => type !== types.RRSIG) }
+  for (const type of ['SOA', 'DNSKEY', 'DS'] as const) {
+    test(`other servers are asked if some give an invalid ${type}`, async () => {
+      const { world, clock } = setUp()
+      const liars = ['198.51.100.2', '198.51.100.3']
+      let lies = 0
+      const answer = (question: Parameters<typeof world.answer>[0]) => {
+        const isLiar = liars.includes(question.server)
+        const message = world.answer(isLiar ? { ...question, server: rootServer } : question)
+        const isCovered = ({ data, type: own }: ResourceRecord) =>
+          own === types.RRSIG && coveredBy(data) === types[type]
+        if (message === undefined || !isLiar) return message
+        if ([...message.answers, ...message.authorities].some(isCovered)) lies++
+        const without = (records: readonly ResourceRecord[]) => records.filter(record => !isCovered(record))
+        return { ...message, answers: without(message.answers), authorities: without(message.authorities) }
+      }
+      for (const roots of [
+        [rootServer, ...liars],
+        [...liars, rootServer],
+        [liars[0]!, rootServer, liars[1]!],
+      ]) {
+        const recursor = testRecursor(roots, answer, clock, { anchors: world.anchors })
+        for (const name of ['.', 'test'])
+          assert.match(shown(await recursor.resolve(parseName(name), types.SOA)), /^secure NOERROR/)
+      }
+      assert.ok(lies > 0)
+    })
+  }
+  test('a server that omits EDNS does not make its signed zone insecure', async () => {
+    const { ask, world } = setUp()
+    const honest = world.answer
+    world.answer = question => {
+      const message = honest(question)
+      const answers = message?.answers.filter(({ type }) => type !== types.RRSIG) ?? []
+      return question.server === '203.0.113.1' ? { ...message!, answers, additionals: [] } : message
     }
-    const recursor = testRecursor([rootServer, liar], answer, clock, { anchors: world.anchors })
-    assert.match(shown(await recursor.resolve(parseName('.'), types.SOA)), /^secure NOERROR/)
-    assert.equal(lies, 1)
+    assert.match(shown(await ask('www.signed.test A')), /^bogus SERVFAIL/)
+  })
+  test('NXDOMAIN for a name with names below it becomes an empty answer', async () => {
+    const { ask, world } = setUp()
+    const honest = world.answer
+    world.answer = question => {
+      const message = honest(question)
+      return /^.empty/.test(question.name) ? { ...message!, flags: message!.flags | 3 } : message
+    }
+    assert.equal(shown(await ask('empty.signed.test A')), 'secure NOERROR')
   })
   test('a flood of random names below a silent server leaves room for others', async () => {
     const { ask, world, recursor } = setUp()

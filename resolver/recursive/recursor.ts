@@ -14,7 +14,7 @@ import { type Reason, reasons } from './extended-dns-error.ts'
 import type { Found, Upstream } from './query-zone-servers.ts'
 import { targetOf, type ZoneAnswer } from './read-zone-answer.ts'
 import { createServeStale, staleTtlS } from './serve-stale.ts'
-import { createTrustChain, newSteps, type TrustAnchor, type TrustOptions } from './trust-chain.ts'
+import { createTrustChain, newSteps, sourcesMax, type TrustAnchor, type TrustOptions } from './trust-chain.ts'
 import type { UnvalidatedAnswer, UnvalidatedRecords } from './unvalidated-records.ts'
 import { validate } from './validate-answer.ts'
 import type { StoredAnswer, ValidatedAnswers } from './validated-answer-cache.ts'
@@ -47,7 +47,7 @@ export interface Recursor {
   resolve(name: Name, type: number, options?: ResolveOptions): Promise<Resolution>
   /** Returns what a question gets at once while too many others of its domain are looked up, or else undefined. */
   refusal(name: Name, type: number): Resolution | undefined
-  /** Looks up the keys of `zone`, whose DS records are known, while its servers are asked for something else. */
+  /** Looks up the keys of `zone`, whose DS records or their absence are known, ahead of their use. */
   expectKeys(zone: Name): void
   /** Returns the number of look-ups that are running. */
   running(): number
@@ -230,10 +230,15 @@ function createFinder(options: RecursorOptions): Finder {
     if (answer.endsAt > answer.storedAt) store.set(name, type, answer)
     if (answer.security === 'secure') options.denials.add(answer.authorities, answer.endsAt)
   }
+  const denial = (name: Name, type: number, now: number): StoredAnswer | undefined => {
+    const found = options.denials.find(name, type, now)
+    // The public parent of a private domain denies it.
+    return found === undefined || lookUp.isUnchecked(name) ? undefined : found
+  }
   const find: Find = (name, type, isRefresh) => {
     const kept = store.get(name, type)
     const now = clock.now()
-    const known = kept !== undefined && kept.endsAt > now ? kept : options.denials.find(name, type, now)
+    const known = kept !== undefined && kept.endsAt > now ? kept : denial(name, type, now)
     if (known !== undefined && !isRefresh) return { answer: known, isCached: true, isStale: false }
     const flight = fly(name, type)
     return kept !== undefined && stale.isUsable(kept, now) ? freshOr(kept, flight) : flight.then(fresh)
@@ -247,7 +252,7 @@ function createFinder(options: RecursorOptions): Finder {
     find,
     refusal(name, type) {
       if (!domains.isFull(name) || flights.has(`${type} ${name}`)) return undefined
-      const known = store.get(name, type) ?? options.denials.find(name, type, clock.now())
+      const known = store.get(name, type) ?? denial(name, type, clock.now())
       return known === undefined ? tooMany(name) : undefined
     },
     expectKeys: lookUp.expectKeys,
@@ -271,7 +276,7 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
   const ask = (
     name: Name,
     type: number,
-    avoided?: string,
+    avoided?: readonly string[],
   ): UnvalidatedAnswer | Promise<UnvalidatedAnswer | string> =>
     hints.take(name, type) ??
     upstreamFor(name)(name, type, clock.now() + lookUpMs, avoided).then(found => read(found, name, type))
@@ -288,9 +293,9 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
     negativeAnchors: rest.negativeAnchors,
     onKeys: rest.onKeys,
     now: wallNow,
-    async lookUp(name, type) {
-      const found = await ask(name, type)
-      return typeof found === 'string' ? undefined : found.answer
+    async lookUp(name, type, avoided) {
+      const found = await ask(name, type, avoided)
+      return typeof found === 'string' ? undefined : found
     },
   })
   return {
@@ -299,22 +304,35 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
       if (typeof found === 'string') return { code: reasons.noReachableAuthority, text: found }
       const checked = validate(found.answer, name, type, trust, wallNow)
       let verdict = checked instanceof Promise ? await checked : checked
-      if (verdict.security === 'bogus') {
-        // One server of a zone may be out of date, or its answer may be forged.
-        const other = await ask(name, type, found.source)
-        if (typeof other !== 'string') {
-          found = other
-          verdict = await validate(other.answer, name, type, trust, wallNow)
-        }
+      // One server of a zone may be out of date, or its answer may be forged.
+      for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax; ) {
+        const other = await ask(name, type, avoided)
+        if (typeof other === 'string') break
+        found = other
+        verdict = await validate(other.answer, name, type, trust, wallNow)
+        if (avoided.includes(other.source)) break
+        avoided.push(other.source)
       }
       const { answer, source } = found
       const ttlS = verdict.security === 'bogus' ? failureS : Math.min(lifeOf(answer), verdict.ttlS)
       const storedAt = clock.now()
       const { security, reason, authorities = answer.authorities } = verdict
       const endsAt = storedAt + 1000 * ttlS
-      return { ...answer, authorities, security, reason, source, storedAt, endsAt }
+      const kind = verdict.isNodata === true ? 'nodata' : answer.kind
+      return {
+        kind,
+        sets: answer.sets,
+        authorities,
+        zone: answer.zone,
+        security,
+        reason,
+        source,
+        storedAt,
+        endsAt,
+      }
     },
     expectKeys: (zone: Name) => void trust.trustOf(zone, newSteps()),
+    isUnchecked: trust.isUnchecked,
     forget: () => trust.clear(),
   }
 }

@@ -4,13 +4,13 @@ import type { Clock } from '../../base/io/clock.ts'
 import { seededRandom } from '../../base/random.ts'
 import { createDelegationCache } from '../delegation/delegation-cache.ts'
 import { type Question, rootOf } from '../delegation/iterative-lookup.ts'
+import { ServerTimes } from '../delegation/server-response-times.ts'
 import { types } from '../wire/codes.ts'
 import type { Message } from '../wire/message.ts'
 import type { Name } from '../wire/name.ts'
 import { createDenialCache } from './denial-cache.ts'
 import { createZoneServerQueries } from './query-zone-servers.ts'
 import { createRecursor, type Recursor, type RecursorOptions } from './recursor.ts'
-import { createServerTimes } from './server-response-times.ts'
 import { createUnvalidatedRecords } from './unvalidated-records.ts'
 import { createValidatedAnswers } from './validated-answer-cache.ts'
 
@@ -50,11 +50,11 @@ export function testRecursor(
     exchange: async question => answer(question),
     cache: createDelegationCache(rootOf(roots), 1000, now),
     random: seededRandom(1),
-    times: createServerTimes(),
+    times: new ServerTimes(),
     now,
     onDs(zone: Name, hint) {
       hints.add(zone, types.DS, hint)
-      if (hint.answer.kind === 'answer') recursor.expectKeys(zone)
+      recursor.expectKeys(zone)
     },
   })
   const recursor = createRecursor({

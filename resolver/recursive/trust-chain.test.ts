@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
 import { createDelegationCache } from '../delegation/delegation-cache.ts'
 import { rootOf } from '../delegation/iterative-lookup.ts'
+import { ServerTimes } from '../delegation/server-response-times.ts'
 import { parseName } from '../wire/name.ts'
 import { createZoneServerQueries } from './query-zone-servers.ts'
-import { createServerTimes } from './server-response-times.ts'
 import { createSignedWorld, rootServer, worldAt } from './testing-signed-internet.ts'
 import { createTrustChain, newSteps } from './trust-chain.ts'
 
@@ -16,7 +16,7 @@ test('one proof that a zone is insecure is enough for all names below it', async
     exchange: async question => world.answer(question),
     cache: createDelegationCache(rootOf([rootServer]), 1000, () => now),
     random: seededRandom(1),
-    times: createServerTimes(),
+    times: new ServerTimes(),
     now: () => now,
     onDs() {},
   })
@@ -28,7 +28,9 @@ test('one proof that a zone is insecure is enough for all names below it', async
     async lookUp(name, type) {
       questions++
       const found = await recursion(name, type, Number.POSITIVE_INFINITY)
-      return typeof found === 'string' ? undefined : found.answers.get(name)
+      return typeof found === 'string'
+        ? undefined
+        : { answer: found.answers.get(name)!, source: found.server }
     },
   })
   const kindOf = async (name: string) => (await chain.trustOf(parseName(name), newSteps())).kind

@@ -12,6 +12,7 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 import type { ZoneAnswer } from './read-zone-answer.ts'
+import type { UnvalidatedAnswer } from './unvalidated-records.ts'
 import { checkDenial } from './validate-denial.ts'
 import { checkSet, newEffort, signerOf } from './verify-signatures.ts'
 
@@ -40,7 +41,11 @@ export interface TrustOptions {
   /** Receives the keys of each zone once they are validated. */
   readonly onKeys?: ((zone: Name, set: Rrset) => void) | undefined
   /** Returns an answer that is not validated; undefined if no server gave one. */
-  readonly lookUp: (name: Name, type: number) => Promise<ZoneAnswer | undefined>
+  readonly lookUp: (
+    name: Name,
+    type: number,
+    avoided: readonly string[],
+  ) => Promise<UnvalidatedAnswer | undefined>
   /** Returns the system clock in ms since the epoch, because signatures contain dates. */
   readonly now: () => number
 }
@@ -48,6 +53,8 @@ export interface TrustOptions {
 export interface TrustChain {
   /** The keys of the zone `name`, or of the closest zone above if `name` is no zone. */
   trustOf(name: Name, steps: Steps): Trust | Promise<Trust>
+  /** Returns whether no anchor applies to `name`, which is in lower case. */
+  isUnchecked(name: Name): boolean
   clear(): void
 }
 
@@ -57,10 +64,12 @@ const brokenS = 5
 const zonesMax = 5000
 const keysMax = 32
 const sha1 = 1
+/** One answer may be requested from this many servers. Two addresses often belong to the same one. */
+export const sourcesMax = 4
 const unchecked: Trust = { kind: 'insecure' }
 
 export function createTrustChain(options: TrustOptions): TrustChain {
-  const { anchors, negativeAnchors, lookUp, now } = options
+  const { anchors, negativeAnchors, now } = options
   const kept = new Map<Name, { trust: Trust | Promise<Trust>; endsAt: number; isInsecure: boolean }>()
   const anchorZones = [...new Set(anchors.map(({ zone }) => zone))]
 
@@ -98,9 +107,11 @@ export function createTrustChain(options: TrustOptions): TrustChain {
   }
 
   /** Everything below an insecure zone is insecure, unless an anchor is between. */
-  const insecureZoneAbove = (name: Name): (Found & { kind: 'insecure' }) | undefined => {
+  const insecureZoneAbove = async (name: Name): Promise<Found | undefined> => {
     for (let zone = parentOf(name); !anchorZones.includes(zone); zone = parentOf(zone)) {
       const entry = kept.get(zone)
+      // A top-level domain is nearly always signed, so waiting for it would only delay the question.
+      if (parentOf(zone) !== rootName) await entry?.trust
       const leftMs = entry?.isInsecure ? entry.endsAt - now() : 0
       if (leftMs > 0) return { kind: 'insecure', ttlS: leftMs / 1000 }
     }
@@ -112,35 +123,62 @@ export function createTrustChain(options: TrustOptions): TrustChain {
       const ds = anchors.filter(({ zone }) => zone === name).map(anchor => anchor.ds)
       return keysFor(options, name, ds, keptMaxS)
     }
-    const above = insecureZoneAbove(name)
+    const above = await insecureZoneAbove(name)
     if (above !== undefined) return above
     if (--steps.left < 0) return broken(reasons.bogus, 'the name has too many labels to validate')
-    const answer = await lookUp(name, types.DS)
-    if (answer === undefined)
-      return broken(reasons.noReachableAuthority, `no server answers for DS of ${nameText(name)}`)
-    const sets = [...answer.sets, ...answer.authorities]
     const isAbove = (zone: Name | undefined): boolean =>
       zone !== undefined && zone !== name && isWithin(name, zone)
-    const parent = await trustOf([...sets.map(signerOf), answer.zone].find(isAbove) ?? parentOf(name), steps)
-    if (parent.kind !== 'secure') return { ...parent, ttlS: keptMaxS }
-    return fromParent(options, name, answer, parent)
+    const found = await fromAnyServer(options, name, types.DS, async answer => {
+      const signers = [...answer.sets, ...answer.authorities].map(signerOf)
+      const parent = await trustOf([...signers, answer.zone].find(isAbove) ?? parentOf(name), steps)
+      return parent.kind === 'secure'
+        ? fromParent(options, name, answer, parent)
+        : { ...parent, ttlS: keptMaxS }
+    })
+    if (found !== undefined)
+      return found.kind === 'signed' ? keysFor(options, name, found.ds, found.ttlS) : found
+    // Many servers of unsigned zones do not understand the question.
+    const parent = await trustOf(parentOf(name), steps)
+    if (parent.kind === 'insecure') return { ...parent, ttlS: keptMaxS }
+    return broken(reasons.noReachableAuthority, `no server answers for DS of ${nameText(name)}`)
   }
 
-  return { trustOf: (name, steps) => trustOf(foldCase(name), steps), clear: () => kept.clear() }
+  return { trustOf: (name, steps) => trustOf(foldCase(name), steps), isUnchecked, clear: () => kept.clear() }
 }
 
-async function fromParent(
+/**
+ * Asks one server after the other until `check` accepts an answer, because a server may be out of date. Returns
+ * undefined if none answers.
+ */
+async function fromAnyServer<Result extends { readonly kind: string }>(
+  { lookUp }: TrustOptions,
+  name: Name,
+  type: number,
+  check: (answer: ZoneAnswer) => Result | Promise<Result>,
+): Promise<Result | undefined> {
+  const avoided: string[] = []
+  let result: Result | undefined
+  while (avoided.length < sourcesMax && (result === undefined || result.kind === 'bogus')) {
+    const found = await lookUp(name, type, avoided)
+    if (found === undefined || avoided.includes(found.source)) break
+    result = await check(found.answer)
+    avoided.push(found.source)
+  }
+  return result
+}
+
+function fromParent(
   options: TrustOptions,
   name: Name,
   answer: ZoneAnswer,
   parent: Trust & { kind: 'secure' },
-): Promise<Found> {
+): Found | { readonly kind: 'signed'; readonly ds: readonly Uint8Array[]; readonly ttlS: number } {
   const nowS = Math.floor(options.now() / 1000)
   if (answer.kind === 'answer') {
     const [set] = answer.sets as [Rrset]
     const checked = checkSet(set, parent.keys, nowS, newEffort())
     if ('reason' in checked) return { kind: 'bogus', reason: checked.reason, ttlS: brokenS }
-    return keysFor(options, name, set.data.map(dataOctets), checked.ttlS)
+    return { kind: 'signed', ds: set.data.map(dataOctets), ttlS: checked.ttlS }
   }
   // An alias exists, so it is no zone.
   if (answer.kind === 'alias') return { ...parent, ttlS: answer.sets[0]!.ttlS }
@@ -153,7 +191,7 @@ async function fromParent(
 
 /** The keys of `zone`, which must match one of `ds`. */
 async function keysFor(
-  { lookUp, now, onKeys }: TrustOptions,
+  options: TrustOptions,
   zone: Name,
   ds: readonly Uint8Array[],
   ttlS: number,
@@ -168,8 +206,20 @@ async function keysFor(
       : reasons.unsupportedAlgorithm
     return { kind: 'insecure', reason: { code, text: nameText(zone) }, ttlS }
   }
-  const answer = await lookUp(zone, types.DNSKEY)
-  const set = answer?.sets.find(({ type }) => type === types.DNSKEY)
+  const found = await fromAnyServer(options, zone, types.DNSKEY, answer =>
+    checkKeys(options, zone, usable, answer),
+  )
+  if (found === undefined) return broken(reasons.keyMissing, `${nameText(zone)} has no reachable DNSKEY`)
+  return { ...found, ttlS: Math.min(ttlS, found.ttlS) }
+}
+
+function checkKeys(
+  { now, onKeys }: TrustOptions,
+  zone: Name,
+  usable: readonly Uint8Array[],
+  answer: ZoneAnswer,
+): Found {
+  const set = answer.sets.find(({ type }) => type === types.DNSKEY)
   if (set === undefined) return broken(reasons.keyMissing, `${nameText(zone)} has no reachable DNSKEY`)
   const keys = set.data
     .slice(0, keysMax)
@@ -181,7 +231,7 @@ async function keysFor(
   const checked = checkSet(set, entries, Math.floor(now() / 1000), newEffort())
   if ('reason' in checked) return { kind: 'bogus', reason: checked.reason, ttlS: brokenS }
   onKeys?.(zone, set)
-  return { kind: 'secure', zone, keys, ttlS: Math.min(ttlS, checked.ttlS) }
+  return { kind: 'secure', zone, keys, ttlS: checked.ttlS }
 }
 
 /** RFC 5011 §7 defines this flag. */

@@ -18,6 +18,8 @@ export interface Verdict {
   readonly ttlS: number
   /** A secure answer keeps its valid proofs. */
   readonly authorities?: readonly Rrset[]
+  /** The server denies a name that exists according to its proofs. */
+  readonly isNodata?: boolean
 }
 
 const unlimited = Number.POSITIVE_INFINITY
@@ -30,6 +32,8 @@ export function validate(
   trust: TrustChain,
   now: () => number,
 ): Verdict | Promise<Verdict> {
+  // Signatures have no signature (RFC 4035 §2.2).
+  if (answer.sets[0]?.type === types.RRSIG) return { security: 'insecure', ttlS: 0 }
   // The CNAME that follows a DNAME was computed here.
   const sets = answer.sets[0]?.type === types.DNAME && type !== types.DNAME ? [answer.sets[0]] : answer.sets
   const signed = sets.length > 0 ? sets : answer.authorities
@@ -50,8 +54,8 @@ export function validate(
   })
 }
 
-function verdictOf({ result, reason, ttlS, authorities }: Denial): Verdict {
-  return { security: result === 'proved' ? 'secure' : result, reason, ttlS, authorities }
+function verdictOf({ result, reason, ttlS, authorities, isNodata = false }: Denial): Verdict {
+  return { security: result === 'proved' ? 'secure' : result, reason, ttlS, authorities, isNodata }
 }
 
 function checkPositive(

@@ -23,7 +23,7 @@ import {
   nsec3TypesOf,
   type Proof,
 } from './nsec3-proof.ts'
-import type { ZoneAnswer } from './read-zone-answer.ts'
+import { isExpanded, type ZoneAnswer } from './read-zone-answer.ts'
 import { checkSet, newEffort } from './verify-signatures.ts'
 
 export interface ZoneKeys {
@@ -36,6 +36,8 @@ export interface Denial {
   readonly reason?: Reason
   /** The name is a delegation, whose DS is missing. */
   readonly isDelegation: boolean
+  /** The proofs show that the name exists without the type, whatever the response code says. */
+  readonly isNodata?: boolean
   readonly ttlS: number
   /** The authority section without sets whose signatures do not count. */
   readonly authorities: readonly Rrset[]
@@ -56,17 +58,20 @@ export function checkDenial(
   zone: ZoneKeys,
   nowS: number,
 ): Denial {
-  return check(answer, name, zone, nowS, ({ nsec, nsec3 }) => {
+  let isNodata = false
+  const denial = check(answer, name, zone, nowS, ({ nsec, nsec3 }) => {
     if (answer.kind === 'nxdomain') {
       if (nsecProvesMissing(nsec, name, zone.zone)) return 'proved'
       const proof = nsec3ProvesMissing(nsec3, name, zone.zone)
       if (proof !== 'missing') return proof
     }
-    // A denial of the type is enough for NXDOMAIN too if servers use compact denial.
-    const isNodata = answer.kind === 'nodata'
-    if (isNodata && nsecProvesNodata(nsec, name, type, zone.zone)) return 'proved'
-    return isNodata ? nsec3ProvesNodata(nsec3, name, type, zone.zone) : 'missing'
+    // Some servers return NXDOMAIN for a name that only has names below it.
+    isNodata = true
+    if (nsecProvesNodata(nsec, name, type, zone.zone)) return 'proved'
+    const proof = nsec3ProvesNodata(nsec3, name, type, zone.zone)
+    return proof === 'insecure' && answer.kind === 'nxdomain' ? 'missing' : proof
   })
+  return { ...denial, isNodata: isNodata && denial.result !== 'bogus' }
 }
 
 /** Returns whether `zone` proves that `name` does not exist, so that the wildcard at `encloser` applied. */
@@ -120,7 +125,8 @@ function readLinks(authorities: readonly Rrset[], zone: ZoneKeys, nowS: number):
   let ttlS = Number.POSITIVE_INFINITY
   let failed: Reason | undefined
   for (const set of authorities) {
-    if (!isWithin(foldCase(set.name), zone.zone)) continue
+    // The record of a wildcard has a valid signature under any name that it matches, but proves nothing about that.
+    if (!isWithin(foldCase(set.name), zone.zone) || isExpanded(set)) continue
     const checked = checkSet(set, zone.keys, nowS, effort)
     if ('reason' in checked) {
       if (set.type === types.SOA) return checked.reason

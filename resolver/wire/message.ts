@@ -1,9 +1,9 @@
 // A complete message (RFC 1035 §4.1): header, question, answer, authority, additional.
 //
 // Decoding is strict: counts, lengths and pointers must agree, and nothing may follow the last record. A malformed
-// query is answered with FORMERR.
+// query is answered with FORMERR. Only the replies of other servers are read with more tolerance.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { ednsOf } from './edns.ts'
 import { readHeader, writeHeader } from './header.ts'
 import { type Question, readQuestion, writeQuestion } from './question.ts'
@@ -24,17 +24,28 @@ export interface Message {
 /** Throws only Fault `bytes/malformed`. */
 export function decodeMessage(bytes: Uint8Array): Message {
   const reader = new Reader(bytes)
-  const header = readHeader(reader)
-  const message = {
-    id: header.id,
-    flags: header.flags,
-    questions: many(reader, header.questionCount, readQuestion),
-    answers: many(reader, header.answerCount, readRecord),
-    authorities: many(reader, header.authorityCount, readRecord),
-    additionals: many(reader, header.additionalCount, readRecord),
-  }
+  const message = readMessage(reader, false)
   if (reader.left > 0) throw malformed(`${reader.left} octets after the last record`)
   return message
+}
+
+/** Like `decodeMessage`, but the message ends at a faulty additional record, and octets may follow it. */
+export function decodeReply(bytes: Uint8Array): Message {
+  return readMessage(new Reader(bytes), true)
+}
+
+function readMessage(reader: Reader, isTolerant: boolean): Message {
+  const header = readHeader(reader)
+  const questions = many(reader, header.questionCount, readQuestion)
+  const answers = many(reader, header.answerCount, readRecord)
+  const authorities = many(reader, header.authorityCount, readRecord)
+  const additionals: ResourceRecord[] = []
+  try {
+    for (let i = 0; i < header.additionalCount; i++) additionals.push(readRecord(reader))
+  } catch (error) {
+    if (!isTolerant || !isFault(error, 'bytes/malformed')) throw error
+  }
+  return { id: header.id, flags: header.flags, questions, answers, authorities, additionals }
 }
 
 /** Reads `count` items. The count comes from the sender, so no memory is allocated for it in advance. */

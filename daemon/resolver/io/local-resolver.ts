@@ -131,7 +131,7 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
       startedAt,
       statistics: responder.statistics.read(),
       cache: opened.store.usage(),
-      upstreams: serversIn(opened.times.read()),
+      upstreams: opened.times.read(upstreamsShown),
       network: names?.status() ?? null,
       lists: responder.lists(),
       logIn: logIn.read(),
@@ -158,11 +158,6 @@ export async function startLocalResolver(options: LocalResolverOptions): Promise
 }
 
 const upstreamsShown = 12
-
-/** Returns the servers that were queried last; `ms` is null for those that have never answered. */
-function serversIn(times: ReturnType<OpenRecursor['times']['read']>): ResolverStatus['upstreams'] {
-  return times.slice(0, upstreamsShown).map(one => ({ ...one, ms: one.hasAnswered ? one.ms : null }))
-}
 
 /** Asking the kernel takes as long as several answers, and a flood of names can fail. */
 const networkMs = 1000

@@ -4,25 +4,42 @@ import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
-import { parseName } from '../../wire/name.ts'
+import type { Message } from '../../wire/message.ts'
+import { foldCase, type Name, parseName } from '../../wire/name.ts'
 import { createDelegationCache } from '../delegation-cache.ts'
-import { type LookupResult, lookUpDelegation, rootOf } from '../iterative-lookup.ts'
-import { allowedServers, createExchange } from './query-server.ts'
+import {
+  type LookupResult,
+  lookUpDelegation,
+  lookUpRecords,
+  type QuerySteps,
+  type RecordsResult,
+  rootOf,
+} from '../iterative-lookup.ts'
+import { type Exchange, runLookup } from '../run-lookup.ts'
+import { ServerTimes } from '../server-response-times.ts'
+import { allowedServers } from './allowed-servers.ts'
+import { ServerClient } from './query-server.ts'
 
 export interface DelegationLookupOptions {
   /** The root servers have these IP addresses. */
   readonly roots: readonly string[]
   /** Port of all servers; the default is 53. */
   readonly port?: number
-  /** The timeout applies to each question. */
+  /** The answer to a question counts for this long. */
   readonly timeoutMs: number
   /** The parent of a domain counts as unreachable after this time. */
   readonly totalMs: number
+  /** Queries request signatures and proofs. */
+  readonly dnssecOk?: boolean
 }
 
 export interface DelegationLookup {
   /** `domain` is text, and not the root. The promise rejects only for an invalid name (Fault `name/invalid`). */
   find(domain: string): Promise<LookupResult>
+  /** Finds what the zone of `name` answers. Aliases are not followed, and nothing is validated. */
+  findRecords(name: Name, type: number): Promise<RecordsResult>
+  /** Asks the server with this IP address. Resolves with undefined if it does not answer. */
+  ask(server: string, name: Name, type: number): Promise<Message | undefined>
   queryCount(): number
   /** Ends running look-ups at once, without a result. */
   close(): void
@@ -37,26 +54,30 @@ export function createDelegationLookup({
   port = 53,
   timeoutMs,
   totalMs,
+  dnssecOk = false,
 }: DelegationLookupOptions): DelegationLookup {
   const wrong = roots.find(root => isIP(root) === 0)
   if (wrong !== undefined) throw new Fault('config/invalid', `domains.roots: ${wrong} is not an IP address`)
   const cuts = createDelegationCache(rootOf(roots), cutsMax, realClock.now)
-  const end = new AbortController()
-  const { signal } = end
-  const exchange = createExchange({ port, timeoutMs, isAllowed: allowedServers(roots), signal })
+  const times = new ServerTimes()
+  const isAllowed = allowedServers(roots)
+  const addressOf = (server: string): string | undefined => (isAllowed(server) ? server : undefined)
+  const client = new ServerClient({ port, times, lateMs: timeoutMs, addressOf, dnssecOk })
   let questionCount = 0
+  const exchange: Exchange = (question, limitMs, onOverdue) => {
+    if (limitMs > 0) questionCount++
+    return client.exchange(question, limitMs, onOverdue)
+  }
+  const options = { cache: cuts, random: realRandom, times }
+  const run = <T>(steps: QuerySteps<T>): Promise<T> => {
+    const endsAt = realClock.now() + totalMs
+    return runLookup(steps, exchange, () => endsAt - realClock.now())
+  }
   return {
-    async find(domain) {
-      const steps = lookUpDelegation(parseName(domain), { cache: cuts, random: realRandom })
-      const endsAt = realClock.now() + totalMs
-      for (let step = steps.next(); ; ) {
-        if (step.done === true) return step.value
-        const leftMs = signal.aborted ? 0 : endsAt - realClock.now()
-        if (leftMs > 0) questionCount++
-        step = steps.next(leftMs > 0 ? await exchange(step.value, leftMs) : undefined)
-      }
-    },
+    find: async domain => run(lookUpDelegation(parseName(domain), options)),
+    findRecords: (name, type) => run(lookUpRecords(name, type, options)),
+    ask: (server, name, type) => client.ask({ server, name: foldCase(name), type }, totalMs),
     queryCount: () => questionCount,
-    close: () => end.abort(),
+    close: () => client.close(),
   }
 }

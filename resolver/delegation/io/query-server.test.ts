@@ -1,190 +1,296 @@
+// Servers that break the rules, on real sockets. The kinds come from public reports, such as those of the project
+// dns-violations.
+
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
-import { types } from '../../wire/codes.ts'
-import { ednsOf, optionCodes, optRecord } from '../../wire/edns.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { eventually } from '../../../base/io/eventually.ts'
+import { addressText } from '../../../base/ip-address.ts'
+import { rcodes, types } from '../../wire/codes.ts'
+import { type Edns, ednsOf, optionCodes, optRecord } from '../../wire/edns.ts'
 import { flagBits } from '../../wire/header.ts'
 import { decodeMessage, encodeMessage, type Message } from '../../wire/message.ts'
-import { foldCase, nameText, parseName } from '../../wire/name.ts'
+import { foldCase, type Name, parseName } from '../../wire/name.ts'
+import { dataOctets } from '../../wire/rdata.ts'
 import { createFramer, frame } from '../../wire/stream-frame.ts'
-import { createClientCookies } from '../client-cookies.ts'
-import { allowedServers, createExchange } from './query-server.ts'
+import { allowedServers } from './allowed-servers.ts'
+import { createDelegationLookup } from './look-up-delegation.ts'
 
-const name = parseName('a-name-with-letters-enough.example.com')
-const question = { server: '127.0.0.1', name, type: types.NS }
+const name = parseName('a-name-with-letters-enough-for-some-capitals.example')
+const [right, forged] = ['192.0.2.1', '6.6.6.6']
 const longMs = 60_000
-const answer = (query: Message, changes: Partial<Message> = {}): Message => ({
-  ...query,
-  flags: flagBits.QR | flagBits.AA,
-  additionals: [],
-  ...changes,
-})
 
-const emptyQuery: Message = {
-  id: 1,
-  flags: 0,
-  questions: [],
-  answers: [],
-  authorities: [],
-  additionals: [],
+interface Asked {
+  readonly query: Message
+  readonly edns: Edns | undefined
+  readonly hasCookie: boolean
+  readonly hasCapitals: boolean
+  readonly isFullName: boolean
+  readonly isTcp: boolean
 }
 
-/** The server answers datagrams with `udp` and messages over TCP with `tcp`, and records the questions. */
-async function serve(
-  udp: (query: Message) => readonly Message[],
-  tcp: (query: Message) => readonly Message[] = () => [],
-): Promise<{ port: number; queries: Message[] } & AsyncDisposable> {
-  const queries: Message[] = []
-  const read = (packet: Uint8Array): Message => {
+type Packets = readonly (Message | Uint8Array)[]
+/** Returns undefined for the correct answer. */
+type Behaviour = (asked: Asked) => Packets | undefined
+
+function reply({ query }: Asked, rcode: number, changes: Partial<Message> = {}): Message {
+  return { ...query, flags: flagBits.QR | flagBits.AA | rcode, additionals: [], ...changes }
+}
+
+function answer(asked: Asked, changes: Partial<Message> = {}, address = right): Message {
+  const data = { kind: 'address', bytes: Uint8Array.from(address.split('.'), Number) } as const
+  const answers = asked.isFullName ? [{ name, type: types.A, class: 1, ttlS: 60, data }] : []
+  return reply(asked, rcodes.NOERROR, { answers, ...changes })
+}
+
+const spelled = ({ query }: Asked, spell: (name: Name) => string): Partial<Message> => ({
+  questions: query.questions.map(question => ({ ...question, name: spell(question.name) as Name })),
+})
+
+function withCookie({ edns }: Asked, client: Uint8Array, rcodeHigh = 0): Partial<Message> {
+  const options = [
+    { code: optionCodes.cookie, bytes: Buffer.concat([client.subarray(0, 8), Buffer.alloc(16, 7)]) },
+  ]
+  return { additionals: [optRecord({ ...edns!, rcodeHigh, options })] }
+}
+
+/** The server is the root, and answers for `name` itself. */
+async function serve(behaviour: Behaviour, { hasTcp = false, delayMs = 0 } = {}) {
+  const log: Asked[] = []
+  const respond = (packet: Uint8Array, isTcp: boolean): Uint8Array[] => {
     const query = decodeMessage(packet)
-    queries.push(query)
-    return query
+    const edns = ednsOf(query.additionals) as Edns | undefined
+    const given = query.questions[0]!.name
+    const [hasCookie, hasCapitals] = [edns?.options.length === 1, given !== foldCase(given)]
+    const asked = { query, edns, hasCookie, hasCapitals, isFullName: foldCase(given) === name, isTcp }
+    log.push(asked)
+    return (behaviour(asked) ?? [answer(asked)]).map(one =>
+      one instanceof Uint8Array ? one : encodeMessage(one),
+    )
   }
   const stream = createServer(socket => {
     const framer = createFramer()
     socket.on('error', () => {})
     socket.on('data', chunk => {
       framer.push(chunk)
-      for (let packet = framer.next(); packet !== undefined; packet = framer.next()) {
-        const answers = tcp(read(packet))
-        if (answers.length === 0) socket.destroy()
-        for (const one of answers) socket.write(frame(encodeMessage(one)))
-      }
+      const packet = framer.next()
+      if (packet !== undefined) socket.end(Buffer.concat(hasTcp ? respond(packet, true).map(frame) : []))
     })
   })
   await once(stream.listen(0, '127.0.0.1'), 'listening')
   const { port } = stream.address() as AddressInfo
   const socket = createSocket('udp4')
   socket.on('message', (packet, from) => {
-    for (const one of udp(read(packet))) socket.send(encodeMessage(one), from.port, from.address)
+    const packets = respond(packet, false)
+    realClock.after(delayMs, () => {
+      if (stream.listening) for (const one of packets) socket.send(one, from.port, from.address)
+    })
   })
-  socket.bind(port, '127.0.0.1')
-  await once(socket, 'listening')
+  await once(socket.bind(port, '127.0.0.1'), 'listening')
+  const lookup = createDelegationLookup({ roots: ['127.0.0.1'], port, timeoutMs: 3000, totalMs: longMs })
   return {
-    port,
-    queries,
-    async [Symbol.asyncDispose]() {
+    log,
+    lookup,
+    async find(): Promise<string> {
+      const found = await lookup.findRecords(name, types.A)
+      if ('kind' in found) return found.why
+      return found.message.answers.map(({ data }) => addressText(dataOctets(data))).join()
+    },
+    [Symbol.dispose]() {
+      lookup.close()
       socket.close()
-      await new Promise(resolve => stream.close(resolve))
+      stream.close()
     },
   }
 }
 
-describe('one question', () => {
-  const lookUp = (port: number, timeoutMs = longMs, signal?: AbortSignal): Promise<Message | undefined> =>
-    createExchange({ port, timeoutMs, isAllowed: () => true, ...(signal && { signal }) })(question, longMs)
+const formOf = ({ edns, hasCookie, hasCapitals, isTcp }: Asked): string =>
+  isTcp ? 'tcp' : [edns && 'edns', hasCookie && 'cookie', hasCapitals && 'capitals'].filter(Boolean).join(' ')
+const full = 'edns cookie capitals'
+const when =
+  (applies: (asked: Asked) => unknown, packets: (asked: Asked) => Packets): Behaviour =>
+  asked =>
+    applies(asked) ? packets(asked) : undefined
+const error = (rcode: number) => (asked: Asked) => [reply(asked, rcode)]
+const silence = (): Packets => []
+const always = (): boolean => true
+const edns = (asked: Asked) => asked.edns
+const cookie = (asked: Asked) => asked.hasCookie
+const capitals = (asked: Asked) => asked.hasCapitals && asked.isFullName
+const minimised = (asked: Asked) => !asked.isFullName
+const udp = (asked: Asked) => !asked.isTcp
+const changed = (change: (bytes: Buffer) => Uint8Array) => (asked: Asked) => [
+  change(Buffer.from(encodeMessage(answer(asked)))),
+]
 
-  test('has a random id and letter case', async () => {
-    await using server = await serve(query => [answer(query)])
-    for (let i = 0; i < 3; i++) assert.ok(await lookUp(server.port))
-    assert.equal(new Set(server.queries.map(({ id }) => id)).size, 3)
-    const spellings = server.queries.map(({ questions }) => questions[0]!.name)
-    assert.equal(new Set(spellings).size, 3)
-    for (const spelling of spellings) assert.equal(foldCase(spelling), name, nameText(spelling))
-  })
-
-  test('ignores other ids, other questions and malformed packets', async () => {
-    await using server = await serve(query => [
-      answer(query, { id: query.id ^ 1 }),
-      answer(query, { questions: [{ ...query.questions[0]!, name: parseName('other.com') }] }),
-      answer(query, { flags: 0 }),
-      answer(query, { flags: flagBits.QR | 3 }),
-    ])
-    assert.equal((await lookUp(server.port))!.flags & 0xf, 3)
-  })
-
-  test('has the cookie of the server, and forged answers without it are ignored', async () => {
-    const serverCookie = Buffer.alloc(16, 7)
-    const reply = (query: Message, change: (client: Buffer) => Buffer, flags = 0): Message => {
-      const edns = ednsOf(query.additionals)
-      assert(edns !== undefined && edns !== 'faulty')
-      const client = Buffer.from(edns.options[0]!.bytes.subarray(0, 8))
-      const options = [{ code: optionCodes.cookie, bytes: Buffer.concat([change(client), serverCookie]) }]
-      return answer(query, { flags: flagBits.QR | flags, additionals: [optRecord({ ...edns, options })] })
-    }
-    await using server = await serve(query => [
-      reply(query, () => Buffer.alloc(8), 5),
-      reply(query, client => client, 3),
-    ])
-    const cookies = createClientCookies(randomBytes)
-    const exchange = createExchange({ port: server.port, timeoutMs: 5000, isAllowed: () => true, cookies })
-    for (let i = 0; i < 2; i++) assert.equal((await exchange(question, longMs))!.flags & 0xf, 3)
-    const sent = server.queries.map(({ additionals }) => ednsOf(additionals))
-    assert.deepEqual(
-      sent.map(edns => typeof edns === 'object' && edns.options[0]!.bytes.length),
-      [8, 24],
-    )
-  })
-
-  test('is repeated without a cookie if the server rejects it, and over TCP if it is missing', async () => {
-    const hasCookie = ({ additionals }: Message): boolean => {
-      const edns = ednsOf(additionals)
-      return typeof edns === 'object' && edns.options.length > 0
-    }
-    await using old = await serve(query => [
-      answer(query, { flags: flagBits.QR | (hasCookie(query) ? 1 : 3) }),
-    ])
-    const cookies = createClientCookies(randomBytes)
-    const ask = (port: number) =>
-      createExchange({ port, timeoutMs: 5000, isAllowed: () => true, cookies })(question, longMs)
-    assert.equal((await ask(old.port))!.flags & 0xf, 3)
-    const known = createClientCookies(() => Buffer.alloc(8, 1))
-    const options = [{ code: optionCodes.cookie, bytes: Buffer.alloc(24, 1) }]
-    const edns = { udpBytesMax: 1232, version: 0, dnssecOk: false, rcodeHigh: 0, options }
-    const message = answer({ ...emptyQuery, additionals: [] }, { additionals: [optRecord(edns)] })
-    assert.equal(known.check('192.0.2.1', message), 'good')
-    assert.equal(known.check('192.0.2.1', answer(emptyQuery)), 'unsure')
-  })
-
-  test('is repeated if a datagram is lost', async () => {
-    let count = 0
-    await using server = await serve(query => (++count < 3 ? [] : [answer(query)]))
-    assert.ok(await lookUp(server.port, 6000))
-  })
-
-  const folded = (query: Message): Message => answer(query, { questions: [{ ...query.questions[0]!, name }] })
-  const rows: [what: string, udp: (query: Message) => Message][] = [
-    ['is truncated', query => answer(query, { flags: flagBits.QR | flagBits.TC })],
-    ['does not repeat the letter case', folded],
+describe('a server is asked in the strongest form that it understands', { concurrency: true }, () => {
+  const rows: [what: string, behaviour: Behaviour, form: string, hasTcp?: boolean][] = [
+    ['a correct one', () => undefined, full],
+    ['FORMERR for EDNS', when(edns, error(rcodes.FORMERR)), 'capitals'],
+    ['FORMERR without a question', when(edns, asked => [reply(asked, 1, { questions: [] })]), 'capitals'],
+    ['NOTIMP for EDNS', when(edns, error(rcodes.NOTIMP)), 'capitals'],
+    ['SERVFAIL for EDNS', when(edns, error(rcodes.SERVFAIL)), 'capitals'],
+    ['silence for EDNS', when(edns, silence), 'capitals'],
+    [
+      'a broken answer to EDNS',
+      when(
+        edns,
+        changed(bytes => bytes.fill(9, 7, 8)),
+      ),
+      'capitals',
+    ],
+    [
+      'FORMERR that echoes the cookie',
+      when(cookie, asked => [reply(asked, 1, { additionals: asked.query.additionals })]),
+      'edns capitals',
+    ],
+    [
+      'BADVERS for a cookie',
+      when(cookie, asked => [
+        reply(asked, 0, { additionals: [optRecord({ ...asked.edns!, rcodeHigh: 1 })] }),
+      ]),
+      'edns capitals',
+    ],
+    [
+      'a wrong cookie',
+      when(cookie, asked => [answer(asked, withCookie(asked, Buffer.alloc(8)))]),
+      'edns capitals',
+    ],
+    [
+      'BADCOOKIE until it gets its own',
+      when(cookie, asked => {
+        const { bytes } = asked.edns!.options[0]!
+        return [
+          bytes.length === 8
+            ? reply(asked, 7, withCookie(asked, bytes, 1))
+            : answer(asked, withCookie(asked, bytes)),
+        ]
+      }),
+      full,
+    ],
+    [
+      'the question in lower case',
+      when(always, asked => [answer(asked, spelled(asked, foldCase))]),
+      'edns cookie',
+    ],
+    [
+      'the question in capitals',
+      when(always, asked => [
+        answer(
+          asked,
+          spelled(asked, name => name.toUpperCase()),
+        ),
+      ]),
+      'edns cookie',
+    ],
+    ['REFUSED for capitals', when(capitals, error(rcodes.REFUSED)), 'edns cookie'],
+    ['NXDOMAIN for capitals', when(capitals, error(rcodes.NXDOMAIN)), 'edns cookie'],
+    ['no data for capitals', when(capitals, error(rcodes.NOERROR)), 'edns cookie'],
+    ['silence for capitals', when(capitals, silence), 'edns cookie'],
+    ['silence for EDNS and for capitals', when(asked => edns(asked) || capitals(asked), silence), ''],
+    ['NOTIMP for a part of the name', when(minimised, error(rcodes.NOTIMP)), full],
+    ['NXDOMAIN for a part of the name', when(minimised, error(rcodes.NXDOMAIN)), full],
+    ['silence for a part of the name', when(minimised, silence), full],
+    ['no flag AA', when(always, asked => [answer(asked, { flags: flagBits.QR })]), full],
+    [
+      'octets after the message',
+      when(
+        always,
+        changed(bytes => Buffer.concat([bytes, Buffer.alloc(11)])),
+      ),
+      full,
+    ],
+    [
+      'a missing additional record',
+      when(
+        always,
+        changed(bytes => bytes.fill(1, 11, 12)),
+      ),
+      full,
+    ],
+    ['only TCP', when(udp, silence), 'tcp', true],
+    [
+      'an answer cut inside a record',
+      when(
+        udp,
+        changed(bytes => bytes.fill(0x86, 2, 3).fill(9, 7, 8)),
+      ),
+      full,
+      true,
+    ],
   ]
-  for (const [what, udp] of rows) {
-    test(`is repeated over TCP if the answer ${what}`, async () => {
-      await using server = await serve(
-        query => [udp(query)],
-        query => [answer(query, { id: query.id ^ 1 }), answer(query, { flags: flagBits.QR | 5 })],
+  for (const [what, behaviour, form, hasTcp = false] of rows) {
+    test(what, async () => {
+      using server = await serve(behaviour, { hasTcp })
+      assert.equal(await server.find(), right)
+      await eventually(`the form "${form}" is remembered`, async () => {
+        const before = server.log.length
+        assert.equal(await server.find(), right)
+        return formOf(server.log.slice(before).find(({ isFullName }) => isFullName)!) === form
+      })
+    })
+  }
+})
+
+describe('a forged packet before each answer wins nothing', { concurrency: true }, () => {
+  const rows: [what: string, forge: (asked: Asked) => Message][] = [
+    ['FORMERR', asked => reply(asked, rcodes.FORMERR)],
+    ['NXDOMAIN without a question', asked => reply(asked, rcodes.NXDOMAIN, { questions: [] })],
+    ['another letter case', asked => answer(asked, spelled(asked, foldCase), forged)],
+    ['another id', asked => answer(asked, { id: asked.query.id ^ 1 }, forged)],
+    ['a query', asked => answer(asked, { flags: 0 }, forged)],
+  ]
+  for (const [what, forge] of rows) {
+    test(what, async () => {
+      // A short name may have no capital letter by chance.
+      using server = await serve(
+        when(
+          ({ isFullName }) => isFullName,
+          asked => [forge(asked), answer(asked)],
+        ),
       )
-      assert.equal((await lookUp(server.port))!.flags & 0xf, 5)
+      assert.equal(await server.find(), right)
+      const before = server.log.length
+      assert.equal(await server.find(), right)
+      assert.deepEqual([...new Set(server.log.slice(before).map(formOf))], [full])
     })
   }
 
-  test('returns undefined after a time-out, a closed connection, a closed port or an abort', async () => {
-    await using silent = await serve(() => [])
-    await using closing = await serve(query => [folded(query)])
-    const gone = await serve(() => [])
-    await gone[Symbol.asyncDispose]()
-    assert.equal(await lookUp(silent.port, 50), undefined)
-    assert.equal(await lookUp(closing.port), undefined)
-    assert.equal(await lookUp(gone.port, 5000), undefined)
-    const abort = new AbortController()
-    const waiting = lookUp(silent.port, 5000, abort.signal)
-    abort.abort()
-    assert.equal(await waiting, undefined)
-    assert.equal(await lookUp(silent.port, 5000, abort.signal), undefined)
+  test('a missing cookie, from a server that has sent one', async () => {
+    const correct = (asked: Asked): Message => answer(asked, withCookie(asked, asked.edns!.options[0]!.bytes))
+    using server = await serve(
+      when(cookie, asked =>
+        asked.isFullName ? [answer(asked, {}, forged), correct(asked)] : [correct(asked)],
+      ),
+    )
+    assert.equal(await server.find(), right)
   })
+})
 
-  test('is not sent to a forbidden address', async () => {
-    await using server = await serve(query => [answer(query)])
-    const exchange = createExchange({
-      port: server.port,
-      timeoutMs: 300,
-      isAllowed: allowedServers(['198.41.0.4']),
-    })
-    assert.equal(await exchange(question, longMs), undefined)
-    assert.equal(server.queries.length, 0)
-  })
+test('a late answer counts, and the server is then given more time', async () => {
+  using server = await serve(() => undefined, { delayMs: 750 })
+  assert.equal(await server.find(), right)
+  assert.equal(await server.find(), right)
+  assert.equal(formOf(server.log.findLast(({ isFullName, edns }) => isFullName && edns)!), full)
+})
+
+test('each query has a random id and letter case', async () => {
+  using server = await serve(() => undefined)
+  for (let i = 0; i < 4; i++) await server.lookup.ask('127.0.0.1', name, types.A)
+  assert.ok(new Set(server.log.map(({ query }) => query.id)).size >= 3)
+  assert.ok(new Set(server.log.map(({ query }) => query.questions[0]!.name)).size >= 4)
+})
+
+test('many look-ups at a dead server cause few trials, and end when the client is closed', async () => {
+  using server = await serve(silence)
+  const asking = Array.from({ length: 20 }, () => server.lookup.ask('127.0.0.1', name, types.A))
+  await eventually('all are repeated', () => server.log.filter(asked => formOf(asked) === full).length >= 40)
+  server.lookup.close()
+  assert.deepEqual(new Set(await Promise.all(asking)), new Set([undefined]))
+  assert.ok(server.log.filter(asked => formOf(asked) === '').length <= 8)
 })
 
 test('allowed server addresses', () => {

@@ -1,251 +1,275 @@
-// Sends one question to one server and returns its answer; undefined if none arrives in time.
+// Sends one question to one server, in a form that the server understands (RFC 8906).
 //
-// Against forged answers (RFC 5452): random id and source port, a connected socket, and random letter case that the
-// answer must repeat (draft-vixie-dnsext-dns0x20), and cookies. A truncated answer, or one in another case, is
-// requested again over TCP, where others cannot inject packets. Addresses come from foreign zones, so this machine and
-// private networks are not queried, unless a root server is in one.
+// A query has EDNS, a cookie and mixed letter case. If it fails, a trial sends it again in this form, in all weaker
+// forms, and over TCP. An answer in the full form or over TCP counts at once. An answer in a weaker form counts only
+// when the stronger ones have had their time, and that form is then remembered. A forged packet can therefore start a
+// trial, but cannot win it against a server that answers.
 
-import { randomFillSync, randomInt } from 'node:crypto'
-import { BlockList, connect, isIPv6 } from 'node:net'
+import { randomBytes } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
 import { realClock } from '../../../base/io/clock.ts'
-import { answerTo } from '../../io/dns-client.ts'
-import { sendQuery, type UdpQuery } from '../../io/udp-query.ts'
-import { classes } from '../../wire/codes.ts'
-import { optRecord } from '../../wire/edns.ts'
-import { flagBits, headerBytes } from '../../wire/header.ts'
-import { encodeMessage, type Message } from '../../wire/message.ts'
-import type { Name } from '../../wire/name.ts'
-import type { EdnsOption } from '../../wire/rdata.ts'
-import { createFramer, frame } from '../../wire/stream-frame.ts'
-import type { ClientCookies, CookieResult } from '../client-cookies.ts'
+import { rcodes, types } from '../../wire/codes.ts'
+import { type Message, rcodeOf } from '../../wire/message.ts'
 import type { Question } from '../iterative-lookup.ts'
+import {
+  clientCookieBytes,
+  fullForm,
+  KnownServer,
+  lowerCaseForm,
+  type QueryForm,
+  tcpForm,
+  udpForms,
+} from '../known-server.ts'
+import type { Exchange } from '../run-lookup.ts'
+import type { ServerTimes } from '../server-response-times.ts'
+import { type QueryOptions, queryPacket, replyTo } from './query-packet.ts'
+import { type OpenQuery, QuerySockets } from './query-sockets.ts'
 
-export interface ExchangeOptions {
+export interface ServerClientOptions extends QueryOptions {
   readonly port: number
-  /** The timeout applies to one question. A function returns it for each server. */
-  readonly timeoutMs: number | ((server: string) => number)
-  /** The query requests signatures and proofs. */
-  readonly dnssecOk?: boolean
-  /** The query has these flags, such as RD for a forwarder. */
-  readonly flags?: number
-  readonly cookies?: ClientCookies
-  /** Returns whether the server with this address may be queried. */
-  readonly isAllowed: (address: string) => boolean
-  /** The signal ends all questions at once. */
-  readonly signal?: AbortSignal
+  readonly times: ServerTimes
+  /** A late answer counts for this long, or for three time-outs of its server. */
+  readonly lateMs: number
+  /** Returns the address at which a server is queried; undefined if it must not be. */
+  readonly addressOf: (server: string) => string | undefined
 }
 
-/** `limitMs`: how long an answer is of use. */
-export type Exchange = (question: Question, limitMs: number) => Promise<Message | undefined>
-
-const sendsMax = 3
-const udpBytesMax = 1232
-
-/** RFC 6890: addresses that do not belong to one machine on the Internet. */
-const special = new BlockList()
-const ipv4 = ['0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '172.16.0.0/12']
-const ipv6 = ['::/96', '64:ff9b:1::/48', 'fc00::/7', 'fe80::/10', 'ff00::/8']
-for (const [family, networks] of [
-  ['ipv4', [...ipv4, '192.168.0.0/16', '224.0.0.0/3']],
-  ['ipv6', ipv6],
-] as const) {
-  for (const [network, bits] of networks.map(text => text.split('/'))) {
-    special.addSubnet(network!, Number(bits), family)
-  }
+/** One call of `exchange`. */
+interface Call {
+  readonly question: Question
+  readonly address: string
+  readonly known: KnownServer
+  readonly limitAt: number
+  readonly onOverdue: () => void
 }
 
-/** `BlockList` takes as long for an address as encoding the query. */
-const knownSpecial = new Map<string, boolean>()
-const knownMax = 10_000
+type OnReply = (reply: Message | 'doubtful' | undefined) => void
 
-function isSpecial(address: string): boolean {
-  const known = knownSpecial.get(address)
-  if (known !== undefined) return known
-  const found = special.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')
-  if (knownSpecial.size >= knownMax) knownSpecial.clear()
-  knownSpecial.set(address, found)
-  return found
-}
+const retriesMax = 2
+const serversMax = 20_000
+/** Servers are repaired and replaced. */
+const rememberedMs = 30 * 60_000
+/** The answers to queries that were sent together arrive within this time. */
+const jitterMs = 100
 
-/** Returns the filter for server addresses. It allows all addresses if a root server is in a private network. */
-export function allowedServers(roots: readonly string[]): (address: string) => boolean {
-  return roots.some(isSpecial) ? () => true : address => !isSpecial(address)
-}
-
-export function createExchange(options: ExchangeOptions): Exchange {
-  const { port, isAllowed: mayQuery, cookies, signal } = options
-  const overUdp = createUdpExchange(port, signal)
-  const exchange: Exchange = (question, limitMs) => {
-    const { server } = question
-    const ownLimitMs = typeof options.timeoutMs === 'number' ? options.timeoutMs : options.timeoutMs(server)
-    const timeoutMs = Math.min(limitMs, ownLimitMs)
-    if (!mayQuery(server) || timeoutMs <= 0 || signal?.aborted) return Promise.resolve(undefined)
-    const query = queryFor(question, options, cookies?.optionsFor(server))
-    const endsAt = realClock.now() + timeoutMs
-    let checked = 'good' as CookieResult
-    const accepts = (answer: Message): boolean => {
-      checked = cookies?.check(server, answer) ?? 'good'
-      return checked !== 'forged'
-    }
-    return overUdp(server, query, timeoutMs, accepts).then(found => {
-      if (found === undefined) return undefined
-      const { answer, isRepeated } = found
-      if ((answer.flags & flagBits.TC) === 0 && checked === 'good' && isRepeated) return answer
-      const leftMs = endsAt - realClock.now()
-      return checked === 'rejected'
-        ? exchange(question, leftMs)
-        : overTcp(server, port, query, leftMs, signal)
-    })
-  }
-  return exchange
-}
-
-export function queryFor(
-  { name, type }: Pick<Question, 'name' | 'type'>,
-  { dnssecOk = false, flags = 0 }: Pick<ExchangeOptions, 'dnssecOk' | 'flags'>,
-  ednsOptions: readonly EdnsOption[] = [],
-): Message {
-  const edns = { udpBytesMax, version: 0, dnssecOk, rcodeHigh: 0, options: ednsOptions }
-  return {
-    id: randomInt(0x1_0000),
-    flags,
-    questions: [{ name: mixedCase(name), type, class: classes.IN }],
-    answers: [],
-    authorities: [],
-    additionals: [optRecord(edns)],
-  }
-}
-
-/** Label lengths are at most 63, below the codes of letters, so only labels change. */
-function mixedCase(name: Name): Name {
-  if (coinsLeft < name.length) coinsLeft = randomFillSync(coins).length
-  coinsLeft -= name.length
-  const octets = Buffer.from(name, 'latin1')
-  for (let at = 0; at < octets.length; at++) {
-    const octet = octets[at]!
-    if (octet >= 0x61 && octet <= 0x7a && coins[coinsLeft + at]! & 1) octets[at] = octet - 0x20
-  }
-  return octets.toString('latin1') as Name
-}
-
-/** Random octets are drawn for many names at once, because each draw costs as much as encoding a query. */
-const coins = Buffer.alloc(8192)
-let coinsLeft = 0
-
-interface UdpAnswer {
-  readonly answer: Message
-  /** The answer repeats the question in the same letter case, or has none because it is an error. */
-  readonly isRepeated: boolean
-}
-
-interface Waiting {
-  readonly sent: UdpQuery
-  readonly repeatMs: number
-  repeatsAt: number
-  sends: number
-  finish(found?: UdpAnswer): void
-}
-
-/** Precise enough for packets that are repeated after 80 ms at the earliest. */
-const checkedEveryMs = 20
-
-/** One timer looks after all queries: one for each would take as long as encoding it. */
-function createUdpExchange(port: number, signal: AbortSignal | undefined) {
-  const waiting = new Set<Waiting>()
-  let timer: NodeJS.Timeout | undefined
-  const check = (): void => {
-    const now = realClock.now()
-    for (const one of waiting) {
-      if (one.repeatsAt > now) continue
-      one.repeatsAt = now + one.repeatMs
-      if (one.sends++ < sendsMax) one.sent.repeat()
-      else one.finish()
-    }
-    if (waiting.size > 0) return
-    clearInterval(timer)
-    timer = undefined
-  }
-  signal?.addEventListener('abort', () => {
-    for (const { finish } of waiting) finish()
+export class ServerClient {
+  readonly #options: ServerClientOptions
+  readonly #sockets = new QuerySockets()
+  readonly #known = new LRUCache<string, KnownServer>({
+    max: serversMax,
+    ttl: rememberedMs,
+    ttlResolution: 1000,
   })
-  return (
-    server: string,
-    query: Message,
-    timeoutMs: number,
-    accepts: (answer: Message) => boolean,
-  ): Promise<UdpAnswer | undefined> =>
-    new Promise(resolve => {
-      const packet = encodeMessage(query)
-      const sent = sendQuery(server, port, packet, datagram => {
-        if (datagram === undefined) return one?.finish()
-        const isSame = repeatsQuestion(packet, datagram)
-        const answer = answerTo(query, datagram)
-        if (answer === undefined || !accepts(answer)) return
-        one?.finish({ answer, isRepeated: isSame || answer.questions[0] === undefined })
+  #isClosed = false
+
+  constructor(options: ServerClientOptions) {
+    this.#options = options
+  }
+
+  readonly exchange: Exchange = (question, limitMs, onOverdue) => {
+    const address = this.#options.addressOf(question.server)
+    if (address === undefined || limitMs <= 0) return Promise.resolve(undefined)
+    const known = this.#knownOf(question.server)
+    const call = { question, address, known, limitAt: realClock.now() + limitMs, onOverdue }
+    return question.isRetry === true ? this.#retry(call, isAnswer) : this.#ask(call)
+  }
+
+  /** Asks a server for which there is no other, and asks again when its answer is overdue or an error. */
+  ask(question: Question, limitMs: number): Promise<Message | undefined> {
+    const limitAt = realClock.now() + limitMs
+    return new Promise((resolve, reject) => {
+      let [open, retries] = [0, 0]
+      let rejection: Message | undefined
+      const onEnd = (reply: Message | undefined): void => {
+        open--
+        if (reply !== undefined && isAnswer(reply)) {
+          retries = retriesMax
+          resolve(reply)
+          return
+        }
+        rejection ??= reply
+        // SERVFAIL of a resolver is about the name, not about the query.
+        if (reply !== undefined && retries === 0 && rcodeOf(reply) !== rcodes.SERVFAIL) retry()
+        if (open === 0) resolve(rejection)
+      }
+      const retry = (): void => {
+        if (retries++ < retriesMax) send({ ...question, isRetry: true })
+      }
+      const send = (question: Question): void => {
+        open++
+        this.exchange(question, retries === 0 ? limitMs : limitAt - realClock.now(), retry).then(
+          onEnd,
+          reject,
+        )
+      }
+      send(question)
+    })
+  }
+
+  /** Ends all queries, and sends no more. */
+  close(): void {
+    this.#isClosed = true
+    this.#sockets.failAll()
+  }
+
+  #knownOf(server: string): KnownServer {
+    let known = this.#known.get(server)
+    if (known === undefined)
+      this.#known.set(server, (known = new KnownServer(randomBytes(clientCookieBytes))))
+    return known
+  }
+
+  #ask(call: Call): Promise<Message | undefined> {
+    const { known, question } = call
+    const { form } = known
+    return new Promise(resolve =>
+      this.#send(call, form, false, reply => {
+        if (reply === 'doubtful') resolve(this.#retry(call, isAnswer))
+        else if (reply && form.hasMixedCase && !known.isProven && mayDependOnCase(reply, question))
+          resolve(this.#checkDenial(call, reply))
+        else resolve(reply)
+      }),
+    )
+  }
+
+  /** Some load balancers deny a name that has capital letters. */
+  async #checkDenial(call: Call, denial: Message): Promise<Message> {
+    const now = realClock.now()
+    if (!call.known.takeTrial(now)) return denial
+    const limitAt = Math.min(call.limitAt, now + this.#options.times.timeoutMs(call.question.server))
+    const reply = await new Promise<Parameters<OnReply>[0]>(resolve =>
+      this.#send({ ...call, limitAt }, lowerCaseForm, true, resolve),
+    )
+    if (typeof reply !== 'object' || !hasData(reply)) return denial
+    return (await this.#try(call, udpForms, hasData)) ?? denial
+  }
+
+  async #retry(call: Call, isUsable: (reply: Message) => boolean): Promise<Message | undefined> {
+    const { known } = call
+    const before = known.form
+    await known.trial
+    const isTried = known.form === before && known.takeTrial(realClock.now())
+    return this.#try(call, isTried ? udpForms : [known.form], isUsable)
+  }
+
+  /** Sends the question in `forms`, of which the first is the strongest, and over TCP. */
+  #try(
+    call: Call,
+    forms: readonly QueryForm[],
+    isUsable: (reply: Message) => boolean,
+  ): Promise<Message | undefined> {
+    const { known, question } = call
+    const all = forms.includes(tcpForm) ? forms : [...forms, tcpForm]
+    const isTrial = forms.length > 1
+    const waitMs = this.#options.times.timeoutMs(question.server)
+    const overAt = realClock.now() + waitMs
+    const { promise, resolve } = Promise.withResolvers<Message | undefined>()
+    const usable = new Map<QueryForm, Message>()
+    let rejection: Message | undefined
+    let open = all.length
+    const settle = (): void => {
+      const form = all.find(form => usable.has(form) && (form === fullForm || form.isTcp || !known.isProven))
+      if (form !== undefined && isTrial && !known.isProven) known.form = form
+      resolve(form && usable.get(form))
+    }
+    for (const form of all) {
+      this.#send(call, form, true, reply => {
+        if (typeof reply === 'object' && isUsable(reply)) {
+          if (usable.size === 0) setTimeout(settle, Math.max(jitterMs, overAt - realClock.now()))
+          usable.set(form, reply)
+          if (form === all[0] || form.isTcp) resolve(reply)
+        } else if (typeof reply === 'object') rejection = reply
+        if (--open === 0 && usable.size === 0) resolve(rejection)
       })
-      if (sent === undefined) return resolve(undefined)
-      const repeatMs = timeoutMs / sendsMax
-      const one: Waiting = {
-        sent,
-        repeatMs,
-        repeatsAt: realClock.now() + repeatMs,
-        sends: 1,
-        finish(found) {
-          if (!waiting.delete(one)) return
-          sent.end()
-          resolve(found)
-        },
-      }
-      waiting.add(one)
-      timer ??= setInterval(check, checkedEveryMs)
-    })
-}
-
-/**
- * Returns whether the answer has the question of `packet`, octet for octet. If so, it changes the question to lower
- * case, because servers shorten names by pointing to it.
- */
-function repeatsQuestion(packet: Uint8Array, answer: Uint8Array): boolean {
-  let at = headerBytes
-  for (; packet[at] !== 0; at++) if (packet[at] !== answer[at]) return false
-  for (let i = at; i < at + questionTailBytes; i++) if (packet[i] !== answer[i]) return false
-  for (let i = headerBytes; i < at; i++) if (answer[i]! >= 0x41 && answer[i]! <= 0x5a) answer[i]! += 0x20
-  return true
-}
-
-/** A question ends with the closing zero of its name, its type and its class. */
-const questionTailBytes = 5
-
-function overTcp(
-  server: string,
-  port: number,
-  query: Message,
-  limitMs: number,
-  signal: AbortSignal | undefined,
-): Promise<Message | undefined> {
-  const socket = connect({ host: server, port, noDelay: true })
-  const framer = createFramer()
-  return new Promise<Message | undefined>(resolve => {
-    const giveUp = (): void => resolve(undefined)
-    const timer = setTimeout(giveUp, limitMs)
-    signal?.addEventListener('abort', giveUp)
-    socket.once('close', () => {
+    }
+    const over = Promise.withResolvers<void>()
+    if (isTrial) known.trial = over.promise
+    const end = (): void => {
+      if (usable.size === 0) call.onOverdue()
+      over.resolve()
+    }
+    const timer = setTimeout(end, waitMs + 2 * jitterMs)
+    // After a trial without success, the next one need not wait.
+    void promise.then(() => {
+      if (usable.size > 0 && isTrial && !usable.has(fullForm)) return
       clearTimeout(timer)
-      signal?.removeEventListener('abort', giveUp)
-      giveUp()
+      over.resolve()
     })
-    socket.on('error', giveUp)
-    socket.on('data', chunk => {
-      framer.push(chunk)
-      for (let bytes = framer.next(); bytes !== undefined; bytes = framer.next()) {
-        const answer = answerTo(query, bytes)
-        if (answer !== undefined && isRepeated(query, answer)) resolve(answer)
-      }
-    })
-    socket.write(frame(encodeMessage(query)))
-  }).finally(() => socket.destroy())
+    return promise
+  }
+
+  /** Calls `onReply` once. A query that `isRepeated` waits for something better than a doubtful packet. */
+  #send(call: Call, form: QueryForm, isRepeated: boolean, onReply: OnReply): void {
+    const { question, address, known } = call
+    const { times, port, lateMs } = this.#options
+    const sentAt = realClock.now()
+    if (this.#isClosed || sentAt >= call.limitAt) {
+      onReply(undefined)
+      return
+    }
+    const cookie = form.hasCookie ? known.cookie : undefined
+    const packet = queryPacket(question.name, question.type, this.#options, form, cookie)
+    // A connection begins with a round trip of its own.
+    const timeoutMs = (form.isTcp ? 2 : 1) * times.timeoutMs(question.server)
+    let isOverdue = false
+    const query: OpenQuery = {
+      endsAt: Math.min(call.limitAt, sentAt + Math.max(lateMs, 3 * timeoutMs)),
+      overdueAt: sentAt + timeoutMs,
+      onPacket: bytes => {
+        const reply = replyTo(packet, bytes, form.hasMixedCase)
+        if (reply === undefined) return false
+        if (reply === 'truncated' && !form.isTcp) {
+          this.#send(call, form.hasEdns ? tcpForm : { ...tcpForm, hasEdns: false }, isRepeated, onReply)
+          return true
+        }
+        if (typeof reply === 'string' || rejectsForm(reply) || (cookie && !known.acceptsCookieOf(reply))) {
+          if (isRepeated && !form.isTcp) return false
+          onReply('doubtful')
+          return true
+        }
+        times.report(question.server, (realClock.now() - sentAt) / (form.isTcp ? 2 : 1))
+        if (form === fullForm && !known.isProven && hasData(reply)) {
+          known.isProven = true
+          known.form = fullForm
+        }
+        onReply(reply)
+        return true
+      },
+      onOverdue() {
+        isOverdue = true
+        if (isRepeated) return
+        times.report(question.server, undefined)
+        call.onOverdue()
+      },
+      onFailure: () => {
+        if (!isOverdue && !isRepeated && !this.#isClosed) times.report(question.server, undefined)
+        onReply(undefined)
+      },
+    }
+    if (form.isTcp) this.#sockets.overTcp(address, port, packet, query)
+    else this.#sockets.overUdp(address, port, packet, query)
+  }
 }
 
-function isRepeated(query: Message, answer: Message): boolean {
-  return answer.questions[0]!.name === query.questions[0]!.name
+function rejectsForm(reply: Message): boolean {
+  const rcode = rcodeOf(reply)
+  return rcode === rcodes.FORMERR || rcode === rcodes.BADVERS
+}
+
+function isAnswer(reply: Message): boolean {
+  const rcode = rcodeOf(reply)
+  return rcode === rcodes.NOERROR || rcode === rcodes.NXDOMAIN
+}
+
+/** Returns whether the reply has records, a referral or signatures. */
+function hasData(reply: Message): boolean {
+  if (!isAnswer(reply)) return false
+  const has = (wanted: number): boolean => reply.authorities.some(({ type }) => type === wanted)
+  return reply.answers.length > 0 || has(types.RRSIG) || (has(types.NS) && !has(types.SOA))
+}
+
+/** Most names lack most types, so an empty answer is only suspicious for an IPv4 address. */
+function mayDependOnCase(reply: Message, { type, isMinimised }: Question): boolean {
+  if (isMinimised === true || !isAnswer(reply) || hasData(reply)) return false
+  return rcodeOf(reply) === rcodes.NXDOMAIN || type === types.A
 }

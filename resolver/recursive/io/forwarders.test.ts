@@ -6,6 +6,7 @@ import { isFault } from '../../../base/fault.ts'
 import type { Listener } from '../../../base/io/listen.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
+import { ServerTimes } from '../../delegation/server-response-times.ts'
 import { serveTcp } from '../../io/tcp.ts'
 import { serveUdp } from '../../io/udp.ts'
 import { parseType } from '../../wire/codes.ts'
@@ -13,7 +14,6 @@ import { decodeMessage } from '../../wire/message.ts'
 import { parseName } from '../../wire/name.ts'
 import { createForwarderQueries } from '../query-forwarders.ts'
 import { createLocalResponder } from '../responder.ts'
-import { createServerTimes } from '../server-response-times.ts'
 import { createTestClock, testRecursor } from '../testing-recursor.ts'
 import { createSignedWorld, rootServer, worldAt } from '../testing-signed-internet.ts'
 import { serversIn } from './following-forwarders.ts'
@@ -75,7 +75,7 @@ describe('forwarders', () => {
   test('what a forwarder says is validated here', async () => {
     const forwarder = openForwarder(`udp://${address}:${port}`)
     const clock = createTestClock(worldAt)
-    const upstream = createForwarderQueries([forwarder], createServerTimes(), clock.now)
+    const upstream = createForwarderQueries([forwarder], new ServerTimes(), clock)
     const { anchors } = createSignedWorld()
     const recursor = testRecursor([], () => undefined, clock, { anchors, upstreamFor: () => upstream })
     const rows: [question: string, security: string, rcode: number][] = [
@@ -108,7 +108,7 @@ describe('forwarders', () => {
     assert.deepEqual(looked, ['dns.example', 'dns.example'])
     named.close()
     const none = openForwarder('/nothing/resolv.conf')
-    const upstream = createForwarderQueries([none], createServerTimes(), () => 0)
+    const upstream = createForwarderQueries([none], new ServerTimes(), createTestClock(0))
     assert.match(
       `${await upstream(parseName('www.test'), 1, Number.POSITIVE_INFINITY)}`,
       /resolv.conf names no server/,

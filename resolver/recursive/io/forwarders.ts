@@ -3,26 +3,28 @@
 // The name in the certificate of an address follows a #, as in unbound: tls://9.9.9.9#dns.quad9.net. A port follows a
 // colon, or an @ as there. `following-forwarders.ts` has those whose addresses may change.
 
-import { randomBytes } from 'node:crypto'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
-import { createClientCookies } from '../../delegation/client-cookies.ts'
-import { createExchange, queryFor } from '../../delegation/io/query-server.ts'
+import { queryPacket, replyTo } from '../../delegation/io/query-packet.ts'
+import { ServerClient } from '../../delegation/io/query-server.ts'
+import { tcpForm } from '../../delegation/known-server.ts'
+import { ServerTimes } from '../../delegation/server-response-times.ts'
 import { messageMedia } from '../../doh/doh-message.ts'
-import { answerTo } from '../../io/dns-client.ts'
 import { flagBits } from '../../wire/header.ts'
-import { encodeMessage, type Message } from '../../wire/message.ts'
+import type { Message } from '../../wire/message.ts'
 import type { Name } from '../../wire/name.ts'
 import { createFramer, frame } from '../../wire/stream-frame.ts'
+import { overdueMs } from '../query-forwarders.ts'
 import { fileForwarder, type LookUpHost, namedForwarder, type OpenForwarder } from './following-forwarders.ts'
 
 /** The answers are validated here, so the forwarder need not do it (CD). */
 const queryOptions = { dnssecOk: true, flags: flagBits.RD | flagBits.CD }
 const standardPorts = { udp: 53, tcp: 53, tls: 853, https: 443 } as const
-const timeoutMs = 2500
+/** Over a satellite, a new connection with TLS and its first answer take 3 s. */
+const timeoutMs = 4400
 /** Servers close idle connections after some 10 s; a closed one costs a new handshake, not an answer. */
 const idleMs = 8000
 
@@ -80,13 +82,24 @@ function targetIn(text: string): Target | undefined {
 const hostPattern = /^(?=.*[a-z])[\w-]+(\.[\w-]+)+\.?$/i
 
 function plainForwarder({ label, address, port }: Target): OpenForwarder {
-  const cookies = createClientCookies(randomBytes)
-  const exchange = createExchange({ port, timeoutMs, isAllowed: () => true, cookies, ...queryOptions })
+  const times = new ServerTimes(overdueMs)
+  const client = new ServerClient({
+    port,
+    times,
+    lateMs: timeoutMs,
+    addressOf: () => address,
+    ...queryOptions,
+  })
   return {
     label,
-    ask: (name, type, limitMs) => exchange({ server: address, name, type }, limitMs),
-    close() {},
+    ask: (name, type, limitMs) => client.ask({ server: address, name, type }, Math.min(timeoutMs, limitMs)),
+    close: () => client.close(),
   }
+}
+
+function answerIn(query: Uint8Array, bytes: Uint8Array): Message | undefined {
+  const reply = replyTo(query, bytes, false)
+  return typeof reply === 'object' ? reply : undefined
 }
 
 function httpsForwarder({ label, address, port, host, path }: Target): OpenForwarder {
@@ -97,8 +110,7 @@ function httpsForwarder({ label, address, port, host, path }: Target): OpenForwa
     label,
     async ask(name, type, limitMs) {
       // RFC 8484 §4.1 recommends id 0 for HTTP caches; a random one does not help an answer that TLS protects.
-      const query = { ...queryFor({ name, type }, queryOptions), id: 0 }
-      const body = encodeMessage(query)
+      const body = queryPacket(name, type, queryOptions, tcpForm).fill(0, 0, 2)
       const answer = await client
         .request(url, {
           method: 'POST',
@@ -108,20 +120,21 @@ function httpsForwarder({ label, address, port, host, path }: Target): OpenForwa
           totalMs: Math.min(timeoutMs, limitMs),
         })
         .catch(() => undefined)
-      return answer?.status === 200 && answer.body ? answerTo(query, answer.body) : undefined
+      return answer?.status === 200 && answer.body ? answerIn(body, answer.body) : undefined
     },
     close: client.close,
   }
 }
 
 interface Waiting {
-  readonly query: Message
+  readonly query: Uint8Array
   readonly resolve: (answer: Message | undefined) => void
 }
 
 /** Many queries share a connection (RFC 7766 §6.2.1). */
 function streamForwarder({ label, address, port, host }: Target, isTls: boolean): OpenForwarder {
   let socket: Socket | undefined
+  let isClosed = false
   const waiting = new Map<number, Waiting>()
   const open = (): Socket => {
     const servername = isIP(host) === 0 ? host : ''
@@ -141,23 +154,29 @@ function streamForwarder({ label, address, port, host }: Target, isTls: boolean)
       framer.push(chunk)
       for (let bytes = framer.next(); bytes !== undefined; bytes = framer.next()) {
         const found = bytes.length < 2 ? undefined : waiting.get((bytes[0]! << 8) | bytes[1]!)
-        const answer = found && answerTo(found.query, bytes)
+        const answer = found && answerIn(found.query, bytes)
         if (answer !== undefined) found!.resolve(answer)
       }
     })
     return made
   }
   const askOnce = async (name: Name, type: number, limitMs: number): Promise<Message | undefined> => {
-    let query = queryFor({ name, type }, queryOptions)
-    while (waiting.has(query.id)) query = queryFor({ name, type }, queryOptions)
+    let query = queryPacket(name, type, queryOptions, tcpForm)
+    while (waiting.has(query.readUInt16BE(0))) query = queryPacket(name, type, queryOptions, tcpForm)
+    const id = query.readUInt16BE(0)
     const { promise, resolve } = Promise.withResolvers<Message | undefined>()
-    const timer = setTimeout(resolve, limitMs, undefined)
-    waiting.set(query.id, { query, resolve })
+    waiting.set(id, { query, resolve })
     socket ??= open()
-    socket.write(frame(encodeMessage(query)))
+    const [used, bytesBefore] = [socket, socket.bytesRead]
+    const timer = setTimeout(() => {
+      resolve(undefined)
+      // Further queries would keep a dead connection from ever being idle.
+      if (used.bytesRead === bytesBefore && limitMs > overdueMs) used.destroy()
+    }, limitMs)
+    used.write(frame(query))
     return promise.finally(() => {
       clearTimeout(timer)
-      waiting.delete(query.id)
+      waiting.delete(id)
     })
   }
   return {
@@ -167,8 +186,11 @@ function streamForwarder({ label, address, port, host }: Target, isTls: boolean)
       const answer = await askOnce(name, type, endsAt - realClock.now())
       // The forwarder may have closed an idle connection at the same moment.
       const leftMs = endsAt - realClock.now()
-      return answer ?? (leftMs > 0 ? askOnce(name, type, leftMs) : undefined)
+      return answer ?? (leftMs > 0 && !isClosed ? askOnce(name, type, leftMs) : undefined)
     },
-    close: () => void socket?.destroy(),
+    close() {
+      isClosed = true
+      socket?.destroy()
+    },
   }
 }

@@ -1,12 +1,13 @@
 // A recursor with real sockets: full recursion, or forwarding for all or some domains.
 
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import { realClock } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
-import { createClientCookies } from '../../delegation/client-cookies.ts'
 import { createDelegationCache } from '../../delegation/delegation-cache.ts'
-import { allowedServers, createExchange } from '../../delegation/io/query-server.ts'
+import { allowedServers } from '../../delegation/io/allowed-servers.ts'
+import { ServerClient } from '../../delegation/io/query-server.ts'
 import { rootOf } from '../../delegation/iterative-lookup.ts'
+import { ServerTimes } from '../../delegation/server-response-times.ts'
 import { types } from '../../wire/codes.ts'
 import { isWithin, type Name } from '../../wire/name.ts'
 import type { Rrset } from '../../zone/rrset.ts'
@@ -15,7 +16,6 @@ import { createDenialCache } from '../denial-cache.ts'
 import { createForwarderQueries } from '../query-forwarders.ts'
 import { createZoneServerQueries, type Upstream } from '../query-zone-servers.ts'
 import { createRecursor, type Recursor } from '../recursor.ts'
-import { createServerTimes, type ServerTimes } from '../server-response-times.ts'
 import type { TrustAnchor } from '../trust-chain.ts'
 import { createUnvalidatedRecords } from '../unvalidated-records.ts'
 import { createValidatedAnswers } from '../validated-answer-cache.ts'
@@ -61,24 +61,21 @@ export function openRecursor(options: OpenRecursorOptions): OpenRecursor {
     const changed = followed.observe(zone, set, Date.now())
     if (changed !== undefined) writeAnchorState(options.anchorFile, changed)
   }
-  const times = createServerTimes()
+  const times = new ServerTimes()
   const hints = createUnvalidatedRecords(now)
   const store = createValidatedAnswers(options.cacheBytesMax, [randomInt(2 ** 32), randomInt(2 ** 32)])
+  const isAllowed = allowedServers(roots)
+  const addressOf = (server: string): string | undefined => (isAllowed(server) ? server : undefined)
+  const client = new ServerClient({ port: serverPort, times, lateMs: 3000, addressOf, dnssecOk: true })
   const recursion = createZoneServerQueries({
-    exchange: createExchange({
-      port: serverPort,
-      timeoutMs: times.timeoutMs,
-      isAllowed: allowedServers(roots),
-      dnssecOk: true,
-      cookies: createClientCookies(randomBytes),
-    }),
+    exchange: client.exchange,
     cache: createDelegationCache(rootOf(roots), cutsMax, now),
     random: realRandom,
     times,
     now,
     onDs(zone, hint) {
       hints.add(zone, types.DS, hint)
-      if (hint.answer.kind === 'answer') recursor.expectKeys(zone)
+      recursor.expectKeys(zone)
     },
   })
   const open = options.forwards.map(({ domain, forwarders }) => ({
@@ -87,7 +84,10 @@ export function openRecursor(options: OpenRecursorOptions): OpenRecursor {
   }))
   // The most specific domain decides.
   const rules = open
-    .map(({ domain, forwarders }) => ({ domain, upstream: createForwarderQueries(forwarders, times, now) }))
+    .map(({ domain, forwarders }) => ({
+      domain,
+      upstream: createForwarderQueries(forwarders, times, realClock),
+    }))
     .sort((a, b) => b.domain.length - a.domain.length)
   const upstreamFor = (name: Name): Upstream =>
     rules.find(({ domain }) => isWithin(name, domain))?.upstream ?? recursion
@@ -109,6 +109,7 @@ export function openRecursor(options: OpenRecursorOptions): OpenRecursor {
     store,
     times,
     close() {
+      client.close()
       for (const { forwarders } of open) for (const forwarder of forwarders) forwarder.close()
     },
   }
