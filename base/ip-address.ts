@@ -96,3 +96,26 @@ export function isPrivateAddress(address: string): boolean {
     address,
   )
 }
+
+export interface IpNetwork {
+  readonly octets: Uint8Array
+  readonly bits: number
+}
+
+/** Reads an address, or a network such as `192.0.2.0/24`. Returns undefined for any other text. */
+export function parseIpNetwork(text: string): IpNetwork | undefined {
+  const [, address = '', length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
+  const octets = parseIpv4(address) ?? parseIpv6(address)
+  const bits = Number(length ?? 8 * (octets?.length ?? 0))
+  return octets === undefined || bits > 8 * octets.length ? undefined : { octets, bits }
+}
+
+/** An IPv4 address that is mapped into IPv6 counts as IPv4. A text that is no address is in no network. */
+export function isInNetworks(address: string, networks: readonly IpNetwork[]): boolean {
+  const own = parseIpv4(address.replace(/^::ffff:/i, '')) ?? parseIpv6(address)
+  return networks.some(
+    ({ octets, bits }) =>
+      own?.length === octets.length &&
+      octets.every((octet, i) => (octet ^ own[i]!) >> Math.min(8, Math.max(0, 8 * (i + 1) - bits)) === 0),
+  )
+}

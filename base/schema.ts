@@ -93,7 +93,7 @@ const typeNames: Readonly<Record<string, string>> = {
 }
 
 /** The wrong value is never quoted, because it may be large or secret. */
-function explain({ kind, type, input, expected, requirement }: v.BaseIssue<unknown>): string {
+export function explain({ kind, type, input, expected, requirement }: v.BaseIssue<unknown>): string {
   if (kind === 'schema' && input === undefined) return 'is missing'
   if (kind === 'schema') return `must be ${typeNames[type] ?? expected}`
   const unit = typeof input === 'string' ? 'characters' : 'entries'

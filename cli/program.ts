@@ -12,6 +12,7 @@ import { addDomains, addNames } from './program/names.ts'
 import { addDeployment, addNetworks } from './program/networks.ts'
 import { example, groupItems } from './program/options.ts'
 import { addPayments } from './program/payments.ts'
+import { addProxy } from './program/proxy.ts'
 import { addPublishing } from './program/publishing.ts'
 import { addResolver } from './program/resolver.ts'
 import { addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
@@ -55,6 +56,7 @@ First steps:
 
 program.commandsGroup('Sites:')
 addPublishing(program)
+addProxy(program)
 
 program.commandsGroup('Functions of a site:')
 addFunctions(program)

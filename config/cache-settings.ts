@@ -34,12 +34,12 @@ export const cacheSettings = {
     advice: 'The default allows for two lost SYN packets (1 s, then 2 s).',
   },
   'origin.headMs': {
-    default: 30_000,
+    default: 100_000,
     unit: 'ms',
     min: 100,
     max: 3_600_000,
     description: 'Timeout until an origin begins its response.',
-    advice: 'Raise it for origins that compute for a long time before they respond.',
+    advice: 'The default allows for long polls. Raise it for origins that compute even longer.',
   },
   'origin.idleMs': {
     default: 300_000,
@@ -54,8 +54,9 @@ export const cacheSettings = {
     unit: 'ms',
     min: 0,
     max: 60_000,
-    description: 'Pause after a failed connection to an origin. It doubles with each failure, up to 30 s.',
-    advice: 'Lower it if origins restart often.',
+    description:
+      'Pause after a failed connection to an origin. It doubles with each failure while it is below 1 s.',
+    advice: 'An origin that is back is used again after this pause.',
   },
   'origin.requestsPerSiteMax': {
     default: 256,
@@ -63,9 +64,17 @@ export const cacheSettings = {
     min: 1,
     max: 100_000,
     description:
-      'Maximum number of concurrent requests to the origins of one site. ' +
-      'Long-running responses have their own limit, four times as high.',
+      'Maximum number of concurrent requests to the origins of one site. Long-running ones do not count.',
     advice: 'It keeps one site from using all connections of the edge.',
+  },
+  'origin.streamsPerSiteMax': {
+    default: 14_000,
+    unit: 'count',
+    min: 1,
+    max: 1_000_000,
+    description: 'Maximum number of long polls, event streams, WebSockets and long downloads of one site.',
+    advice:
+      'Keep it below three quarters of http.activeResponsesMax, so that the pages of the site find room.',
   },
   'origin.ports': {
     default: '80,443',

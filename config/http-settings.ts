@@ -28,12 +28,12 @@ export const httpSettings = {
     advice: 'More threads use more cores for TLS, large files and popular pages. Each takes about 30 MB.',
   },
   'http.connectionsMax': {
-    default: 4000,
+    default: 20_000,
     unit: 'count',
     min: 1,
     max: 100_000,
     description: 'Maximum number of open connections.',
-    advice: 'Stay below the limit of open files (ulimit -n), which blocks and peers also use.',
+    advice: 'Above 4,000, the edge uses at most two thirds of its limit of open files (ulimit -n) for them.',
   },
   'http.connectionsPerClientMax': {
     default: 1000,
@@ -41,7 +41,7 @@ export const httpSettings = {
     min: 1,
     max: 100_000,
     description: 'Maximum number of connections from one IPv4 address or IPv6 /56.',
-    advice: 'The default is a quarter of all connections, which is enough for a company behind one address.',
+    advice: 'The default is enough for a company behind one address.',
   },
   'http.requestsPerClientPerS': {
     default: 1000,
@@ -61,7 +61,7 @@ export const httpSettings = {
     advice: 'Handshakes cost much CPU time. The limit keeps one client from occupying a core.',
   },
   'http.activeResponsesMax': {
-    default: 8192,
+    default: 20_000,
     unit: 'count',
     min: 1,
     max: 1_000_000,

@@ -248,7 +248,6 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
-    isSite: host => naming.labelOf(host) !== undefined,
   })
   const tenures = await followOwners(context, core)
   const host = createHost(context, { ...core, ...naming, ...admission, payments, origins, tenures })

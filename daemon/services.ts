@@ -7,6 +7,7 @@ import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
+import { openProxyService } from '../services/proxy/proxy.ts'
 
 /** Opens all services, and combines what they add to the edge. */
 export async function openServices(host: Host): Promise<Service> {
@@ -17,6 +18,7 @@ export async function openServices(host: Host): Promise<Service> {
     await openDiscovery(host),
     await openHosting(host),
     openHandover(host),
+    openProxyService(host),
   ]
   const routes = Object.assign({}, ...services.map(service => service.routes))
   return Object.assign({}, ...services, { routes })

@@ -66,6 +66,11 @@ export interface Content {
   block(cid: string, site?: string, asker?: BlockRequester): Promise<Uint8Array | undefined>
 }
 
+type Secrets = { readonly values: Readonly<Record<string, string>> }
+
+/** Returns the secrets that the owner of a site has set, synchronously if they are known. Throws Faults. */
+export type SecretsOf = (label: string) => Secrets | Promise<Secrets>
+
 /** Programs of sites that answer requests. */
 export interface SiteFunctions {
   /** Called once with the pipeline, which answers the requests of functions for files of their site. */
@@ -78,6 +83,8 @@ export interface SiteFunctions {
     site: { readonly label: string; readonly root: string },
     request: { readonly signal: AbortSignal },
   ): FunctionTable | undefined | Promise<FunctionTable | undefined>
+  /** It is absent where the functions run elsewhere. */
+  readonly secretsOf?: SecretsOf
   /** `route` is that of the match. Faults function/*; rejects with the reason of the signal. */
   request(
     site: { readonly label: string; readonly root: string },

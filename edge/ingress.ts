@@ -1,14 +1,14 @@
 // The HTTP request pipeline: every step in order. It knows no sockets; io/server.ts calls it.
 //
-//   countRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
-//   ┌─────────────────────────────────────────────────────────────────────────────────┘
+//   countRequests ─ logRequests ─ finishResponse ─ handleFaults ─ validateRequest ─ acmeChallenge ─┐
+//   ┌───────────────────────────────────────────────────────────────────────────────────────────────┘
 //   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router
-//   └─ cidHosts/findSite ─ rulesAndSecurityHeaders ─ functions ─ originForOtherMethods ─ allowedMethods ─┐
-//   ┌────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ fileOrRedirect ─┬─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
-//                      └─ proxyCache ─ forwardToOrigin: the HTTP origin of a site
+//   └─ cidHosts/findSite ─ rulesAndSecurityHeaders ─ accessRules ─ functions ─ originForOtherMethods ─┐
+//   ┌─────────────────────────────────────────────────────────────────────────────────────────────────┘
+//   └─ allowedMethods ─ fileOrRedirect ─┬─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
+//                                       └─ the HTTP origin of a site (proxy/origin-pull.ts)
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
@@ -20,6 +20,7 @@ import type { Content, Routes, SiteFunctions, Sites } from './dependencies.ts'
 import { cidHosts, labelIn } from './gateway/cid-subdomains.ts'
 import type { GatewayOptions } from './gateway/dags.ts'
 import { gateway } from './gateway/gateway.ts'
+import { accessRules, type CountryOf } from './pipeline/access-rules.ts'
 import { type AcmeChallenges, acmeChallenge } from './pipeline/acme-challenge.ts'
 import { allowedMethods } from './pipeline/allowed-methods.ts'
 import { chooseCompression } from './pipeline/choose-compression.ts'
@@ -30,8 +31,9 @@ import { edgeRoutes } from './pipeline/edge-routes.ts'
 import { fileOrRedirect } from './pipeline/file-or-redirect.ts'
 import { findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
-import { functions } from './pipeline/functions.ts'
+import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
+import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
@@ -40,7 +42,7 @@ import { readPart, sendFile } from './pipeline/send-file.ts'
 import { serveRange } from './pipeline/serve-range.ts'
 import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
-import { validateRequest } from './pipeline/validate-request.ts'
+import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import type { RequestContext } from './request-context.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
@@ -64,6 +66,14 @@ export interface IngressOptions {
   readonly pull?: OriginPull | undefined
   /** Without it the files of functions are served as any other. */
   readonly functions?: SiteFunctions | undefined
+  /**
+   * `functions` passes requests on to an edge, which also answers whatever `_proxy.json` applies to. Only edges have
+   * the secrets of a site, and learn of its purges.
+   */
+  readonly leavesProxyingToEdges?: boolean
+  /** Without it, an access rule that names a country refuses everybody. */
+  readonly countryOf?: CountryOf
+  readonly requestLog?: RequestLog | undefined
   readonly findTunnelled?: FindTunnelledService | undefined
   readonly meter: Meter
   /** Responses to ACME HTTP-01 challenges. */
@@ -89,14 +99,20 @@ export function createIngress(options: IngressOptions): Handler {
   const securityFields = securityFieldsWith(options.hstsS ?? 0)
   const ruleCache = createRuleCache(content, () => meter.count('http.rulesIgnored'))
   const isByHash = (host: string): boolean => labelIn(host, suffixes) !== undefined
-  const pull = pullByName(options.pull, isByHash)
+  const byFunction = options.leavesProxyingToEdges
+    ? answerByFunction(options.functions!, suffixes)
+    : undefined
+  const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
+  const pull = pullByName(options.pull, { isByHash, suffixes, atEdge })
+  const access = { secretsOf: options.functions?.secretsOf, countryOf: options.countryOf, isByHash, atEdge }
   const ownChain = joinSteps<RequestContext, Answer>(
-    [gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
+    [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
     options.homepage ?? edgeHomepage(suffixes[0]!),
   )
   const run = joinSteps<RequestContext, Answer>(
     [
       countRequests(meter),
+      logRequests(options.requestLog),
       finishResponse(options.edgeName),
       handleFaults(),
       validateRequest(),
@@ -107,7 +123,8 @@ export function createIngress(options: IngressOptions): Handler {
       tunnelledService(options.findTunnelled),
       cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes)),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
-      functions(options.functions, isByHash),
+      accessRules(access),
+      functions(options.functions, isByHash, suffixes),
       originForOtherMethods(pull),
       allowedMethods(),
       fileOrRedirect(options.versions ?? new SiteVersions(content), securityFields, pull),

@@ -27,13 +27,15 @@ export interface RequestContext {
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */
   readonly representation?: Representation
   readonly variant?: Variant | undefined
+  /** Set by `proxyCache` if other visitors are likely to get the same response. */
+  readonly isShared?: boolean
 }
 
 /** The requested URL, for the rules of the site. */
 export function requestedAddress(context: RequestContext): RequestedAddress {
-  const { segments, directory, query } = required(context, 'target')
+  const { segments, directory, query, text, unfit } = required(context, 'target')
   const scheme = context.request.secure ? 'https' : 'http'
-  return { segments, directory, query, host: required(context, 'authority').host, scheme }
+  return { segments, directory, query, text, unfit, host: required(context, 'authority').host, scheme }
 }
 
 export type IngressStep = Step<RequestContext, Answer>

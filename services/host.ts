@@ -10,8 +10,11 @@ import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
+import type { RequestLog } from '../edge/pipeline/log-requests.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../edge/proxy/origin-messages.ts'
+import type { OtherEdges } from '../edge/proxy/other-edges.ts'
+import type { Handler } from '../edge/semantics/message.ts'
 import type { CallerCheck } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
 import type { Draw } from '../overlay/daily-draw.ts'
@@ -73,6 +76,11 @@ export interface Service {
   readonly functions?: SiteFunctions
   /** Opens the origin that a rule such as `/api/* app:myapp` names. */
   readonly application?: (name: string) => Origin & { close(): Promise<void> }
+  readonly proxy?: OtherEdges & {
+    /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
+    connect(pipeline: Handler): void
+    readonly requestLog: RequestLog
+  }
   readonly tunnels?: {
     readonly find: FindTunnelledService
     /** Returns the site that pays for the traffic of a host. */
@@ -119,8 +127,8 @@ export interface HostedSites {
 export interface Access {
   /** Returns a function that says whether `account` has the scope at the time of each call. */
   watchScope(label: string, account: string, scope: Scope): Promise<() => boolean>
-  /** Returns a function that says whether passwords of this generation are still valid. */
-  watchGeneration(label: string, generation: number): Promise<() => boolean>
+  /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
+  watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>
 }
 
 /** A peer is a registered edge that is alive. */

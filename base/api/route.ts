@@ -12,6 +12,7 @@ export const callers = {
   page: 'Anybody, including the scripts of any web page.',
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
   publisher: 'The owner of the name or its deploy key, with a signed grant.',
+  purger: 'Whoever has a purge key of the site, as `Authorization: Bearer KEY`.',
   edge: 'A registered edge that proves its key.',
 } as const
 
@@ -45,6 +46,8 @@ export type RouteDefinition = Access &
      * This is the schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped.
      */
     readonly response?: Schema | string
+    /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
+    readonly isBelowSites?: true
     /** This protocol takes the connection over if the request names it in `Upgrade`. */
     readonly upgrade?: string
     /** The code for a caller or a request that the edge refuses. The default is `access/denied`. */

@@ -1,21 +1,32 @@
-// `inxt logs`: what the functions of a site printed, at all its edges.
+// `inxt logs`: what the functions of a site printed, or the requests of its visitors, at all its edges.
 
+import type { LoggedRequest } from '../../base/api/proxy.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'
+import type { LogRequest } from '../../client/edge-logs.ts'
 import { openFunctionLog } from '../../client/function-log.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { openRequestLog } from '../../client/proxy/request-log.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
+interface LogOptions extends AccountOptions {
+  readonly json: boolean
+  readonly follow: boolean
+  readonly requests: boolean
+  readonly fullAddresses: boolean
+}
+
 const pauseMs = 1000
 
-/** With `follow`, it runs until a signal arrives. */
-export async function logs(
-  typed: string | undefined,
-  options: AccountOptions & { json: boolean; follow: boolean },
-): Promise<void> {
+/** With `follow` or `requests`, it runs until a signal arrives. */
+export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
+  if (options.fullAddresses && !options.requests)
+    throw new Fault('input/invalid', '--full-addresses is only for --requests')
   const name = await siteLabel(typed)
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
@@ -23,29 +34,72 @@ export async function logs(
   await using channel = await PrivateEdges.open(chain)
   const way = await channel.wayTo(edges, printWarning)
   const onMissing = ({ message }: Error): void => printWarning(`the lines of an edge are missing: ${message}`)
-  const read = openFunctionLog({ ...way, wallet, name, now: Date.now, onMissing })
-  const terminal = createTerminal()
+  await (options.requests ? followRequests : showOutput)(
+    { ...way, wallet, name, now: Date.now, onMissing },
+    options,
+  )
+}
+
+async function showOutput(request: LogRequest, options: LogOptions): Promise<void> {
+  const { name } = request
+  const read = openFunctionLog(request)
   const lines = await read()
   if (options.json && !options.follow) return printJson({ name, lines })
-  const print = (all: typeof lines): void => {
-    for (const line of all) {
-      if (options.json) terminal.line(JSON.stringify(line))
-      else {
-        const { edge, at, level, text } = line
-        const head = `${new Date(at).toISOString()}  ${edge.padEnd(15)}  ${printableText(level).padEnd(5)}`
-        terminal.line(`${terminal.paint('dim', head)}  ${printableLines(text)}`)
-      }
-    }
+  const print = printer<(typeof lines)[number]>(options, ({ level, text }) => [
+    `  ${printableText(level).padEnd(5)}`,
+    printableLines(text),
+  ])
+  lines.forEach(print)
+  if (options.follow) await follow(read, print)
+  else if (lines.length === 0) createTerminal().line(`The functions of ${name} have printed nothing yet.`)
+}
+
+async function followRequests(request: LogRequest, options: LogOptions): Promise<void> {
+  const read = openRequestLog({
+    ...request,
+    addresses: options.fullAddresses ? 'full' : 'short',
+    onDropped: (edge, count) =>
+      printWarning(`${count} requests at ${edge} are missing, because there were too many`),
+  })
+  await read()
+  createTerminal(process.stderr).line(`Following the requests for ${request.name}. Ctrl-C stops.`)
+  await follow(
+    read,
+    printer<LoggedRequest & { edge: string }>(options, line => ['', requestText(line)]),
+  )
+}
+
+function requestText({ client, status, cache, ms, bytes, method, url }: LoggedRequest): string {
+  const size = bytes === null ? '-' : sizeText(bytes)
+  const columns = [
+    client.padEnd(18),
+    status,
+    cache.padEnd(11),
+    `${ms.toFixed(1)} ms`.padStart(9),
+    size.padStart(8),
+  ]
+  return printableText(`${columns.join('  ')}  ${method} ${url}`)
+}
+
+/** `describe` returns the end of the dimmed head of a line, and its text. */
+function printer<Line extends { readonly edge: string; readonly at: number }>(
+  { json }: LogOptions,
+  describe: (line: Line) => [head: string, text: string],
+): (line: Line) => void {
+  const terminal = createTerminal()
+  return line => {
+    if (json) return terminal.line(JSON.stringify(line))
+    const [more, text] = describe(line)
+    const head = `${new Date(line.at).toISOString()}  ${line.edge.padEnd(15)}${more}`
+    terminal.line(`${terminal.paint('dim', head)}  ${text}`)
   }
-  print(lines)
-  if (!options.follow) {
-    if (lines.length === 0) terminal.line(`The functions of ${name} have printed nothing yet.`)
-    return
-  }
+}
+
+async function follow<Line>(read: () => Promise<Line[]>, print: (line: Line) => void): Promise<void> {
   const stop = new AbortController()
   void shutdownSignal().then(() => stop.abort())
   while (!stop.signal.aborted) {
     await delay(pauseMs, stop.signal)
-    if (!stop.signal.aborted) print(await read())
+    if (!stop.signal.aborted) for (const line of await read()) print(line)
   }
 }

@@ -4,14 +4,15 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { PrivateEdges, type ProvenEdge } from '../../client/io/private-edges.ts'
+import { readGeneration } from '../../client/key-generation.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { requireOwner } from '../../client/require-owner.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
-import { generationKey, parseGeneration } from '../../registry-contract/signed/access-rules.ts'
+import { setTextCall } from '../../registry-contract/io/text-records.ts'
+import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../services/cache/redis-password.ts'
 import { sendConfirmed } from '../cost-confirmation.ts'
 import { readAdmission } from '../edges-of-site.ts'
@@ -59,7 +60,7 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
     chain,
     live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true),
   )
-  const generation = await generationOf(chain, name)
+  const generation = await readGeneration(chain, name, generationKey)
   const untilAt = 1000 * (Math.floor(Date.now() / 1000) + options.days * dayS)
   const urlFor = async (authority: string, receivers: readonly RedisEdge[]): Promise<string> => {
     const edge = options.tls ? undefined : receivers[0]!.peer
@@ -100,18 +101,10 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
   })
 }
 
-async function generationOf({ rpc, addresses }: OpenChain, name: string): Promise<number> {
-  const generation = parseGeneration(await textRecordsAt(rpc, addresses).read(name, generationKey))
-  if (Number.isFinite(generation)) return generation
-  throw new Fault('config/invalid', `the text record ${generationKey} of ${name} is not a number`, {
-    hint: 'Set it to a number that is higher than every earlier one.',
-  })
-}
-
 async function revoke(chain: OpenChain, name: string, options: RedisOptions): Promise<void> {
   const wallet = await chain.openWallet()
   await requireOwner(chain, name, wallet.address)
-  const generation = (await generationOf(chain, name)) + 1
+  const generation = (await readGeneration(chain, name, generationKey)) + 1
   const call = setTextCall(chain.addresses, name, generationKey, `${generation}`)
   await sendConfirmed(wallet, `revoke all Redis passwords of ${name}`, call, options)
   if (options.json) return printJson({ name, generation })

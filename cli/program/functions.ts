@@ -5,10 +5,16 @@ import { example, onChain, spending, wholeNumber, withWallet } from './options.t
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
-  example(withWallet(onChain(program.command('logs'))), 'inxt logs mysite --follow')
-    .description('show what the functions of your site printed; its deploy key is enough')
+  example(
+    withWallet(onChain(program.command('logs'))),
+    'inxt logs mysite --follow',
+    'inxt logs mysite --requests',
+  )
+    .description('show what the functions of your site printed, or follow its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
+    .option('--requests', 'print the requests of visitors at all edges until Ctrl-C', false)
+    .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 
   example(spending(program.command('redis')), 'inxt redis mysite --days 30')

@@ -19,7 +19,7 @@ export const siteWords = [
 ] as const
 
 /** Adds the options of commands that wait until the edges have a version. */
-function publishing(command: Command): Command {
+export function publishing(command: Command): Command {
   return spending(command)
     .option(...copiesOption)
     .option(...makePublicOption)
@@ -142,7 +142,7 @@ function addDeployKeys(program: Command): void {
     .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
     .option(
       '--scope <scope>',
-      'further right: logs, statistics, secrets, values, command or all (repeatable)',
+      'further right: logs, statistics, secrets, values, command, purge or all (repeatable)',
       collect,
     )
     .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')

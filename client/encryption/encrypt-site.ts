@@ -21,7 +21,7 @@ import { iterations, type SiteKey } from './site-key.ts'
 const chunkBytes = 262_144
 const indexPurpose = 'inxt index 1'
 /** Rules have no effect, because the edge would have to read them. */
-const ruleFiles = ['_redirects', '_headers']
+const ruleFiles = ['_redirects', '_headers', '_proxy.json']
 
 /** Supplies the bytes of files, and takes what is to be published. */
 export interface EncryptionFiles {

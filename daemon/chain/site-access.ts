@@ -97,8 +97,8 @@ export class SiteAccess {
   }
 
   /** Returns a function that says whether passwords of this generation are still valid. Fault chain/unreachable. */
-  async watchGeneration(label: string, generation: number): Promise<() => boolean> {
-    const rule = await this.#rule(label, generationKey)
+  async watchGeneration(label: string, generation: number, key = generationKey): Promise<() => boolean> {
+    const rule = await this.#rule(label, key)
     return () => rule.text !== undefined && generation >= parseGeneration(rule.text)
   }
 

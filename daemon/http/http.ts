@@ -6,6 +6,7 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
@@ -112,6 +113,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
+  const countries = await openCountries(settings['clients.countries'], log)
   const served = contentFor(context, content)
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())
@@ -120,7 +122,14 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     // Load balancers and health checks may use the address where the edge listens.
     ownHosts: [...addressesOf(settings), ...expandWildcards(listenAddresses(settings))],
     sites,
-    pull: openOrigins(context, sources.origins, services.application, label => sources.tenures.keyOf(label)),
+    pull: openOrigins(context, sources.origins, {
+      openApplication: services.application,
+      secretsOf: services.functions?.secretsOf,
+      tenureOf: label => sources.tenures.keyOf(label),
+      otherEdges: services.proxy,
+    }),
+    requestLog: services.proxy?.requestLog,
+    countryOf: countries.awaited,
     functions: services.functions,
     findTunnelled(host, client) {
       const answer = services.tunnels?.find(host, client)
@@ -150,9 +159,10 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })
+  services.proxy?.connect(ingress)
   serveApiOverChannel(network.overlay.channel, settings['edge.address'], ingress, log)
   countStorage(context, network, content.pinnedSites)
-  const onResponse = await openTrafficCount(context, sites, host => services.tunnels?.siteOf(host))
+  const onResponse = openTrafficCount(context, sites, countries, host => services.tunnels?.siteOf(host))
   const common = {
     ingress,
     log,
@@ -225,7 +235,11 @@ export function limitsOf(settings: Settings): Partial<HttpLimits> {
     settings['http.handshakesPerClientPerS'],
   ]
   return {
-    connectionsMax: settings['http.connectionsMax'],
+    // Origins, blocks and peers need descriptors too.
+    connectionsMax: Math.min(
+      settings['http.connectionsMax'],
+      Math.max(4000, Math.floor(openFilesMax() / 1.5)),
+    ),
     connectionsPerClientMax: settings['http.connectionsPerClientMax'],
     requestsPerClientPerS: requests,
     requestsPerClientBurst: requests * 5,
@@ -258,12 +272,12 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
   }))
 }
 
-async function openTrafficCount(
-  { settings, usage, log }: ServiceContext,
+function openTrafficCount(
+  { settings, usage }: ServiceContext,
   sites: Sites,
+  countryOf: Parameters<typeof countCountries>[1],
   siteOfService: (host: string) => string | undefined,
-): Promise<ReturnType<typeof countTraffic>> {
-  const countryOf = await openCountries(settings['clients.countries'], log)
+): ReturnType<typeof countTraffic> {
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)
   return countTraffic(usage, siteOf, countCountries(usage, countryOf, Date.now, realRandom))
 }

@@ -3,7 +3,6 @@
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
-import type { Settings } from '../../config/all-settings.ts'
 import { createStore } from '../../edge/cache/response-store.ts'
 import { createSiteStores } from '../../edge/cache/site-stores.ts'
 import { createBodyFiles } from '../../edge/io/body-files.ts'
@@ -11,7 +10,7 @@ import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
 import { originParts } from '../../edge/proxy/origin-messages.ts'
-import { createOriginPull, type OriginPull } from '../../edge/proxy/origin-pull.ts'
+import { createOriginPull, type OriginPull, type OriginPullOptions } from '../../edge/proxy/origin-pull.ts'
 import { queueSlots, withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
@@ -20,8 +19,10 @@ import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
 const proxyName = 'inxt'
-/** Maximum back-off after failed connections to an origin. */
-const backoffMaxMs = 30_000
+/** An origin that is back is contacted again within this time. */
+const backoffMaxMs = 1000
+/** A seek in a video fetches this much. Each slice on disk takes a file descriptor. */
+const sliceBytes = 4 * 1024 * 1024
 
 const loggedSitesMax = 20
 
@@ -34,27 +35,29 @@ export function openProxy(url: string, context: Part): Handler {
   const client = createOrigin({ url, ...originTimeouts(settings) })
   stack.defer(() => client.close())
   const { arrivingBytesMax, storedBytesMax, ...options } = proxyOptions(context)
-  const origin = queued(client, settings)
+  const acquire = queueSlots(settings['origin.connectionsMax'])
+  const origin = withSlots(client, acquire, {
+    after: realClock.after,
+    what: 'too many requests are in progress',
+  })
   const store = createStore(storedBytesMax)
   const passesHost = settings['origin.passHost'] === 'on'
   const arriving = new FairShare(arrivingBytesMax).shareOf(url)
   return createProxy({ ...options, arriving, origin, store, passesHost })
 }
 
-function queued(origin: Origin, settings: Settings): Origin {
-  const acquire = queueSlots(settings['origin.connectionsMax'])
-  return withSlots(origin, acquire, { after: realClock.after, what: 'too many requests are in progress' })
-}
-
 /** Applications of the network, as origins of sites. */
 export type OpenApplication = (name: string) => Origin & { close(): Promise<void> }
+
+interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
+  readonly openApplication?: OpenApplication | undefined
+}
 
 /** Undefined if the operator switched origins off and there are no applications. */
 export function openOrigins(
   context: Part,
   { guard, refuses }: OriginRules,
-  openApplication?: OpenApplication,
-  tenureOf?: (label: string) => string,
+  { openApplication, ...sources }: OriginSources = {},
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
@@ -67,15 +70,21 @@ export function openOrigins(
   const refused = new Map<string, number>()
   const note = throttleReport(() => {
     log.warn(
-      { sites: Object.fromEntries(refused), setting: 'origin.requestsPerSiteMax' },
+      {
+        sites: Object.fromEntries(refused),
+        settings: ['origin.requestsPerSiteMax', 'origin.streamsPerSiteMax'],
+      },
       'requests were refused because their site has too many requests to its origins',
     )
     refused.clear()
   })
   return createOriginPull({
     ...common,
-    tenureOf,
+    ...sources,
     storeOf: createSiteStores(storedBytesMax),
+    compressedBytesMax: Math.floor(settings['cache.bytesMax'] / 8),
+    connectionsMax: settings['origin.connectionsMax'],
+    streamsPerSiteMax: settings['origin.streamsPerSiteMax'],
     requestsPerSiteMax: settings['origin.requestsPerSiteMax'],
     onFull(site) {
       if (refused.has(site) || refused.size < loggedSitesMax) refused.set(site, (refused.get(site) ?? 0) + 1)
@@ -85,12 +94,14 @@ export function openOrigins(
       if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
       return isOff ? 'this edge contacts no origin servers' : refuses(url)
     },
-    open(url) {
+    open(url, connection) {
       const name = applicationIn(url)
       const isApplication = openApplication !== undefined && name !== undefined
-      const origin = isApplication ? openApplication(name) : createOrigin({ url, ...options, guard })
+      const origin = isApplication
+        ? openApplication(name)
+        : createOrigin({ url, ...options, ...connection, guard })
       left.signal.addEventListener('abort', () => void origin.close(), { once: true })
-      return queued(origin, settings)
+      return origin
     },
   })
 }
@@ -110,7 +121,8 @@ function proxyOptions({ settings, meter, log, folder }: Part) {
     now: realClock.now,
     after: realClock.after,
     backoffMs: settings['origin.backoffMs'],
-    backoffMaxMs,
+    backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),
+    sliceBytes: diskBytesMax >= 4 * sliceBytes ? sliceBytes : Math.min(sliceBytes, Math.floor(bytesMax / 16)),
     bodyBytesMax: Math.floor(bytesMax / 8),
     files: diskBytesMax === 0 ? undefined : createBodyFiles(diskBytesMax, folder),
     /** Together they are the memory that the operator allows. */

@@ -32,6 +32,7 @@ import { openLocalFunctions } from '../../services/functions/io/local-functions.
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { openOrigins } from '../http/origins.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
+import { openCountries } from '../usage/io/country-database.ts'
 
 export interface SiteOptions {
   readonly folder: string
@@ -108,17 +109,17 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     site = { root: formatCid(await read()), sequence: site.sequence + 1 }
   }
   const content = contentOver(store, settings['store.memoryBytesMax'])
+  const functions = await openLocalFunctions({ ...options, label, root: () => site.root }, store.get)
   const handler = createIngress({
-    functions: await openLocalFunctions({ ...options, label, root: () => site.root }, store.get),
+    functions,
+    countryOf: (await openCountries(settings['clients.countries'], log)).awaited,
     suffixes: ['invalid'],
     ownHosts: [],
     sites: { find: () => site, labelOfDomain: () => label },
     pull: openOrigins(
       options,
-      createOriginRules(
-        { settings, onReload() {} },
-        { suffix: 'invalid', isOurs: () => false, isSite: () => false },
-      ),
+      createOriginRules({ settings, onReload() {} }, { suffix: 'invalid', isOurs: () => false }),
+      { secretsOf: functions.secretsOf },
     ),
     content,
     routes: {},

@@ -1,9 +1,10 @@
-// Decides whether a partial response justifies fetching the complete one.
+// Reads partial responses, and decides whether the resource that they are a part of may be cached.
 //
-// Media players and resumed downloads send only range requests, so a cache without partial responses would forward all
-// of them. Instead of storing parts (RFC 9111 §3.3, §3.4) the cache fetches the whole once.
+// Media players and resumed downloads send only range requests. The cache stores no arbitrary parts (RFC 9111 §3.3,
+// §3.4): it fetches a small resource as a whole, and a large one in slices (sliced-file.ts).
 
-import { type Field, fieldLines } from '../semantics/message.ts'
+import { type Field, fieldValue } from '../semantics/message.ts'
+import type { ByteRange } from '../semantics/parse-range.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import { storable } from './storable.ts'
@@ -34,7 +35,12 @@ export function wholeBytesOf(
 function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']): number | undefined {
   // An origin may ignore the range and send everything (RFC 9110 §14.2).
   if (status === 200) return sizeBytes
-  const ranges = fieldLines(fields, 'content-range')
-  const total = /^bytes \d{1,15}-\d{1,15}\/(\d{1,15})$/.exec(ranges[0] ?? '')?.[1]
-  return status === 206 && ranges.length === 1 && total !== undefined ? Number(total) : undefined
+  return status === 206 ? contentRangeOf(fields)?.totalBytes : undefined
+}
+
+export function contentRangeOf(fields: readonly Field[]): (ByteRange & { totalBytes: number }) | undefined {
+  const parts = /^bytes (\d{1,15})-(\d{1,15})\/(\d{1,15})$/.exec(fieldValue(fields, 'content-range') ?? '')
+  if (parts === null) return undefined
+  const [start, end, totalBytes] = [Number(parts[1]), Number(parts[2]) + 1, Number(parts[3])]
+  return start < end && end <= totalBytes ? { start, end, totalBytes } : undefined
 }

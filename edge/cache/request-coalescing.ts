@@ -9,14 +9,15 @@
 import type { Clock } from '../../base/io/clock.ts'
 import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
 import { discard, noBody } from '../semantics/body.ts'
+import { detachedString } from '../semantics/detached-string.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { isNamed } from '../semantics/message.ts'
+import { fileBytesMin } from './body-on-disk.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { mayReplaceError, useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
-import { wholeBytesOf } from './partial-responses.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
-import { matches, type Stored, variantNames } from './response-store.ts'
+import { isSameOrSlice, matches, type Stored, variantNames } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { forbidsStoring, isCookie, storable } from './storable.ts'
 import { type Resource, type StorageOptions, storeArriving } from './store-arriving.ts'
@@ -31,8 +32,11 @@ export interface CoalescerOptions extends StorageOptions {
   readonly after: Clock['after']
 }
 
-/** Forwards the request to the origin, with the given fields and signal. */
-export type FetchFromOrigin = (request: Partial<IngressRequest>) => Promise<IngressResponse>
+/** Forwards the request to the origin, with the given fields and signal. Others may wait for a shared one. */
+export type FetchFromOrigin = (
+  request: Partial<IngressRequest>,
+  isShared?: boolean,
+) => Promise<IngressResponse>
 
 export type Outcome = StoredOutcome | PassedOutcome
 
@@ -63,19 +67,16 @@ export interface RequestCoalescer {
   /** Fetches in the background, unless a request is already in progress. */
   refresh(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<void>
   /**
-   * Fetches the complete resource after a client received a part of it, if it is cacheable, there is memory for it,
-   * and few others are being fetched this way. Resolves when it has arrived.
+   * Fetches a resource of `bytes` after a client received a part of it, if there is room for it and few others are
+   * being fetched this way. Resolves when it has arrived.
    */
-  complete(
-    key: string,
-    request: IngressRequest,
-    part: TimedResponse,
-    fetchOrigin: FetchFromOrigin,
-  ): Promise<void>
+  complete(key: string, request: IngressRequest, bytes: number, fetchOrigin: FetchFromOrigin): Promise<void>
   /** Whether recent responses for such requests could not be shared. */
   isUnshared(key: string, request: readonly Field[]): boolean
   /** Removes the resource; responses in progress are not stored either. */
   invalidate(key: string): void
+  /** No response in progress is stored, or shared with later requests. */
+  outdateAll(): void
 }
 
 interface Flight {
@@ -100,7 +101,7 @@ const unsharedBytesMax = 1024 * 1024
 
 /**
  * Complete resources fetched at once after range requests, for one site and origin. One requested byte can cause
- * `bodyBytesMax` of traffic, and these fetches use connections that readers need.
+ * the transfer of a whole file, and these fetches use connections that readers need.
  */
 const completingMax = 4
 
@@ -166,10 +167,9 @@ export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
     async refresh(key, request, fetchOrigin) {
       await fetchUnawaited(state, key, request, fetchOrigin)
     },
-    async complete(key, request, { response, ...times }, fetchOrigin) {
-      const bytes = wholeBytesOf({ request, response, times }, options)
+    async complete(key, request, bytes, fetchOrigin) {
       const flightKey = store.flightKey(key, request.fields)
-      if (bytes === undefined || !isRoom(state, bytes) || isUnshared(state, flightKey)) return
+      if (!isRoom(state, bytes) || isUnshared(state, flightKey)) return
       meter.count('cache.completed')
       state.completing++
       try {
@@ -184,12 +184,17 @@ export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
     isUnshared: (key, request) => isUnshared(state, store.flightKey(key, request)),
     invalidate(key) {
       store.remove(key)
-      state.invalidations++
-      for (const flight of state.running) if (flight.key === key) flight.outdated = true
-      for (const [flightKey, flight] of state.flights) if (flight.outdated) state.flights.delete(flightKey)
+      outdate(state, flight => isSameOrSlice(flight.key, key))
     },
+    outdateAll: () => outdate(state, () => true),
   }
   return coalescer
+}
+
+function outdate(state: CoalescerState, isAffected: (flight: Flight) => boolean): void {
+  state.invalidations++
+  for (const flight of state.running) if (isAffected(flight)) flight.outdated = true
+  for (const [flightKey, flight] of state.flights) if (flight.outdated) state.flights.delete(flightKey)
 }
 
 /** Nobody keeps a list of these fetches, so each counts as outdated after any invalidation. */
@@ -226,8 +231,11 @@ async function fetchUnawaited(
   return undefined
 }
 
-function isRoom({ options: { arriving, bodyBytesMax }, completing }: CoalescerState, bytes: number): boolean {
-  if (completing >= completingMax || bytes > bodyBytesMax || !arriving.acquire(bytes)) return false
+function isRoom({ options, completing }: CoalescerState, bytes: number): boolean {
+  const { arriving, bodyBytesMax, files } = options
+  if (completing >= completingMax) return false
+  if (files !== undefined && bytes >= fileBytesMin) return true
+  if (bytes > bodyBytesMax || !arriving.acquire(bytes)) return false
   arriving.release(bytes)
   return true
 }
@@ -299,18 +307,15 @@ function startFlight(
   const abort = new AbortController()
   const requestedAt = now()
   const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
+  const isJoinable = !isUnshared(state, flightKey) && !state.flights.has(flightKey)
   // The body of a GET is not part of the key, so it is not forwarded.
-  const pending = fetchOrigin({
-    fields: [...kept, ...(conditions ?? [])],
-    body: noBody,
-    signal: abort.signal,
-  })
+  const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody, signal: abort.signal }
+  const pending = fetchOrigin(changes, isJoinable)
   const outcome = pending.then(response =>
     evaluate(state, flight, request, old, { response, requestedAt, receivedAt: now() }),
   )
   const flight: Flight = { key, outcome, abort, clients: 1, isStored: false, outdated: false }
   state.running.add(flight)
-  const isJoinable = !isUnshared(state, flightKey) && !state.flights.has(flightKey)
   if (isJoinable) state.flights.set(flightKey, flight)
   const finish = (): void => {
     state.running.delete(flight)
@@ -334,7 +339,8 @@ function evaluate(
   old: Stored | undefined,
   { response, requestedAt, receivedAt }: TimedResponse,
 ): Outcome {
-  const { heuristic, sharesCookies, staleOnErrorMs, meter, store } = state.options
+  const { heuristic, sharesCookies, meter, store } = state.options
+  const staleOnErrorMs = request.proxied?.staleOnErrorMs ?? state.options.staleOnErrorMs
   const { status } = response
   const fields = withDate(response.fields, receivedAt)
   const times = { requestedAt, receivedAt }
@@ -361,22 +367,23 @@ function evaluate(
   const freshness = freshnessOf({ status, fields }, times, heuristic)
   if (!storable({ request, response, freshness, sharesCookies }))
     return { kind: 'passed', response, isTemporary: false }
-  const names = variantNames(fields)
+  const names = variantNames(fields, request.fields)
   const variant = variantOf(names, request.fields)
-  const head = { status, fields, freshness, names, variant, sizeBytes: response.sizeBytes }
+  const publicTarget = request.proxied && detachedString(request.proxied.publicTarget)
+  const head = { status, fields, freshness, names, variant, sizeBytes: response.sizeBytes, publicTarget }
   const stored = storeArriving(state.options, flight, response, head)
   if (typeof stored === 'string') return { kind: 'passed', response, isTemporary: stored === 'no memory' }
   return { kind: 'stored', stored, status, cookies: [] }
 }
 
-export interface TimedResponse {
+interface TimedResponse {
   readonly response: IngressResponse
   readonly requestedAt: number
   readonly receivedAt: number
 }
 
 /** RFC 5861 §4 */
-function isError(status: number): boolean {
+export function isError(status: number): boolean {
   return status === 500 || (status >= 502 && status <= 504)
 }
 

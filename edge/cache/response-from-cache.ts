@@ -41,8 +41,13 @@ export function withCacheStatus(fields: readonly Field[], value: string): Field[
   return [...fields, ['Cache-Status', value]]
 }
 
+/** A response needs this much of a stored one. The body may consist of several stored slices. */
+export interface Readable extends Omit<Stored, 'body'> {
+  readonly body: Pick<Stored['body'], 'read' | 'singleChunk' | 'wholeBytes'>
+}
+
 export function responseFromStored(
-  stored: Stored,
+  stored: Readable,
   request: IngressRequest,
   { name, how, now }: { readonly name: string; readonly how: CacheOutcome; readonly now: number },
 ): IngressResponse {
@@ -75,6 +80,7 @@ export function responseFromStored(
     body: status === 204 ? undefined : (body.singleChunk() ?? body.read(undefined, request.acceptsFiles)),
     sizeBytes,
     source,
+    bodyId: stored.bodyId,
   }
 }
 
@@ -83,13 +89,13 @@ function isFromOrigin(how: CacheOutcome): boolean {
   return 'fwd' in how && how.collapsed !== true && (how.fwdStatus ?? 500) < 500
 }
 
-function withAge({ fields, freshness }: Stored, now: number): Field[] {
+function withAge({ fields, freshness }: Readable, now: number): Field[] {
   const others = fields.filter(field => !isNamed(field[0], 'age'))
   return [...others, ['Age', String(Math.floor(ageMs(freshness, now) / 1000))]]
 }
 
 function partsOf(
-  { status, fields, body }: Stored,
+  { status, fields, body }: Readable,
   request: IngressRequest,
   sizeBytes: number | undefined,
   now: number,
@@ -105,7 +111,7 @@ function partsOf(
 }
 
 function several(
-  { body, freshness, fields: storedFields }: Stored,
+  { body, freshness, fields: storedFields }: Readable,
   fields: readonly Field[],
   parts: readonly ByteRange[],
 ): IngressResponse {

@@ -5,7 +5,7 @@
 // still use it.
 
 import { createSieve } from '../../base/sieve-cache.ts'
-import type { Field } from '../semantics/message.ts'
+import { type Field, hasField } from '../semantics/message.ts'
 import { matchesVariant, variantOf, varyNames } from './match-vary.ts'
 import type { SharedBody } from './replayable-body.ts'
 import type { Freshness } from './response-age.ts'
@@ -22,6 +22,10 @@ export interface Stored {
   readonly body: SharedBody
   /** Set if the size was known before the body arrived. */
   readonly sizeBytes: number | undefined
+  /** No other body has this number. */
+  readonly bodyId?: number
+  /** The visitor requested this path and query. A purge compares it. */
+  readonly publicTarget?: string | undefined
 }
 
 export interface Store {
@@ -31,8 +35,10 @@ export interface Store {
   has(key: string): boolean
   /** Replaces the variant with the same key. If there is no room, the body is notified at once. */
   put(key: string, stored: Stored): void
-  /** Removes all variants (§4.4). */
+  /** Removes all variants (§4.4) and slices. */
   remove(key: string): void
+  /** Removes the URLs of which a variant matches. */
+  purge(isPurged: (stored: Stored) => boolean): void
   /** Identifies requests that can share a response, as far as the stored variants tell. */
   flightKey(key: string, request: readonly Field[]): string
   /** Evicts until at most `bytesLeft` remain. */
@@ -51,6 +57,15 @@ interface StoreEntry {
   readonly variants: readonly Stored[]
 }
 
+/** No URL has a space. */
+const sliceMark = ' #'
+
+/** Returns the key of one slice of a large resource. */
+export const sliceKey = (key: string, index: number): string => `${key}${sliceMark}${index}`
+
+export const isSameOrSlice = (other: string, key: string): boolean =>
+  other === key || (other.startsWith(key) && other.startsWith(sliceMark, key.length))
+
 /** A request with credentials gets no response that is stored without a stated lifetime: its own may be personal. */
 export function matches(stored: Stored, request: readonly Field[]): boolean {
   if (stored.body.isGone) return false
@@ -59,11 +74,21 @@ export function matches(stored: Stored, request: readonly Field[]): boolean {
 }
 
 export function createStore(bytesMax: number): Store {
+  const slices = new Set<string>()
   const sieve = createSieve<StoreEntry>({
     bytesMax,
     bytesOf: ({ key, variants }) => variants.reduce((sum, one) => sum + bytesOf(one), 2 * key.length),
-    onEvicted: ({ variants }) => releaseBodies(variants, []),
+    onEvicted({ key, variants }) {
+      slices.delete(key)
+      releaseBodies(variants, [])
+    },
   })
+  const drop = (key: string): void => {
+    const before = sieve.get(key)?.variants ?? []
+    sieve.delete(key)
+    slices.delete(key)
+    releaseBodies(before, [])
+  }
   return {
     find: (key, request) => sieve.get(key)?.variants.find(stored => matches(stored, request)),
     has: key => sieve.has(key),
@@ -76,13 +101,16 @@ export function createStore(bytesMax: number): Store {
       // The sieve accepts no entry above a quarter of its size, so the oldest variants are dropped first.
       while (kept.length > 1 && kept.reduce((sum, one) => sum + bytesOf(one), 0) > bytesMax / 5) kept.pop()
       sieve.set(key, { key, variants: kept })
+      if (key.includes(sliceMark) && sieve.has(key)) slices.add(key)
       stored.body.setStored(true)
       releaseBodies([stored, ...before], sieve.has(key) ? kept : [])
     },
     remove(key) {
-      const before = sieve.get(key)?.variants ?? []
-      sieve.delete(key)
-      releaseBodies(before, [])
+      drop(key)
+      for (const slice of slices) if (isSameOrSlice(slice, key)) drop(slice)
+    },
+    purge(isPurged) {
+      for (const [key, { variants }] of sieve.list()) if (variants.some(isPurged)) drop(key)
     },
     flightKey(key, request) {
       const names = sieve.get(key)?.variants[0]?.names ?? []
@@ -98,12 +126,16 @@ function releaseBodies(before: readonly Stored[], kept: readonly Stored[]): void
   for (const { body } of before) if (!kept.some(one => one.body === body)) body.setStored(false)
 }
 
-function bytesOf({ fields, variant, body }: Stored): number {
+function bytesOf({ fields, variant, body, publicTarget = '' }: Stored): number {
   const head = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0)
-  return body.memoryBytes + head + variant.length + overheadBytes
+  return body.memoryBytes + head + variant.length + publicTarget.length + overheadBytes
 }
 
-export function variantNames(fields: readonly Field[]): readonly string[] {
-  const names = varyNames(fields)
-  return names === '*' ? [] : names
+/** The edge adds this field to a request whose cache rule separates visitors. The origin never gets it. */
+export const variantField = 'inxt-variant'
+
+export function variantNames(fields: readonly Field[], request: readonly Field[]): readonly string[] {
+  const varied = varyNames(fields)
+  const names = varied === '*' ? [] : varied
+  return hasField(request, variantField) ? [...names, variantField] : names
 }

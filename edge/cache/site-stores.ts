@@ -39,6 +39,7 @@ export function createSiteStores(bytesMax: number): (site: string) => Store {
         makeRoom()
       },
       remove: key => change(site, now(), () => now().remove(key)),
+      purge: isPurged => change(site, now(), () => now().purge(isPurged)),
       shrink: bytesLeft => change(site, now(), () => now().shrink(bytesLeft)),
       flightKey: (key, request) => now().flightKey(key, request),
       usage: () => now().usage(),

@@ -28,6 +28,8 @@ export interface Resource {
 /** How far an origin may be ahead of the slowest reader of a body that is not kept. */
 const aheadBytesMax = 256 * 1024
 
+let bodies = 0
+
 /** The response can be used at once. A string says why it is not stored. */
 export function storeArriving(
   options: StorageOptions,
@@ -45,7 +47,7 @@ export function storeArriving(
   const body = file
     ? createBodyOnDisk(chunksOf(source), sizeBytes!, file)
     : bodyInMemory(options, chunksOf(source), roomBytes)
-  const stored = { ...head, body }
+  const stored = { ...head, body, bodyId: ++bodies }
   void body.kept.then(isWhole => {
     if (!isWhole) return
     if (resource.outdated) body.setStored(false)

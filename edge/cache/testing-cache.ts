@@ -42,6 +42,7 @@ export function createTestCache(answer: Answer, options: Partial<CacheOptions> =
     heuristic: { share: 0.1, lifetimeMaxMs: 86_400_000 },
     sharesCookies: false,
     bodyBytesMax: 64 * 1024,
+    sliceBytes: 16 * 1024,
     arriving: new FairShare(256 * 1024).shareOf(''),
     staleOnErrorMs: 3_600_000,
     now: () => clock.now,

@@ -36,7 +36,9 @@ const dags: Dags = {
 }
 
 function ingressWith(gateway: GatewayOptions): ReturnType<typeof createIngress> {
-  const resolve = gateway.isServed ? () => content.resolve('cid-root', 'letters.txt', never) : content.resolve
+  const anyPage: typeof content.resolve = (_root, path) =>
+    content.resolve('cid-root', path.startsWith('_') ? path : 'letters.txt', never)
+  const resolve = gateway.isServed ? anyPage : content.resolve
   return createIngress({
     suffixes: ['inxt'],
     ownHosts: ['127.0.0.1'],

@@ -8,11 +8,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import type { StoredFile } from '../../base/file-part.ts'
+import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import type { BodyFile, BodyFiles } from '../cache/body-on-disk.ts'
 
 const [readAsync, writeAsync] = [promisify(read), promisify(writev)]
-/** Each takes a descriptor, of which a process may have 4,096 on some systems. */
-const filesMax = 500
+/** Each takes a descriptor, and as many again may be about to close. */
+const filesMax = Math.min(2048, openFilesMax() / 8)
 /** A response that was found just before may still begin to read the file, and an origin may still confirm it. */
 const closeAfterMs = 5000
 /** This share of the disk stays free for the blocks of sites. */

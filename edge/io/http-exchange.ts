@@ -15,7 +15,7 @@ import { isNamed, preparedPart } from '../semantics/message.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
-  Omit<IngressRequest, 'receivedAt' | 'signal' | 'client' | 'secure' | 'acceptsFiles' | 'peer' | 'isForFiles'>
+  Pick<IngressRequest, 'method' | 'target' | 'version' | 'fields' | 'body' | 'trailers' | 'interim'>
 >
 
 export class Exchange {

@@ -9,6 +9,7 @@ import type { FileRun } from '../../base/file-part.ts'
 import { codes } from '../http2/frames.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
+import { isGrpc } from '../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
@@ -37,6 +38,8 @@ interface Request {
   readonly exchange: Exchange
   /** A request without a body has none. */
   readonly body: BodyQueue | undefined
+  /** The client of a gRPC stream may be silent for as long as the origin allows. */
+  readonly mayPause: boolean
   isHeadSent: boolean
   /** Called when there may be space again, or will never be. */
   wake: (() => void) | undefined
@@ -93,7 +96,7 @@ export class Http2Connection implements HttpConnection {
     const hasUpload = requests.some(({ body }) => body?.hasEnded === false)
     this.#timeouts.enter(isIncomplete ? 'head' : hasUpload ? 'body' : open > 0 ? 'response' : 'idle', now)
     const exceeded = this.#timeouts.exceeded(now, {
-      awaitsBody: requests.some(({ body }) => body?.isAwaited),
+      awaitsBody: requests.some(({ body, mayPause }) => body?.isAwaited && !mayPause),
       receivedBytes: this.#bodyBytes,
       awaitsReader: this.#socket.writableNeedDrain || requests.some(({ wake }) => wake !== undefined),
       sentBytes: this.#socket.bytesWritten - this.#socket.writableLength,
@@ -161,7 +164,8 @@ export class Http2Connection implements HttpConnection {
       this.#session.done()
       return
     }
-    const request: Request = { exchange, body, isHeadSent: false, wake: undefined }
+    const mayPause = body !== undefined && isGrpc(fields)
+    const request: Request = { exchange, body, mayPause, isHeadSent: false, wake: undefined }
     this.#requests.set(stream, request)
     void this.#answer(stream, method, request)
   }

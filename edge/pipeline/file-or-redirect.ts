@@ -15,6 +15,7 @@ import { locate } from '../sites/find-file.ts'
 import { SiteFile } from '../sites/site-file.ts'
 import type { SiteVersions } from '../sites/site-versions.ts'
 import type { SecurityFields } from './rules-and-security-headers.ts'
+import { unfitPath } from './validate-request.ts'
 
 export function fileOrRedirect(
   versions: SiteVersions,
@@ -33,6 +34,7 @@ export function fileOrRedirect(
     const resolve = (path: string) => versions.resolve(site.root, path, request)
     return andThen(locate({ rules, resolve }, requested), located => {
       if (located.kind === 'origin') return pull(context, located)
+      if (located.kind === 'unfit') return unfitPath(located.why)
       if (located.kind === 'missing') return missing(located.status, required(context, 'target'))
       if (located.kind === 'redirect')
         return emptyResponse(located.status, [
@@ -41,12 +43,14 @@ export function fileOrRedirect(
         ])
       // Anybody can invent any number of paths that lead to an error page.
       const isKept = located.file.status === 200
+      // HTTP threads repeat a file that has a version, and know no rules of access.
+      const isOpen = rules.proxy === undefined || rules.proxy.accessRulesFor(requested.segments).length === 0
       const file = new SiteFile(located.file, {
         site: { ...site, label: detachedString(site.label) },
         segments: requested.segments,
         changes: rules.headers.find(requested),
         securityFields: securityFieldsOf(request),
-        version: isKept && !rules.redirects.isByQuery ? version : undefined,
+        version: isKept && isOpen && !rules.redirects.isByQuery ? version : undefined,
       })
       if (isKept) versions.keep(file, address, version)
       return next({ ...context, file })

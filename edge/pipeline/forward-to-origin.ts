@@ -9,6 +9,7 @@ import { errorPage } from '../error-page.ts'
 import {
   contentOf,
   endToEnd,
+  isRepeatable,
   loops,
   type Origin,
   type OriginAnswer,
@@ -69,10 +70,6 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     recordOutcome(outcome)
     return 'failure' in outcome ? originFailed(outcome) : responseFrom(request, outcome, origin.name)
   }
-}
-
-function isRepeatable({ body, method }: OriginRequest): boolean {
-  return body === undefined && /^(GET|HEAD|OPTIONS|PUT|DELETE)$/.test(method)
 }
 
 /** The request of a visitor as it is sent on. Synchronous if its head tells whether it has a body. */
@@ -180,8 +177,9 @@ function originRefused(what: string): IngressResponse {
     status: 502,
     title: 'This edge may not contact the origin server',
     what: `The origin server of this site was not contacted: ${what}.`,
-    meaning: 'Origin servers must be public and outside this network.',
-    hint: 'The owner of the site must configure another origin server.',
+    meaning:
+      'An origin server needs a public address that is no edge, and all secrets that its settings name.',
+    hint: 'The owner of the site must correct the settings of the origin server.',
   })
 }
 

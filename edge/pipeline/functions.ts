@@ -8,11 +8,11 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable, SiteFunctions } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
+import { withoutEdgeFields } from '../proxy/edge-fields.ts'
 import { loops, type OriginAnswer } from '../proxy/origin-messages.ts'
-import { withoutEdgeFields } from '../proxy/origin-pull.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
-import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
+import type { Answer, Field, IngressResponse } from '../semantics/message.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
 
@@ -24,8 +24,10 @@ const sentAs = { name: proxyName, passesHost: true } as const
 export function functions(
   service: SiteFunctions | undefined,
   isByHash: (host: string) => boolean,
+  suffixes: readonly string[],
 ): IngressStep {
   if (service === undefined) return (context, next) => next(context)
+  const answer = answerByFunction(service, suffixes)
   return (context, next) => {
     if (context.request.isForFiles) return next(context)
     const site = required(context, 'site')
@@ -33,14 +35,15 @@ export function functions(
       if (table === undefined || isByHash(required(context, 'authority').host)) return next(context)
       const match = table.match(required(context, 'target').segments)
       if (match === 'source') return notPublic()
-      if (match !== undefined) return answer(service, context, match.route)
+      if (match !== undefined) return answer(context, match.route)
       if (!table.answersRest) return next(context)
       // Files are only read; other methods go to the program at once.
-      if (!/^(GET|HEAD)$/.test(context.request.method)) return answer(service, context, '{}')
+      if (!/^(GET|HEAD)$/.test(context.request.method)) return answer(context, '{}')
       return andThen(next(context), response => {
-        if (response.status !== 404) return response
+        const isUnfit = response.status === 400 && !response.isRelayed && context.target?.unfit !== undefined
+        if (response.status !== 404 && !isUnfit) return response
         discard(response.body)
-        return answer(service, context, '{}')
+        return answer(context, '{}')
       })
     }
     const found = service.find(site, context.request)
@@ -48,25 +51,31 @@ export function functions(
   }
 }
 
-function answer(service: SiteFunctions, context: RequestContext, route: string): Answer {
-  const { request } = context
-  if (loops(request.fields, proxyName)) return loopDetected()
-  const site = required(context, 'site')
-  return Promise.resolve(
-    andThen(originRequest(context, sentAs), sent => service.request(site, route, sent)),
-  ).then(
-    answer => compressAnswer(request, responseOf(request, answer)),
-    error => {
-      if (isFault(error) && error.code.startsWith('function/')) return failed(error)
-      throw error
-    },
-  )
-}
-
 const source = () => ({ from: 'function' }) as const
 
-function responseOf(request: IngressRequest, answer: OriginAnswer): IngressResponse {
-  return { ...withoutEdgeFields(responseFrom(request, answer, 'function')), source }
+export function answerByFunction(
+  service: SiteFunctions,
+  suffixes: readonly string[],
+): (context: RequestContext, route: string) => Answer {
+  return (context, route) => {
+    const { request } = context
+    if (loops(request.fields, proxyName)) return loopDetected()
+    const site = required(context, 'site')
+    const { host } = required(context, 'authority')
+    const responseOf = (answer: OriginAnswer): IngressResponse => ({
+      ...withoutEdgeFields(responseFrom(request, answer, 'function'), host, suffixes),
+      source,
+    })
+    return Promise.resolve(
+      andThen(originRequest(context, sentAs), sent => service.request(site, route, sent)),
+    ).then(
+      answer => compressAnswer(request, responseOf(answer)),
+      error => {
+        if (isFault(error) && error.code.startsWith('function/')) return failed(error)
+        throw error
+      },
+    )
+  }
 }
 
 const retryAfterS = 5

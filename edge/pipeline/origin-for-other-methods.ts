@@ -6,6 +6,7 @@
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, requestedAddress, required } from '../request-context.ts'
 import { fieldValue } from '../semantics/message.ts'
+import { firstOutcome } from '../sites/redirects.ts'
 
 export function originForOtherMethods(pull: OriginPull): IngressStep {
   return (context, next) => {
@@ -14,8 +15,7 @@ export function originForOtherMethods(pull: OriginPull): IngressStep {
     if (method === 'GET' || method === 'HEAD' || redirects.origins.length === 0) return next(context)
     // RFC 9110 §7.6.2: the request is about this hop.
     if (method === 'OPTIONS' && fieldValue(fields, 'max-forwards') === '0') return next(context)
-    const address = requestedAddress(context)
-    const found = redirects.find(address, true) ?? redirects.find(address, false)
-    return found?.outcome.kind === 'origin' ? pull(context, found.outcome) : next(context)
+    const outcome = firstOutcome(redirects, requestedAddress(context))
+    return outcome?.kind === 'origin' ? pull(context, outcome) : next(context)
   }
 }

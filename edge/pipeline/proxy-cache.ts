@@ -4,22 +4,32 @@
 // are pure functions in `edge/cache/`; this step applies them in order. The next step contacts the origin, with the
 // conditions of the cache instead of the client's.
 
+import { fileBytesMin } from '../cache/body-on-disk.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
-import { type CoalescerOptions, createCoalescer, type RequestCoalescer } from '../cache/request-coalescing.ts'
+import { wholeBytesOf } from '../cache/partial-responses.ts'
+import {
+  type CoalescerOptions,
+  createCoalescer,
+  type FetchFromOrigin,
+  isError,
+  type RequestCoalescer,
+} from '../cache/request-coalescing.ts'
 import { freshnessOf } from '../cache/response-age.ts'
 import {
   type CacheOutcome,
   cacheStatus,
+  type Readable,
   responseFromStored,
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
-import type { Stored } from '../cache/response-store.ts'
 import { requiresOrigin, sameRepresentation, updatedFields, withDate } from '../cache/revalidation.ts'
+import { SlicedFile } from '../cache/sliced-file.ts'
 import { isCookie } from '../cache/storable.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { discard } from '../semantics/body.ts'
 import {
   type Answer,
   hasField,
@@ -32,6 +42,8 @@ export interface CacheOptions extends CoalescerOptions {
   readonly origin: Pick<Origin, 'name'>
   /** Name of this cache in Cache-Status: a token. */
   readonly name: string
+  /** Larger resources are stored in slices of this size for range requests. */
+  readonly sliceBytes: number
   /** Receives errors of background fetches that are no Faults. */
   readonly onBug: (error: unknown) => void
 }
@@ -42,20 +54,30 @@ interface CacheState extends CacheOptions {
   readonly coalescer: RequestCoalescer
 }
 
-export function proxyCache(options: CacheOptions): IngressStep {
-  const state = { ...options, coalescer: createCoalescer(options) }
+export function proxyCache(options: CacheOptions, coalescer = createCoalescer(options)): IngressStep {
+  const state = { ...options, coalescer }
   return (context, next) => {
-    const { method, fields } = context.request
+    const { method, fields, proxied } = context.request
     const { origins, path } = addressOf(context, options.origin)
     if (method !== 'GET' && method !== 'HEAD') return forwardUnsafe(state, context, next, { origins, path })
     const key = `${origins} ${path}`
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
     const odd = hasField(fields, 'upgrade') || announcesContent(context.request) === true
-    if (odd || loops(fields, options.name) || requiresOrigin(fields))
+    if (odd || proxied?.bypassesCache || loops(fields, options.name) || requiresOrigin(fields))
       return bypass(state, context, next, 'bypass')
     return method === 'GET' ? get(state, context, next, key) : head(state, context, next, key)
   }
+}
+
+/** One GET request on its way through the cache. */
+interface Lookup {
+  readonly key: string
+  readonly context: RequestContext
+  readonly next: Next
+  readonly fetchOrigin: FetchFromOrigin
+  /** A stored response needs validation. */
+  readonly isStale: boolean
 }
 
 function get(state: CacheState, context: RequestContext, next: Next, key: string): Answer {
@@ -63,27 +85,31 @@ function get(state: CacheState, context: RequestContext, next: Next, key: string
   const { request } = context
   const stored = store.find(key, request.fields)
   const use = stored && useOf(stored.freshness, request.fields, now())
-  const fetchOrigin = (changes: Partial<IngressRequest>) =>
-    Promise.resolve(next({ ...context, request: withChanges(request, changes) }))
+  const fetchOrigin: FetchFromOrigin = (changes, isShared = false) =>
+    Promise.resolve(next({ ...context, request: withChanges(request, changes), isShared }))
   if (use === 'fresh' || use === 'stale') {
     meter.count('cache.hits')
     if (use === 'stale') void coalescer.refresh(key, request, fetchOrigin).catch(onBug)
     return fromStored(state, stored!, request, { hit: true })
   }
   if (wantsOnlyCached(request.fields)) return notCached()
-  if (stored === undefined && hasField(request.fields, 'range')) {
-    const requestedAt = now()
-    return bypass(state, context, next, 'partial').then(response => {
-      void coalescer
-        .complete(key, request, { response, requestedAt, receivedAt: now() }, fetchOrigin)
-        .catch(onBug)
-      return response
-    })
-  }
-  const isAlone = stored === undefined && coalescer.isUnshared(key, request.fields)
+  const lookup = { key, context, next, fetchOrigin, isStale: stored !== undefined }
+  // A range of a large file must not wait for all bytes before it, if the file has changed.
+  if (hasField(request.fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
+    return getPart(state, lookup)
+  if (stored !== undefined || !SlicedFile.isKnown(store, key, request)) return fetchWhole(state, lookup)
+  return fromSlices(state, new SlicedFile(state, key, request, fetchOrigin), request).then(
+    response => response ?? fetchWhole(state, lookup),
+  )
+}
+
+function fetchWhole(state: CacheState, { key, context, next, fetchOrigin, isStale }: Lookup): Answer {
+  const { store, coalescer, meter } = state
+  const { request } = context
+  const isAlone = !isStale && coalescer.isUnshared(key, request.fields)
   if (isAlone && isConditional(request)) return bypass(state, context, next, 'bypass')
   meter.count('cache.misses')
-  const fwd = use === 'validate' ? 'stale' : store.has(key) ? 'vary-miss' : 'uri-miss'
+  const fwd = isStale ? 'stale' : store.has(key) ? 'vary-miss' : 'uri-miss'
   return (isAlone ? coalescer.fetchAlone : coalescer.fetch)(key, request, fetchOrigin).then(outcome => {
     if (outcome.kind === 'passed')
       return withStatus(state, outcome.response, { fwd, fwdStatus: outcome.response.status })
@@ -91,6 +117,39 @@ function get(state: CacheState, context: RequestContext, next: Next, key: string
     const answer = fromStored(state, outcome.stored, request, { fwd, fwdStatus, stored: true, collapsed })
     return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
   })
+}
+
+/** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
+async function getPart(state: CacheState, lookup: Lookup): Promise<IngressResponse> {
+  const { coalescer, now, onBug } = state
+  const { key, context, next, fetchOrigin } = lookup
+  const { request } = context
+  const file = new SlicedFile(state, key, request, fetchOrigin)
+  const sliced = await fromSlices(state, file, request)
+  if (sliced !== undefined) return sliced
+  const requestedAt = now()
+  const isShared = !coalescer.isUnshared(key, request.fields)
+  const response = await bypass(state, { ...context, isShared }, next, 'partial')
+  if (lookup.isStale && isError(response.status)) {
+    discard(response.body)
+    return fetchWhole(state, lookup)
+  }
+  const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, state)
+  if (bytes === undefined) return response
+  const continued = file.continue(response)
+  if (continued === undefined) void coalescer.complete(key, request, bytes, fetchOrigin).catch(onBug)
+  return continued ?? response
+}
+
+async function fromSlices(
+  state: CacheState,
+  file: SlicedFile,
+  request: IngressRequest,
+): Promise<IngressResponse | undefined> {
+  const found = await file.open()
+  if (found === undefined) return undefined
+  state.meter.count('hit' in found.how ? 'cache.hits' : 'cache.misses')
+  return fromStored(state, found.whole, request, found.how)
 }
 
 /**
@@ -114,7 +173,8 @@ async function head(
   const requestedAt = now()
   const response = await next(context)
   const { fields, sizeBytes, status } = response
-  if (stored?.status === 200 && status === 200) {
+  // The stored response may have been purged meanwhile.
+  if (stored?.status === 200 && status === 200 && store.find(key, request.fields) === stored) {
     if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
       const receivedAt = now()
       const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
@@ -152,7 +212,7 @@ async function bypass(
 
 function fromStored(
   { name, now }: CacheState,
-  stored: Stored,
+  stored: Readable,
   request: IngressRequest,
   how: CacheOutcome,
 ): IngressResponse {
@@ -166,7 +226,7 @@ function withStatus({ name }: CacheState, response: IngressResponse, how: CacheO
 type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']
 
 interface CacheAddress {
-  /** The origin as the client named it and as the edge names it, separated by a space. */
+  /** The origin as the client named it and as the edge names it, and the alias of the path, separated by spaces. */
   readonly origins: string
   readonly path: string
 }
@@ -179,7 +239,8 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   const { host, port } = required(context, 'authority')
   const scheme = context.request.secure ? 'https' : 'http'
   const usual = port === undefined || port === (context.request.secure ? 443 : 80)
-  const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name}`
+  const alias = context.request.proxied?.alias ?? ''
+  const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name} ${alias}`
   return { origins, path: pathOf(context.request.target) ?? '*' }
 }
 

@@ -12,14 +12,17 @@ const [, folder, name] = publicPath.split('/')
 /** Calls `answer` for these paths of a site only, so that all other requests stay synchronous. */
 export function belowSites(answer: IngressStep): IngressStep {
   return (context, next) => {
-    const { segments } = required(context, 'target')
-    return segments[0] === folder && segments[1] === name ? answer(context, next) : next(context)
+    const { segments, unfit } = required(context, 'target')
+    const isRoute = segments[0] === folder && segments[1] === name && unfit === undefined
+    return isRoute ? answer(context, next) : next(context)
   }
 }
 
 /** The public routes of the edge, with their paths below every site. */
 export function routesForSites(table: Routes): Routes {
-  const found = Object.values(table).filter(({ definition }) => definition.caller === 'page')
+  const found = Object.values(table).filter(
+    ({ definition }) => definition.caller === 'page' || definition.isBelowSites,
+  )
   return Object.fromEntries(
     found.map(({ definition, answer }) => {
       const path = `${publicPath}${definition.path.replace(/^\/inxt/, '')}` as const

@@ -5,10 +5,10 @@
 
 import { type Fault, isFault } from '../../base/fault.ts'
 import { errorPage } from '../error-page.ts'
-import type { IngressStep } from '../request-context.ts'
+import { type IngressStep, required } from '../request-context.ts'
 import { type Authority, validateHead } from '../semantics/host-and-port.ts'
 import { emptyResponse, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
-import { parseTarget, type Target } from '../semantics/request-target.ts'
+import { malformedTarget, parseTarget, type Target } from '../semantics/request-target.ts'
 import { siteMethods } from './allowed-methods.ts'
 
 export function validateRequest(): IngressStep {
@@ -27,6 +27,18 @@ export function validateRequest(): IngressStep {
     if (admitted.target.form === 'asterisk') return emptyResponse(204, [['Allow', siteMethods.join(', ')]])
     return next({ request: context.request, target: admitted.target, authority: admitted.authority })
   }
+}
+
+/** Refuses the paths that only programs and origins may answer. */
+export function fitPathsOnly(): IngressStep {
+  return (context, next) => {
+    const { unfit } = required(context, 'target')
+    return unfit === undefined ? next(context) : unfitPath(unfit)
+  }
+}
+
+export function unfitPath(why: string): IngressResponse {
+  return invalidRequest(malformedTarget(why))
 }
 
 function validate(request: IngressRequest): { target: Target; authority: Authority } {

@@ -2,7 +2,7 @@
 //
 // The origin is fixed by configuration or by the rules of a site; no request can change it. Forwarded (RFC 7239) and
 // X-Forwarded-* describe the client's request. Values that clients send in these fields are dropped, because an origin
-// that trusts them could answer for another site. Connection-specific fields are removed in both directions.
+// that trusts them could be deceived. Connection-specific fields are removed in both directions.
 
 import { Fault } from '../../base/fault.ts'
 import { noBody } from '../semantics/body.ts'
@@ -112,9 +112,19 @@ export function endToEnd(fields: readonly Field[]): Field[] {
   return fields.filter(([name]) => !isOfConnection(name) && !listed.has(name.toLowerCase()))
 }
 
-const isReplaced = memoized(name =>
-  /^(host|expect|max-forwards|forwarded|x-forwarded-.*|x-real-ip)$/i.test(name),
-)
+/** Origins believe these fields, because a proxy or CDN in front of them sets them. */
+const trustedFields = [
+  'forwarded(-for)?|x-forwarded(-.*)?|x-original-.*|x-rewrite-url|x-host|x-(url-)?scheme|front-end-https',
+  '(x-)?(real|(true-|cluster-)?client)-ip|(fastly|fly)-client-ip|fastly-ssl|x-proxyuser-ip',
+  'cf-(connecting-.*|ip.*|pseudo-ipv4|visitor|ray|worker|access-(jwt-assertion|authenticated-.*))',
+  'cloudfront-.*|x-azure-(client|socket)ip|x-envoy-(external-address|internal|original-.*)|x-appengine-.*',
+  'client-cert(-chain)?|(x-)?ssl-client-.*|x-middleware-subrequest',
+  // CGI turns this one into the variable HTTP_PROXY.
+  'proxy',
+].join('|')
+const replacedFields = new RegExp(`^(host|expect|max-forwards|inxt-variant|${trustedFields})$`, 'i')
+/** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". */
+const isReplaced = memoized(name => replacedFields.test(name.replaceAll('_', '-')))
 
 /**
  * The fields that are sent to the origin. `name` identifies this proxy in Via. With `passesHost` the origin gets the
@@ -146,7 +156,21 @@ export function requestFields(
 export function announcesContent({ fields, version, body }: IngressRequest): boolean | undefined {
   if (fieldLines(fields, 'transfer-encoding').length > 0) return true
   const length = fieldLines(fields, 'content-length')[0]
-  return length === undefined && version === '2' && body !== noBody ? undefined : Number(length ?? 0) > 0
+  if (length !== undefined || version !== '2' || body === noBody) return Number(length ?? 0) > 0
+  // The server of a gRPC stream may send the first message.
+  return isGrpc(fields) ? true : undefined
+}
+
+/** gRPC needs HTTP/2, and its requests may last and pause like a WebSocket. gRPC-Web is ordinary HTTP. */
+export function isGrpc(fields: readonly Field[]): boolean {
+  return isGrpcType(fieldValue(fields, 'content-type') ?? '')
+}
+
+const isGrpcType = memoized(type => /^application\/grpc($|[+;])/i.test(type))
+
+/** Whether a request may be sent a second time (RFC 9110 §9.2.2). */
+export function isRepeatable({ body, method }: OriginRequest): boolean {
+  return body === undefined && /^(GET|HEAD|OPTIONS|PUT|DELETE)$/.test(method)
 }
 
 type Content = AsyncIterable<Uint8Array> | undefined

@@ -89,7 +89,11 @@ function bench(
     bodyBytesMax: 1 << 16,
     arrivingBytesMax: 1 << 18,
     heuristic: { share: 0, lifetimeMaxMs: 0 },
+    compressedBytesMax: 1 << 20,
+    sliceBytes: 1 << 14,
+    connectionsMax: 100,
     requestsPerSiteMax: 2,
+    streamsPerSiteMax: 0,
     onFull: () => {},
     refuses: origin => (origin === 'https://private.example' ? 'nobody may' : undefined),
     onBug: error => assert.fail(String(error)),
@@ -212,12 +216,13 @@ test('502 for refused origins, sites under a CID, disabled origins and loops', a
   assert.equal((await load('http://one.inxt/api/a', { fields: loops })).status, 508)
   assert.equal(requested.length, 0)
   assert.match((await load(`http://${byHash}.ipfs.inxt/`)).text, /requested by its CID/)
-  const none = await pullByName(undefined, () => false)(
+  const none = await pullByName(undefined, { isByHash: () => false, suffixes: [] })(
     { request: {} as IngressRequest },
     {
       kind: 'origin',
       origin: 'https://api.example',
       path: '/',
+      alias: '',
     },
   )
   assert.equal(none.status, 502)
@@ -228,10 +233,10 @@ test('502 for refused origins, sites under a CID, disabled origins and loops', a
 test('concurrent requests of a site are limited; further ones fail at once', async () => {
   const { send: load, end } = bench({ held: true, fields: [['Cache-Control', 'no-store']] })
   for (const client of ['192.0.2.1', '192.0.2.2'])
-    assert.equal((await load('http://one.inxt/api/a', { client })).status, 200)
+    assert.equal((await load(`http://one.inxt/${client}/a`, { client })).status, 200)
   const { status, text } = await load('http://one.inxt/api/c')
   assert.equal(status, 503)
-  assert.match(text, /at most 2 requests of a site/)
+  assert.match(text, /too many requests of the site/)
   assert.equal((await load('http://two.inxt/api/c')).status, 200)
   end()
   await Promise.resolve()

@@ -1,5 +1,7 @@
 // Forwards requests to the HTTP origins that sites name in their rules, through a cache for each site.
 //
+//   cache rule ─ [site-origins.ts: cache, shield, origin] ─ public URLs ─ `_headers` ─ compression
+//
 // Publishers choose origins, so two sites that name the same origin share nothing: no connections, no cached responses,
 // no back-off. Cached responses belong to the URL at the origin, not to the version of the site, so publishing again
 // keeps them. The least recently used sites are dropped first.
@@ -7,47 +9,57 @@
 import { LRUCache } from 'lru-cache'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
-import { joinSteps } from '../../base/pipeline.ts'
+import { purgeMatcher } from '../cache/purge.ts'
 import type { Store } from '../cache/response-store.ts'
-import { type ForwardOptions, forwardToOrigin, originFailed } from '../pipeline/forward-to-origin.ts'
-import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
-import { type RequestContext, required } from '../request-context.ts'
-import { memoized } from '../semantics/memoized.ts'
-import { type Answer, type Field, type IngressResponse, isNamed } from '../semantics/message.ts'
+import { originFailed } from '../pipeline/forward-to-origin.ts'
+import { type RequestContext, requestedAddress, required } from '../request-context.ts'
+import { detachedString } from '../semantics/detached-string.ts'
+import { type Answer, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
 import type { OriginTarget } from '../sites/redirects.ts'
-import type { Origin } from './origin-messages.ts'
+import { applyCacheRule, type OriginChanges } from './apply-cache-rule.ts'
+import { withoutEdgeFields } from './edge-fields.ts'
+import { OriginCompression } from './origin-compression.ts'
 import { forwardPublicly } from './public-urls.ts'
-import { siteSlots, withSlots } from './request-slots.ts'
+import { markAsShielded } from './shield.ts'
+import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
-export interface OriginPullOptions
-  extends Omit<CacheOptions & ForwardOptions, 'origin' | 'store' | 'arriving'> {
+export interface OriginPullOptions extends SiteOriginsOptions {
   readonly storeOf: (site: string) => Store
   /** Returns a key that changes with the owner of a name, so that the next owner gets no cached response. */
   readonly tenureOf?: ((label: string) => string) | undefined
   /** Memory for arriving bodies of all sites together. */
   readonly arrivingBytesMax: number
-  /** Concurrent requests of one site; long responses are counted apart. */
-  readonly requestsPerSiteMax: number
-  /** Called when a request is refused because its site has too many. */
-  readonly onFull: (site: string) => void
-  /** Why this edge does not contact an origin, as the end of "the site is to come from …:"; undefined if it does. */
-  readonly refuses: (origin: string) => string | undefined
-  readonly open: (origin: string) => Origin
+  readonly compressedBytesMax: number
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
 export type OriginPull = (context: RequestContext, target: OriginTarget) => Answer
 
+interface PullHosts {
+  readonly isByHash: (host: string) => boolean
+  readonly suffixes: readonly string[]
+  /** Answers in place of `pull` for sites that have a `_proxy.json`. */
+  readonly atEdge?: ((context: RequestContext) => Answer) | undefined
+}
+
 /**
  * Only sites with a name have origins: content under a CID never changes, and anybody can create any number of CIDs.
  * Without `pull` no site has one.
  */
-export function pullByName(pull: OriginPull | undefined, isByHash: (host: string) => boolean): OriginPull {
+export function pullByName(
+  pull: OriginPull | undefined,
+  { isByHash, suffixes, atEdge }: PullHosts,
+): OriginPull {
   return (context, target) => {
     if (pull === undefined) return notForwarded('this edge contacts no origin servers')
-    if (isByHash(required(context, 'authority').host))
-      return notForwarded('the site was requested by its CID')
-    return pull(context, target)
+    const { host } = required(context, 'authority')
+    if (isByHash(host)) return notForwarded('the site was requested by its CID')
+    if (atEdge !== undefined && context.rules?.proxy !== undefined) return atEdge(context)
+    return andThen(pull(context, target), response =>
+      context.request.isFromEdge
+        ? markAsShielded(context, response)
+        : withoutEdgeFields(response, host, suffixes),
+    )
   }
 }
 
@@ -55,69 +67,77 @@ function notForwarded(what: string): IngressResponse {
   return originFailed({ failure: 'refused', what })
 }
 
-type OriginChain = (context: RequestContext) => Answer
-
 const sitesMax = 1000
-/** More than one version may name, so that two versions can be served at once. */
-const originsPerSiteMax = 16
-/** Streams cost a connection and little else. */
-const streamsPerRequest = 4
 
 export function createOriginPull(options: OriginPullOptions): OriginPull {
-  const sites = new LRUCache<string, (origin: string) => OriginChain>({ max: sitesMax })
+  const { storeOf, otherEdges, meter, tenureOf = label => label } = options
+  const sites = new LRUCache<string, SiteOrigins>({ max: sitesMax, dispose: site => site.outdateAll() })
   const arriving = new FairShare(options.arrivingBytesMax)
+  const compression = new OriginCompression(options.compressedBytesMax, meter)
+  otherEdges?.onPurge((label, purge) => {
+    sites.peek(tenureOf(label))?.outdateAll()
+    storeOf(tenureOf(label)).purge(purgeMatcher(purge))
+    meter.count('cache.purges')
+  })
+  const originsOf = (name: string): SiteOrigins => {
+    const known = sites.get(tenureOf(name))
+    if (known !== undefined) return known
+    const label = detachedString(name)
+    const tenure = tenureOf(label)
+    const site = new SiteOrigins(
+      label,
+      { store: storeOf(tenure), arriving: arriving.shareOf(label) },
+      options,
+    )
+    sites.set(tenure, site)
+    return site
+  }
+  const forward = (context: RequestContext, target: OriginTarget, knowsPurges: boolean): Answer => {
+    const { request } = context
+    const { origin, paths } = target
+    const settings = required(context, 'rules').proxy?.origins.get(origin)
+    const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
+    const changes = changesFor(context, target, knowsPurges)
+    if (request.isFromEdge) return chain({ ...context, request: withChanges(request, changes) })
+    if (settings === undefined) return forwardPublicly(context, target, chain, changes)
+    const { otherNames, applyHeaders, compress } = settings
+    // Compression reads bytes, and ranges are never compressed.
+    const needsBytes = compress && !request.fields.some(([name]) => isNamed(name, 'range'))
+    const sent = needsBytes ? { ...changes, acceptsFiles: false } : changes
+    return andThen(forwardPublicly(context, { origin, paths, otherNames }, chain, sent), received => {
+      if (received.source === undefined) return received
+      const response = applyHeaders ? withSiteHeaders(context, received) : received
+      return needsBytes ? compression.apply(request, response) : response
+    })
+  }
   return (context, target) => {
-    const { origin } = target
-    const { label } = required(context, 'site')
-    const why = options.refuses(origin)
+    const why = options.refuses(target.origin)
     if (why !== undefined) return notForwarded(why)
-    const tenure = options.tenureOf?.(label) ?? label
-    let site = sites.get(tenure)
-    if (site === undefined)
-      sites.set(tenure, (site = originsOf(label, options.storeOf(tenure), options, arriving)))
-    return andThen(forwardPublicly(context, target, site(origin)), withoutEdgeFields)
+    const knows = otherEdges?.knowsPurges() ?? true
+    return knows === true ? forward(context, target, true) : knows.then(all => forward(context, target, all))
   }
 }
 
-function originsOf(
-  label: string,
-  store: Store,
-  options: OriginPullOptions,
-  share: FairShare,
-): (origin: string) => OriginChain {
-  const { requestsPerSiteMax: requestsMax, after, onFull } = options
-  const limits = { requestsMax, streamsMax: streamsPerRequest * requestsMax }
-  const acquire = siteSlots(limits, () => onFull(label))
-  const full = {
-    after,
-    what: `at most ${requestsMax} requests of a site can be in progress, shared among its clients`,
-  }
-  const chains = new LRUCache<string, OriginChain>({ max: originsPerSiteMax })
-  return name => {
-    const before = chains.get(name)
-    if (before !== undefined) return before
-    const all = {
-      ...options,
-      store,
-      arriving: share.shareOf(label),
-      origin: withSlots(options.open(name), acquire, full),
-    }
-    const handler = joinSteps([proxyCache(all)], forwardToOrigin(all))
-    chains.set(name, handler)
-    return handler
-  }
+/** While a purge may have been missed, the origin has to confirm every stored response. */
+function changesFor(
+  context: RequestContext,
+  { path, alias }: OriginTarget,
+  knowsPurges: boolean,
+): OriginChanges {
+  const { method, fields } = context.request
+  const { text: publicTarget, segments } = required(context, 'target')
+  const plain = { target: path, fields, proxied: { publicTarget, alias } }
+  if (method !== 'GET' && method !== 'HEAD') return plain
+  const rule = context.rules?.proxy?.cacheRuleFor(segments)
+  const changes = rule === undefined ? plain : applyCacheRule(rule, plain)
+  return knowsPurges ? changes : { ...changes, fields: [...changes.fields, ['Cache-Control', 'no-cache']] }
 }
 
-/** Fields that only the edge may set, or that describe the origin's host and ports. */
-const isOfEdge = memoized(name => /^(alt-svc|x-inxt-.*|x-ipfs-.*)$/i.test(name))
-
-/** A cookie with Domain would reach other sites of the suffix; without it, it belongs to this host. */
-export function withoutEdgeFields(response: IngressResponse): IngressResponse {
-  const fields: Field[] = []
-  for (const field of response.fields) {
-    if (isNamed(field[0], 'set-cookie'))
-      fields.push([field[0], field[1].replace(/;\s*domain\s*=[^;]*/gi, '')])
-    else if (!isOfEdge(field[0])) fields.push(field)
-  }
-  return { ...response, fields, isRelayed: true }
+/** Content-Encoding in `_headers` describes published files. */
+function withSiteHeaders(context: RequestContext, response: IngressResponse): IngressResponse {
+  const changes = required(context, 'rules').headers.find(requestedAddress(context))
+  if (changes === undefined) return response
+  const isCoding = (name: string): boolean => isNamed(name, 'content-encoding')
+  const kept = response.fields.filter(([name]) => isCoding(name) || !changes.without.has(name.toLowerCase()))
+  return { ...response, fields: [...kept, ...changes.set.filter(([name]) => !isCoding(name))] }
 }

@@ -36,10 +36,26 @@ export interface IngressRequest {
   readonly interim?: (status: number, fields: readonly Field[]) => void
   /** The body of the response may contain files instead of their bytes. */
   readonly acceptsFiles?: boolean
-  /** A function of the site sent this request for one of its files, so no function answers it. */
+  /** A function of the site or another edge sent this request, so neither functions nor rules of access apply. */
   readonly isForFiles?: boolean
+  /** Another edge uses this one as its shield, and wants the response as the cache has it. */
+  readonly isFromEdge?: boolean
+  /** It is set once `target` is the one at an origin. */
+  readonly proxied?: Proxied
   /** The key of the client, if the request came over the encrypted channel. */
   readonly peer?: string | undefined
+}
+
+/** Holds what the rules of a site say about the caching of a request. */
+export interface Proxied {
+  /** The visitor requested this path and query. */
+  readonly publicTarget: string
+  /** Tells apart the paths of the site that lead to the same one at the origin. */
+  readonly alias: string
+  readonly bypassesCache?: boolean
+  /** This lifetime replaces that of the origin. */
+  readonly lifetimeS?: number | undefined
+  readonly staleOnErrorMs?: number | undefined
 }
 
 /** A copy with changes. A spread alone would leave `signal` out, which can be a getter of a class. */
@@ -101,6 +117,8 @@ export interface IngressResponse {
   readonly source?: () => Source | undefined
   /** From an HTTP origin: no security fields are added, and the head is sent before the body begins. */
   readonly isRelayed?: boolean
+  /** Responses with the same number have the same body from the cache for origins. */
+  readonly bodyId?: number | undefined
   /** Set if the response is a whole file of a site, or its 304. A step that changes such a response removes it. */
   readonly representation?: Representation | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
-import { formatPath, parseTarget, type Target } from './request-target.ts'
+import { formatPath, parseFileTarget, type Target } from './request-target.ts'
 
 function read(text: string): Target | undefined {
   try {
-    return parseTarget('GET', text)
+    return parseFileTarget(text)
   } catch (error) {
     assert.ok(isFault(error))
     return undefined

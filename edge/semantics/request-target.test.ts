@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { formatPath, parseTarget, targetLengthMax } from './request-target.ts'
+import { formatPath, parseFileTarget, parseTarget, targetLengthMax } from './request-target.ts'
 
 const good: [text: string, segments: string[], directory: boolean, query: string][] = [
   ['/', [], true, ''],
@@ -31,12 +31,11 @@ const bad = [
   '/a/..',
   '/%2e%2e',
   '/.%2E/',
-  '/%2F',
+  '/a%2F..%2Fb',
   '/%00',
   '/%',
   '/%4',
   '/%zz',
-  '/%ff',
   '/a b',
   '/ü',
   '/\u0000',
@@ -48,7 +47,6 @@ const bad = [
   'ftp://x/',
   'http:x',
   'x:443',
-  '/%c0%ae',
 ]
 
 test('valid targets', () => {
@@ -65,6 +63,18 @@ test('ambiguous targets are refused', () => {
       error => isFault(error, 'bytes/malformed'),
       JSON.stringify(text),
     )
+  }
+})
+
+test('a path that no file can have is marked', () => {
+  for (const [text, segment, unfit] of [
+    ['/a%2Fb', 'a/b', 'has an encoded slash'],
+    ['/caf%E9', 'café', 'is not UTF-8'],
+    ['/%c0%ae', 'À®', 'is not UTF-8'],
+  ] as const) {
+    const target = parseTarget('GET', text)
+    assert.deepEqual([target.segments, target.unfit, target.text], [[segment], unfit, text])
+    assert.throws(() => parseFileTarget(text), { code: 'bytes/malformed' })
   }
 })
 

@@ -1,8 +1,8 @@
 // Parses the request-target (RFC 9112 §3.2) into decoded path segments.
 //
-// A path has exactly one reading: it is split at '/', and each segment is decoded once as UTF-8. Everything that would
-// give a file a second spelling, unknown to the site's rules, is refused: dot segments (clients remove them, RFC 3986
-// §5.2.4), an encoded '/', NUL, a stray '%', and invalid UTF-8.
+// A path is split at '/', and each segment is decoded once. Dot segments (clients remove them, RFC 3986 §5.2.4), NUL
+// and a stray '%' are refused. An encoded '/' and invalid UTF-8 would give a file a second spelling, so such a path is
+// marked: only programs and origins may answer it.
 
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -18,6 +18,10 @@ export interface Target {
   readonly directory: boolean
   /** The query is as it was sent, with its '?'. It is empty if there is none. */
   readonly query: string
+  /** The path and the query are as they were sent. */
+  readonly text: string
+  /** Says why no file can have this path, as the end of "The address …". Invalid UTF-8 is decoded as Latin-1. */
+  readonly unfit: string | undefined
 }
 
 /** Half of the 16 KiB for a request head; RFC 9110 §4.1 recommends at least 8000. */
@@ -29,16 +33,36 @@ export function parseTarget(method: string, text: string): Target {
     const hint = `Use a URL of at most ${targetLengthMax} characters.`
     throw new Fault('bytes/too-large', `The URL has ${text.length} characters.`, { hint })
   }
-  if (!/^[\x21\x22\x24-\x7e]+$/.test(text)) throw malformed('has a character that must be encoded')
+  if (!/^[\x21\x22\x24-\x7e]+$/.test(text)) throw malformedTarget('has a character that must be encoded')
   if (text === '*' && method === 'OPTIONS') {
-    return { form: 'asterisk', authority: undefined, segments: [], directory: false, query: '' }
+    return {
+      form: 'asterisk',
+      authority: undefined,
+      segments: [],
+      directory: false,
+      query: '',
+      text,
+      unfit: undefined,
+    }
   }
   if (text.startsWith('/')) return parsePath('origin', undefined, text)
   const absolute = /^https?:\/\/([^/?]+)(.*)$/i.exec(text)
-  if (!absolute) throw malformed('is neither a path nor an http address')
+  if (!absolute) throw malformedTarget('is neither a path nor an http address')
   const rest = absolute[2]!
   const path = rest.startsWith('/') ? rest : `/${rest}`
   return parsePath('absolute', parseAuthority(absolute[1]!), path)
+}
+
+/** Like `parseTarget`, and refuses a path that no file can have. */
+export function parseFileTarget(text: string): Target {
+  const target = parseTarget('GET', text)
+  if (target.unfit !== undefined) throw malformedTarget(target.unfit)
+  return target
+}
+
+/** Returns the segments as servers read them that decode a path before they split it, such as nginx. */
+export function splitAtEncodedSlashes(segments: readonly string[]): string[] {
+  return segments.flatMap(segment => segment.split('/')).filter(segment => segment !== '')
 }
 
 /**
@@ -60,34 +84,45 @@ function parsePath(form: Target['form'], authority: Authority | undefined, text:
   const mark = text.indexOf('?')
   const end = mark === -1 ? text.length : mark
   const segments: string[] = []
+  let unfit: string | undefined
   // This takes a third of the time of `split`.
   for (let start = 1; start < end; ) {
     const slash = text.indexOf('/', start)
     const next = slash === -1 || slash > end ? end : slash
-    segments.push(decodeSegment(text.slice(start, next)))
+    let segment = text.slice(start, next)
+    if (segment.includes('%')) {
+      const octets = percentDecode(segment)
+      const decoded = fromUtf8(Buffer.from(octets, 'latin1'))
+      if (decoded === undefined) unfit ??= 'is not UTF-8'
+      if (octets.includes('/')) unfit ??= 'has an encoded slash'
+      octets.split('/').forEach(refuseDots)
+      segment = decoded ?? octets
+    } else refuseDots(segment)
+    segments.push(segment)
     start = next + 1
   }
-  return { form, authority, segments, directory: text[end - 1] === '/', query: text.slice(end) }
+  return { form, authority, segments, directory: text[end - 1] === '/', query: text.slice(end), text, unfit }
 }
 
-function decodeSegment(text: string): string {
-  const segment = text.includes('%') ? percentDecode(text) : text
-  if (segment === '.' || segment === '..') throw malformed('has a "." or ".." segment')
-  return segment
+function refuseDots(segment: string): void {
+  if (segment === '.' || segment === '..') throw malformedTarget('has a "." or ".." segment')
 }
 
+/** Returns one character for each octet. */
 function percentDecode(text: string): string {
-  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw malformed('has a "%" without two hexadecimal digits')
-  const latin1 = text.replace(/%(..)/g, (_, digits: string) =>
+  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw malformedTarget('has a "%" without two hexadecimal digits')
+  const octets = decodeOctets(text)
+  if (octets.includes('\0')) throw malformedTarget('has a NUL')
+  return octets
+}
+
+/** Returns one character for each encoded octet. A stray '%' stays. */
+export function decodeOctets(text: string): string {
+  return text.replace(/%([0-9a-f]{2})/gi, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 16)),
   )
-  const decoded = fromUtf8(Buffer.from(latin1, 'latin1'))
-  if (decoded === undefined) throw malformed('is not UTF-8')
-  if (decoded.includes('/')) throw malformed('has an encoded slash')
-  if (decoded.includes('\0')) throw malformed('has a NUL')
-  return decoded
 }
 
-function malformed(what: string): Fault {
+export function malformedTarget(what: string): Fault {
   return new Fault('bytes/malformed', `The address ${what}.`, { hint: 'Check the link.' })
 }

@@ -89,6 +89,7 @@ test('forced rule, file, other rule, nearest error page', async () => {
 
 function describe(located: Located): string {
   if (located.kind === 'file') return `${located.file.status} ${located.file.segments.join('/')}`
+  if (located.kind === 'unfit') return located.why
   if (located.kind === 'origin') return `${located.origin}${located.path}`
   return located.kind === 'redirect' ? `${located.status} ${located.location}` : `${located.status}`
 }

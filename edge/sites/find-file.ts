@@ -8,13 +8,20 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { mediaTypeOf } from './media-types.ts'
-import type { OriginTarget, Outcome, RequestedAddress, RuleStatus } from './redirects.ts'
+import {
+  firstOutcome,
+  type OriginTarget,
+  type Outcome,
+  type RequestedAddress,
+  type RuleStatus,
+} from './redirects.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
 
 export type Located =
   | { readonly kind: 'file'; readonly file: FoundFile }
   | { readonly kind: 'redirect'; readonly status: RuleStatus; readonly location: string }
   | { readonly kind: 'missing'; readonly status: 404 | 410 | 451 }
+  | { readonly kind: 'unfit'; readonly why: string }
   | OriginTarget
 
 export interface FoundFile {
@@ -40,6 +47,12 @@ const levelsMax = 8
 
 /** Throws the Faults of `resolve`. */
 export function locate(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
+  if (address.unfit !== undefined) {
+    const outcome = firstOutcome(site.rules.redirects, address)
+    return outcome === undefined || outcome.kind === 'rewrite'
+      ? { kind: 'unfit', why: address.unfit }
+      : outcome
+  }
   const forced = site.rules.redirects.find(address, true)
   if (forced !== undefined) return applyRule(site, address, forced.outcome)
   return andThen(mayHavePage(site, address), isPossible =>

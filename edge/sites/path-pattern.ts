@@ -7,7 +7,7 @@
 // Patterns without placeholders are found by one look-up; the others are tried one by one, and their number is limited.
 
 import { isFault } from '../../base/fault.ts'
-import { parseTarget } from '../semantics/request-target.ts'
+import { parseFileTarget } from '../semantics/request-target.ts'
 
 interface Part {
   readonly kind: 'literal' | 'name'
@@ -114,6 +114,31 @@ export function matchPattern(pattern: Pattern, segments: readonly string[]): Cap
   return captures.set('splat', text.slice(prefix.length, text.length - suffix.length))
 }
 
+/** Returns what a matching pattern captures of `path`, with the visitor's own encoding and repeated slashes. */
+export function capturesAsSent({ before, star, after }: Pattern, path: string): Captures {
+  const segments: string[] = []
+  const ends: number[] = []
+  let end = -1
+  for (const segment of path.split('/')) {
+    end += 1 + segment.length
+    if (segment === '') continue
+    segments.push(segment)
+    ends.push(end)
+  }
+  const later = segments.length - after.length
+  const captures = new Map<string, string>()
+  capture(before, segments, 0, captures)
+  capture(after, segments, later, captures)
+  if (star === undefined) return captures
+  const { prefix, suffix } = star
+  const isLast = after.length === 0 && suffix === ''
+  const text = path.slice((ends[before.length - 1] ?? 0) + 1, isLast ? path.length : ends[later - 1])
+  if (prefix === '' && suffix === '') return captures.set('splat', text)
+  const octets = text.replace(/^\/+/, '').match(/%..|./g) ?? []
+  const kept = octets.slice(Buffer.byteLength(prefix), octets.length - Buffer.byteLength(suffix))
+  return captures.set('splat', kept.join(''))
+}
+
 /** Yields matching patterns in order. A path with an empty segment matches none. */
 export type Matcher = (requested: Requested) => Generator<{ index: number; captures: Captures }>
 
@@ -175,7 +200,7 @@ function partOf(segment: string): Part {
 /** Decoded like a request target. Characters that are allowed in the file but not in a URL are encoded first. */
 function decoded(segment: string): string {
   if (segment === '') return ''
-  return parseTarget('GET', `/${encodeText(segment)}`).segments[0] ?? ''
+  return parseFileTarget(`/${encodeText(segment)}`).segments[0] ?? ''
 }
 
 /** Percent-encodes everything except printable ASCII; existing encodings stay. */

@@ -60,7 +60,7 @@ const rows: [address: string, expected: string][] = [
   ['/time/12:30', '301 /half-past'],
   ['/api', 'https://api.example/v1/'],
   ['/api/a/b/?x=/y', 'https://api.example/v1/a/b/?x=/y'],
-  ['/api/@a/b:c,d;e=f+g&h$/%20%25%23%3f', 'https://api.example/v1/@a/b:c,d;e=f+g&h$/%20%25%23%3F'],
+  ['/api/@a/b:c,d;e=f+g&h$/%20%25%23%3f', 'https://api.example/v1/@a/b:c,d;e=f+g&h$/%20%25%23%3f'],
   ['/find/a&b=c%2Bd?more', 'http://find.example:8080/?q=a%26b%3Dc%2Bd&more'],
   ['/six', 'http://[2606:4700::abcd]:81/'],
   ['/exact/?y', 'https://api.example/one?y'],

@@ -8,9 +8,17 @@
 // A rewrite is applied once, so an edge cannot loop. A redirect to the requested URL itself does not apply.
 
 import { isFault } from '../../base/fault.ts'
-import { formatPath, parseTarget, type Target, targetLengthMax } from '../semantics/request-target.ts'
+import {
+  formatPath,
+  parseFileTarget,
+  parseTarget,
+  splitAtEncodedSlashes,
+  type Target,
+  targetLengthMax,
+} from '../semantics/request-target.ts'
 import {
   type Captures,
+  capturesAsSent,
   createMatcher,
   encodeText,
   isStatic,
@@ -39,6 +47,8 @@ export interface Redirect extends Source {
   readonly status: RuleStatus
   /** For rewrites to another host: scheme, host and port as in URL.origin; `to` is then the path there. */
   readonly proxiedTo?: string
+  /** The path at the origin is that of the request. */
+  readonly keepsPath?: boolean
   /** Takes precedence over files ('!' after the status). */
   readonly isForced: boolean
 }
@@ -55,9 +65,15 @@ export interface OriginTarget {
   readonly path: string
   /** How paths of the origin appear on the site, if the rule covers a whole folder. */
   readonly paths?: { readonly here: string; readonly there: string }
+  /** Tells apart the paths of the site that lead to the same one at the origin. It is empty if the path is kept. */
+  readonly alias: string
 }
 
-export type RequestedAddress = Pick<Target, 'directory' | 'query'> & Requested
+export interface RequestedAddress extends Pick<Target, 'directory' | 'query'>, Requested {
+  /** Without the text that the visitor sent, captures are encoded anew. */
+  readonly text?: string | undefined
+  readonly unfit?: string | undefined
+}
 
 export interface Redirects {
   readonly rules: readonly Redirect[]
@@ -137,13 +153,36 @@ export function createRedirects(rules: readonly Redirect[]): Redirects {
 
 export const noRedirects = createRedirects([])
 
+/**
+ * Returns the outcome of the first rule, for a request that no file can answer. An origin may take an encoded slash for
+ * a slash, so there is no outcome if an earlier rule matches that reading.
+ */
+export function firstOutcome(redirects: Redirects, requested: RequestedAddress): Outcome | undefined {
+  const first = (address: RequestedAddress) => redirects.find(address, true) ?? redirects.find(address, false)
+  const found = first(requested)
+  if (found === undefined || requested.unfit === undefined) return found?.outcome
+  const segments = splitAtEncodedSlashes(requested.segments)
+  const { isForced, line } = first({ ...requested, segments, text: undefined })?.rule ?? found.rule
+  const isEarlier = isForced === found.rule.isForced ? line < found.rule.line : isForced
+  return isEarlier ? undefined : found.outcome
+}
+
+function sentPath({ text, query }: RequestedAddress): string | undefined {
+  return text?.slice(0, text.length - query.length)
+}
+
 /** Undefined if a query condition fails or the rule leads to the requested URL. */
 function apply(rule: Redirect, captures: Captures, requested: RequestedAddress): Outcome | undefined {
   const { query } = requested
   const all = rule.query.length === 0 ? captures : withQuery(rule, captures, query)
   if (all === undefined) return undefined
   if (rule.proxiedTo !== undefined) return atOrigin(rule, rule.proxiedTo, all, requested)
-  const pieces = rule.to.map(({ name, text }) => (name === undefined ? '' : encoded(name, all)) + text)
+  // Decoding has lost what such a path means.
+  const unfitPath = requested.unfit === undefined ? undefined : sentPath(requested)
+  const sent = unfitPath === undefined ? undefined : capturesAsSent(rule.pattern, unfitPath)
+  const pieces = rule.to.map(
+    ({ name, text }) => (name === undefined ? '' : (sent?.get(name) ?? encoded(name, all))) + text,
+  )
   const last = rule.to.at(-1)!
   const path = pieces.join('')
   const keepsSlash = requested.directory && last.name === 'splat' && last.text === '' && !path.endsWith('/')
@@ -160,33 +199,33 @@ function apply(rule: Redirect, captures: Captures, requested: RequestedAddress):
   return { kind: 'redirect', status, location }
 }
 
-/**
- * Origins may distinguish '/a' from '/a/' and '@' from '%40', so the final slash is kept and only necessary
- * characters are encoded.
- */
+/** Origins may distinguish '/a' from '/a/' and '+' from '%2B', so they get what the visitor sent. */
 function atOrigin(
   rule: Redirect,
   origin: string,
   captures: Captures,
   requested: RequestedAddress,
 ): Outcome | undefined {
+  const { text: whole, query } = requested
+  if (rule.keepsPath && whole !== undefined) return { kind: 'origin', origin, path: whole, alias: '' }
+  const requestedPath = sentPath(requested)
+  const sent = requestedPath === undefined ? undefined : capturesAsSent(rule.pattern, requestedPath)
   let path = ''
   let prefix = ''
   for (const { name, text } of rule.to) {
     prefix = path
-    const piece = name === undefined ? '' : encoded(name, captures)
-    path += (path.includes('?') ? piece : piece.replace(/%(?:2[46BC]|3[ABD]|40)/g, decodeURIComponent)) + text
+    if (name !== undefined)
+      path += (path.includes('?') ? undefined : sent?.get(name)) ?? encoded(name, captures)
+    path += text
   }
-  if (requested.directory && rule.to.at(-1)!.text === '' && !path.endsWith('/') && !path.includes('?'))
-    path += '/'
-  if (rule.query.length === 0) path = passQuery(path, requested.query)
-  if (path.length > targetLengthMax || typeof parseAddress(path) === 'string') return undefined
-  const isFolder = rule.to.at(-1)!.name === 'splat' && rule.to.at(-1)!.text === '' && prefix.endsWith('/')
-  const below = captures.get('splat')
-  if (!isFolder || below === undefined || prefix.includes('?')) return { kind: 'origin', origin, path }
-  const depth = requested.segments.length - (below === '' ? 0 : below.split('/').length)
-  const here = formatPath(requested.segments.slice(0, depth), true)
-  return { kind: 'origin', origin, path, paths: { here, there: prefix } }
+  const last = rule.to.at(-1)!
+  if (requested.directory && last.text === '' && !path.endsWith('/') && !path.includes('?')) path += '/'
+  if (rule.query.length === 0) path = path.includes('?') ? passQuery(path, query) : path + query
+  if (path.length > targetLengthMax || typeof parseAddress(path, true) === 'string') return undefined
+  if (last.name !== 'splat' || last.text !== '' || !prefix.endsWith('/') || prefix.includes('?'))
+    return { kind: 'origin', origin, path, alias: requestedPath ?? '' }
+  const here = formatPath(requested.segments.slice(0, rule.pattern.before.length), true)
+  return { kind: 'origin', origin, path, paths: { here, there: prefix }, alias: here }
 }
 
 function withQuery({ query: conditions }: Redirect, captures: Captures, query: string): Captures | undefined {
@@ -277,7 +316,10 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
     to: pieces,
     status,
     isForced,
-    ...(origin && { proxiedTo: origin.name }),
+    ...(origin && {
+      proxiedTo: origin.name,
+      keepsPath: query.length === 0 && origin.path === samePath(from),
+    }),
   }
 }
 
@@ -292,8 +334,12 @@ function applicationOf(
   if (!to.startsWith('app:')) return undefined
   const [, name, path] = /^app:([a-z0-9][a-z0-9-]{0,62})(\/.*)?$/.exec(to) ?? []
   if (name === undefined) return { what: `"${to}" does not name an application: write app:NAME` }
-  const same = from.replace(/^https?:\/\/[^/]*/i, '').replace(/\*$/, ':splat')
-  return { name: `http://${name}${applicationHost}`, path: path ?? (same || '/') }
+  return { name: `http://${name}${applicationHost}`, path: path ?? samePath(from) }
+}
+
+/** Returns the target that leads to the path of the request. */
+function samePath(from: string): string {
+  return from.replace(/^https?:\/\/[^/]*/i, '').replace(/\*$/, ':splat') || '/'
 }
 
 /** Undefined if the text is not an absolute URL. */
@@ -352,14 +398,14 @@ function parseTo(
   }
   pieces.push({ name, text: encodeText(text.slice(from)) })
   const sample = pieces.map(({ name, text }) => (name === undefined ? '' : 'x') + text).join('')
-  const target = parseAddress(sample.replace(/#.*$/, ''))
+  const target = parseAddress(sample.replace(/#.*$/, ''), isAtOrigin)
   return typeof target === 'string' ? target : pieces
 }
 
 /** The parsed URL, or an error text. */
-function parseAddress(address: string): Target | string {
+function parseAddress(address: string, isAtOrigin = false): Target | string {
   try {
-    return parseTarget('GET', address)
+    return isAtOrigin ? parseTarget('GET', address) : parseFileTarget(address)
   } catch (error) {
     if (isFault(error))
       return error.message.replace(/^The address/, 'the address to lead to').replace(/\.$/, '')

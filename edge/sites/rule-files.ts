@@ -1,8 +1,9 @@
 // Loads and caches the rule files of a site.
 //
 // A root never changes, so parsed rules never expire. A file with errors is ignored as a whole and the site is served
-// without it; `inxt publish` refuses such files, so this only happens with other tools. If a rule file cannot be
-// fetched, the request fails like for any missing content, because its headers would be wrong.
+// without it; `inxt publish` refuses such files, so this only happens with other tools. An invalid `_proxy.json` closes
+// the site instead, because it may have been meant to keep visitors out. If a rule file cannot be fetched, the request
+// fails like for any missing content, because its headers would be wrong.
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8 } from '../../base/bytes.ts'
@@ -10,6 +11,8 @@ import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import type { Content } from '../dependencies.ts'
 import { collect } from '../semantics/body.ts'
 import { type Headers, headersBytesMax, noHeaders, parseHeaders } from './headers.ts'
+import { parseProxyFile, proxyFileBytesMax, proxyFileName } from './proxy-file.ts'
+import { ProxySettings } from './proxy-settings.ts'
 import {
   type LineError,
   noRedirects,
@@ -21,17 +24,20 @@ import {
 export interface SiteRules {
   readonly redirects: Redirects
   readonly headers: Headers
+  /** A site without `_proxy.json` has none. */
+  readonly proxy: ProxySettings | undefined
 }
 
-export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders }
+export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders, proxy: undefined }
 
-/** Both are at the root of a site and are not served. */
-export const ruleFiles = ['_redirects', '_headers'] as const
+/** They are at the root of a site and are not served. */
+export const ruleFiles = ['_redirects', '_headers', proxyFileName] as const
 export type RuleFile = (typeof ruleFiles)[number]
 
 const bytesMax: Readonly<Record<RuleFile, number>> = {
   _redirects: redirectsBytesMax,
   _headers: headersBytesMax,
+  [proxyFileName]: proxyFileBytesMax,
 }
 
 /** IPFS: Web _redirects File Specification, "Max File Size". */
@@ -62,7 +68,11 @@ export function readRules(
   }
   const redirects = read('_redirects', parseRedirects)?.redirects ?? noRedirects
   const headers = read('_headers', parseHeaders)?.headers ?? noHeaders
-  return { rules: { redirects, headers }, errors, notes }
+  const settings = read(proxyFileName, parseProxyFile)?.settings
+  const invalid = errors.find(({ file }) => file === proxyFileName)
+  const proxy =
+    invalid === undefined ? settings && new ProxySettings(settings) : ProxySettings.closed(invalid.what)
+  return { rules: { redirects, headers, proxy }, errors, notes }
 }
 
 function textOf(bytes: Uint8Array, max: number): string | LineError {
@@ -105,13 +115,10 @@ export function createRuleCache(
     return end === 0 ? undefined : collect(content.read(root, cid, { start: 0, end }, signal), end)
   }
   const read = async (root: string, signal: AbortSignal): Promise<SiteRules> => {
-    const [redirects, headers] = await Promise.all(ruleFiles.map(name => fileOf(root, name, signal)))
-    const { rules, errors } = readRules({
-      ...(redirects && { _redirects: redirects }),
-      ...(headers && { _headers: headers }),
-    })
+    const files = await Promise.all(ruleFiles.map(name => fileOf(root, name, signal)))
+    const { rules, errors } = readRules(Object.fromEntries(ruleFiles.map((name, i) => [name, files[i]])))
     if (errors.length > 0) onErrors(root, errors)
-    const size = 100 + (redirects?.length ?? 0) + (headers?.length ?? 0)
+    const size = files.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 100)
     parsed.set(root, rules, { size })
     return rules
   }

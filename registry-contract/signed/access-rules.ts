@@ -9,6 +9,7 @@ export const scopeTexts = {
   secrets: 'list the names of its secrets',
   values: 'use its key-value store through Redis',
   command: 'run commands in its application',
+  purge: 'purge its cached responses',
 } as const
 
 export type Scope = keyof typeof scopeTexts

@@ -78,7 +78,11 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
     requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, request, answerMs), request),
   })
   return {
-    functions: { ...checked, connect: handler => checked.connect((ingress = handler)) },
+    functions: {
+      ...checked,
+      secretsOf: secrets.of,
+      connect: handler => checked.connect((ingress = handler)),
+    },
     routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
   }
 }

@@ -8,6 +8,8 @@
 //
 // Where several files match, a fixed segment precedes a parameter, and a parameter precedes the rest of the path.
 
+import { splitAtEncodedSlashes } from '../../edge/semantics/request-target.ts'
+
 /** Each part is a text, a parameter, or the rest of the path. */
 type Part = { readonly kind: 'text' | 'one' | 'rest'; readonly name: string }
 
@@ -89,8 +91,11 @@ export function withMiddleware(
   path: readonly string[],
   match: RouteMatch | undefined,
 ): RouteMatch | undefined {
+  // An origin behind the middleware may take an encoded slash for a slash.
+  const split = path.some(segment => segment.includes('/')) ? splitAtEncodedSlashes(path) : undefined
   const found = middleware.flatMap(({ parts }, i) => {
-    const params = paramsOf(parts, path.slice(0, parts.length))
+    const params =
+      paramsOf(parts, path.slice(0, parts.length)) ?? (split && paramsOf(parts, split.slice(0, parts.length)))
     return params === undefined ? [] : [{ i, params }]
   })
   if (found.length === 0) return match

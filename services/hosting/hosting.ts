@@ -97,7 +97,6 @@ function internetOf(host: Host): Internet | undefined {
   const guard = createGuard({ allowed: [], isOurs })
   const { refuses } = createOriginRules(host, {
     suffix: settings['edge.suffix'],
-    isSite: () => false,
     isOurs,
   })
   return { refuses, permits: guard.permits, lookup: lookupBy(guard) }

@@ -83,6 +83,7 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
   stack.defer(async () => functions.close())
   const ingress = createIngress({
     functions,
+    leavesProxyingToEdges: true,
     suffixes: [suffix],
     ownHosts: [options.http.address],
     sites: {
@@ -99,7 +100,6 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
         { settings, onReload() {} },
         {
           suffix,
-          isSite: () => false,
           isOurs: address => near().some(({ edge }) => edge.address === address),
         },
       ),

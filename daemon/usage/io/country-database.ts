@@ -14,7 +14,11 @@ import { isPrivateAddress } from '../../../base/ip-address.ts'
 
 const installed = '@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb'
 
-type CountryOf = (client: string) => string | undefined
+interface CountryOf {
+  (client: string): string | undefined
+  /** Waits until the database is read. Fault config/unreadable if there is none. */
+  awaited(client: string): string | undefined | Promise<string | undefined>
+}
 type Database = Reader<Response>
 
 /**
@@ -22,21 +26,28 @@ type Database = Reader<Response>
  */
 export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<CountryOf> {
   let database = file === '' ? undefined : await openFile(file)
-  let isOpening = false
+  let opening: Promise<void> | undefined
   const openInstalled = async (): Promise<void> => {
-    isOpening = true
     try {
       database = await openFile(createRequire(import.meta.url).resolve(installed))
     } catch {
       log.info('no country database is installed: statistics of sites contain no countries')
     }
   }
-  return client => {
+  const countryOf = (client: string): string | undefined => {
     const address = client.replace(/\/.*/, '')
     if (isPrivateAddress(address) || /^(127\.|::1$|fe80)/i.test(address)) return undefined
-    if (database === undefined && !isOpening) void openInstalled()
+    if (database === undefined) opening ??= openInstalled()
     return database && countryIn(database, address)
   }
+  const awaited: CountryOf['awaited'] = client => {
+    if (database !== undefined) return countryOf(client)
+    return (opening ??= openInstalled()).then(() => {
+      if (database !== undefined) return countryOf(client)
+      throw new Fault('config/unreadable', 'this edge has no database of countries')
+    })
+  }
+  return Object.assign(countryOf, { awaited })
 }
 
 async function openFile(file: string): Promise<Database> {

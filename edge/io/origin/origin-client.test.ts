@@ -63,6 +63,7 @@ async function proxyTo(
     ...realClock,
     store: createStore(8 << 20),
     bodyBytesMax: 1 << 20,
+    sliceBytes: 1 << 18,
     arriving: new FairShare(4 << 20).shareOf(''),
     staleOnErrorMs: 60_000,
     sharesCookies: false,

@@ -1,37 +1,34 @@
 // The HTTP client for origins: undici's `dispatch`, whose callbacks become one response and a body that is read on
 // demand. (docs/decisions: twice as fast as http-proxy, and a client that leaves ends its request.)
 //
-// It uses HTTP/1.1 and connects only to the configured host: after a GOAWAY, an HTTP/2 session fails every request on
-// it. undici's parser rejects responses with two lengths, and this file checks again.
+// It connects only to the configured host. HTTP/2 is used for gRPC and on request (http2-origin.ts). undici's parser
+// rejects responses with two lengths, and this file checks again.
 
-import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Dispatcher, Pool } from 'undici'
 import { Fault } from '../../../base/fault.ts'
-import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import {
+  isGrpc,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
+} from '../../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Field } from '../../semantics/message.ts'
 import { fieldLines, hasField } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
-import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
+import type { Http2Origin } from './http2-origin.ts'
+import { type ConnectorOptions, createConnector, failureOf } from './origin-connector.ts'
 import { tunnelOver } from './websocket-tunnel.ts'
 
-export interface OriginOptions {
+export interface OriginOptions extends ConnectorOptions {
   /** Scheme, host and port, nothing else. */
   readonly url: string
-  readonly connectMs: number
   /** The header of the response must arrive within this time. */
   readonly headMs: number
   /** A body may pause for this long. */
   readonly idleMs: number
-  /** Restricts the addresses of the origin. If absent, any address that the machine resolves is allowed. */
-  readonly guard?: Guard
-  /** Trusted certificates beside those of the machine, as PEM. */
-  readonly ca?: string
-  /** A Unix socket where the origin listens, whatever `url` says. */
-  readonly socketPath?: string
-  /** Opens each connection, whatever `url` says. */
-  readonly connect?: () => Promise<Duplex>
 }
 
 /**
@@ -45,20 +42,10 @@ export async function loadClient(): Promise<typeof Pool> {
 
 /** Throws Fault `config/invalid` for a URL with more than scheme, host and port. */
 export function createOrigin(options: OriginOptions): Origin & { close(): Promise<void> } {
-  const { connectMs, headMs, idleMs, guard, ca, socketPath, connect } = options
+  const { headMs, idleMs, http2, tlsName } = options
   const url = originUrl(options.url)
-  const { hostname } = new URL(url)
-  const literal = guard && literalOf(hostname)
   const open = async (): Promise<Pool> => {
     const Client = await loadClient()
-    const { default: buildConnector } = await import('undici/lib/core/connect.js')
-    const connector = buildConnector({
-      timeout: connectMs,
-      allowH2: false,
-      ...(guard && { lookup: lookupBy(guard) }),
-      ...(ca !== undefined && { ca }),
-      ...(socketPath !== undefined && { socketPath }),
-    })
     return new Client(url, {
       // Requests are limited in proxy/request-slots.ts, which knows long responses.
       connections: null,
@@ -66,28 +53,28 @@ export function createOrigin(options: OriginOptions): Origin & { close(): Promis
       headersTimeout: headMs,
       bodyTimeout: idleMs,
       allowH2: false,
-      connect(to, done) {
-        // For an IP address, the look-up function is not called.
-        if (literal !== undefined && !guard!.permits(literal))
-          queueMicrotask(() => done(new NotPublic(), null))
-        else if (connect === undefined) connector(to, done)
-        else
-          connect().then(
-            socket => done(null, socket as Socket),
-            error => done(error, null),
-          )
-      },
+      connect: await createConnector(options, 'http/1.1'),
     })
+  }
+  const openHttp2 = async (): Promise<Http2Origin> => {
+    const { Http2Origin } = await import('./http2-origin.ts')
+    return new Http2Origin(url, await createConnector(options, 'h2'), options)
   }
   let opening: Promise<Pool> | undefined
   let pool: Pool | undefined
+  let multiplexed: Promise<Http2Origin> | undefined
   return {
     name: url,
     request(request) {
-      if (pool !== undefined) return send(pool, request, idleMs)
-      return (opening ??= open()).then(opened => send((pool = opened), request, idleMs))
+      if (http2 ? request.upgrade === undefined : request.body !== undefined && isGrpc(request.fields))
+        return (multiplexed ??= openHttp2()).then(origin => origin.request(request))
+      if (pool !== undefined) return send(pool, request, idleMs, tlsName)
+      return (opening ??= open()).then(opened => send((pool = opened), request, idleMs, tlsName))
     },
-    close: async () => (await opening)?.destroy(),
+    async close() {
+      ;(await multiplexed)?.close()
+      await (await opening)?.destroy()
+    },
   }
 }
 
@@ -104,7 +91,13 @@ function originUrl(text: string): string {
 /** The origin has to wait when nobody has read this many of its bytes. */
 const unreadBytesMax = 256 * 1024
 
-function send(pool: Pool, request: OriginRequest, idleMs: number): Promise<OriginAnswer | OriginFailure> {
+/** Without `servername`, undici takes it from Host, and reconnects whenever that changes. */
+function send(
+  pool: Pool,
+  request: OriginRequest,
+  idleMs: number,
+  servername: string | undefined,
+): Promise<OriginAnswer | OriginFailure> {
   const { method, path, fields, body, upgrade, signal } = request
   if (signal.aborted) return Promise.reject(signal.reason)
   const headers: string[] = []
@@ -112,7 +105,8 @@ function send(pool: Pool, request: OriginRequest, idleMs: number): Promise<Origi
   const receiver = new ResponseReceiver(request, idleMs)
   // The types allow only streams, but undici accepts any async iterable as a body.
   const sent = (body ?? null) as NonNullable<Dispatcher.DispatchOptions['body']> | null
-  pool.dispatch({ method, path, headers, body: sent, upgrade: upgrade ?? null }, receiver)
+  const options = { method, path, headers, body: sent, upgrade: upgrade ?? null, servername }
+  pool.dispatch(options, receiver)
   return receiver.result.promise
 }
 
@@ -219,15 +213,6 @@ class ResponseReceiver implements Dispatcher.DispatchHandler, BodyQueueEvents {
     this.#request.signal.removeEventListener('abort', this.#onAbort)
     this.#ended.resolve()
   }
-}
-
-function failureOf(error: Error & { code?: string }, connected: boolean): OriginFailure {
-  const what = error.message.toLowerCase().replace(/\.$/, '')
-  if (error.code === 'UND_ERR_HEADERS_TIMEOUT') return { failure: 'silent', what: 'no response in time' }
-  if (error instanceof NotPublic) return { failure: 'refused', what }
-  if (!connected) return { failure: 'down', what }
-  const malformed = error.name === 'HTTPParserError' || error.code === 'UND_ERR_HEADERS_OVERFLOW'
-  return { failure: malformed ? 'malformed' : 'broken', what }
 }
 
 /** RFC 9112 §6.3: with two different lengths, or a length and a transfer coding, it may be two responses. */

@@ -4,10 +4,8 @@ import { originParts } from '../../proxy/origin-messages.ts'
 import { createGuard, type Guard } from './public-address.ts'
 
 export interface OriginPolicy {
-  /** Names under this suffix are no origins. */
+  /** The hosts of sites below this suffix lead to edges. Whether any other name does, only its address tells. */
   readonly suffix: string
-  /** Whether a host is a domain of a site of this network. */
-  readonly isSite: (host: string) => boolean
   /** Whether an address belongs to an edge of this network. */
   readonly isOurs: (address: string) => boolean
 }
@@ -26,7 +24,7 @@ interface Configured {
 /** Throws Fault config/invalid for invalid networks and ports. */
 export function createOriginRules(
   { settings, onReload }: Configured,
-  { suffix, isSite, isOurs }: OriginPolicy,
+  { suffix, isOurs }: OriginPolicy,
 ): OriginRules {
   const createPolicy = () => {
     const spans = listed(settings['origin.ports']).map(span => span.split('-').map(Number))
@@ -47,7 +45,7 @@ export function createOriginRules(
     refuses(text) {
       const { hostname, port, protocol } = originParts(text)
       const host = hostname.replace(/\.$/, '')
-      if (host === suffix || host.endsWith(`.${suffix}`) || isSite(host)) return 'it belongs to this network'
+      if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix) return 'it belongs to this network'
       return policy.isOpen(Number(port) || (protocol === 'https:' ? 443 : 80))
         ? undefined
         : 'its port is not allowed'

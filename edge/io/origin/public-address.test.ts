@@ -155,9 +155,10 @@ test('a name that changes to a private address is rejected (DNS rebinding)', asy
   }
   assert.equal(await send(origin), 'here')
   addresses = ['127.0.0.3']
-  assert.equal(await send(origin), 'refused: it has no public address')
+  const refusal = 'refused: it has no public address, or that of an edge'
+  assert.equal(await send(origin), refusal)
   addresses = []
-  assert.equal(await send(origin), 'refused: it has no public address')
-  assert.equal(await send(literal), 'refused: it has no public address')
+  assert.equal(await send(origin), refusal)
+  assert.equal(await send(literal), refusal)
   await Promise.all([origin.close(), literal.close()])
 })

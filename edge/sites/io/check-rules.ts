@@ -1,4 +1,4 @@
-// Validates the rules of a site (`_redirects`, `_headers`) in its folder, before it is published or served: the
+// Validates the rules of a site (`_redirects`, `_headers`, `_proxy.json`) before it is published or served: the
 // publisher sees an error in them, not the visitor.
 //
 // The rule files are parsed as an edge parses them, and redirects are followed through the folder, which also finds
@@ -7,6 +7,8 @@
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readWholeFile } from '../../../base/io/file.ts'
+import { checkProxySettings } from '../check-proxy-settings.ts'
+import { proxyFileName } from '../proxy-file.ts'
 import { findRedirectLoops } from '../redirect-loops.ts'
 import type { LineError } from '../redirects.ts'
 import { type RuleError, type RuleFile, readRules, ruleFiles, type SiteRules } from '../rule-files.ts'
@@ -36,17 +38,26 @@ export async function checkRules(folder: string, files: ReadonlySet<string>): Pr
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))
   const inFile = (file: RuleFile) => (one: LineError) => ({ file, ...one })
-  const all = [...errors, ...loops.errors.map(inFile('_redirects'))].sort(byLine)
+  const proxy = checkProxySettings(rules, files)
+  const inProxyFile = (what: string): RuleError => ({ file: proxyFileName, line: 0, what })
+  const all = [...errors, ...loops.errors.map(inFile('_redirects')), ...proxy.errors.map(inProxyFile)].sort(
+    byLine,
+  )
   if (all.length > 0)
     throw new Fault('config/invalid', all.slice(0, shownMax).map(lineOf).concat(remainder(all)).join('\n'))
   const overlaps = rules.headers.overlaps().map(inFile('_headers'))
-  const allNotes = [...notes, ...loops.notes.map(inFile('_redirects')), ...overlaps].sort(byLine)
+  const allNotes = [
+    ...notes,
+    ...loops.notes.map(inFile('_redirects')),
+    ...overlaps,
+    ...proxy.notes.map(inProxyFile),
+  ].sort(byLine)
   const lines = allNotes.slice(0, shownMax).map(lineOf).concat(remainder(allNotes))
   return { ...rules, notes: [...lines, ...withoutEffect(files)] }
 }
 
 const similarNames = ruleFiles.map(
-  rule => [rule, new RegExp(`^_?${rule.slice(1)}$|^${rule}\\.txt$`, 'i')] as const,
+  rule => [rule, new RegExp(`^_?${rule.slice(1)}$|^${rule}(\\.txt|c)$`, 'i')] as const,
 )
 
 /** Files that look like rules but are published as any other file. */
@@ -76,10 +87,12 @@ function byLine(a: RuleError, b: RuleError): number {
 }
 
 /** One line for the publisher: the number of rules, and the other hosts that will receive requests of visitors. */
-export function rulesText({ redirects, headers }: SiteRules): string {
+export function rulesText({ redirects, headers, proxy }: SiteRules): string {
   const parts = [
     [redirects.rules.length, 'rule in _redirects', 'rules in _redirects'],
     [headers.blocks, 'path in _headers', 'paths in _headers'],
+    [proxy?.file.cache.length ?? 0, 'cache rule', 'cache rules'],
+    [proxy?.file.access.length ?? 0, 'access rule', 'access rules'],
   ] as const
   const counts = parts
     .filter(([count]) => count > 0)

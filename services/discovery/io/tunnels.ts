@@ -9,8 +9,8 @@ import { Fault } from '../../../base/fault.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
 import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to-origin.ts'
+import { withoutEdgeFields } from '../../../edge/proxy/edge-fields.ts'
 import type { Origin } from '../../../edge/proxy/origin-messages.ts'
-import { withoutEdgeFields } from '../../../edge/proxy/origin-pull.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers, Service } from '../../host.ts'
@@ -78,7 +78,7 @@ export function openTunnels(
         // Each failed attempt has waited for a connection already.
         const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: clock.now }
         const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
-        return async context => withoutEdgeFields(await answer(context))
+        return async context => withoutEdgeFields(await answer(context), host, [settings['edge.suffix']])
       },
     },
     routes: serve(discoveryApi.tunnel, async ({ params: { host }, fields, signal }) => {

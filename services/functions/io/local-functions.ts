@@ -59,10 +59,7 @@ export async function openLocalFunctions(
       sites: () => [{ label: context.label, rank: 0 }],
     },
     rootOf: context.root,
-    rules: createOriginRules(
-      { settings, onReload() {} },
-      { suffix: 'invalid', isOurs: () => false, isSite: () => false },
-    ),
+    rules: createOriginRules({ settings, onReload() {} }, { suffix: 'invalid', isOurs: () => false }),
     use() {},
     showsErrors: true,
     onLog(_, line) {

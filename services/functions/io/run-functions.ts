@@ -132,6 +132,8 @@ export class FunctionRunner implements SiteFunctions {
     )
   }
 
+  readonly secretsOf: SiteSecrets['of'] = label => this.#sources.secretsOf(label)
+
   connect(handler: Handler): void {
     this.#pipeline.handler = handler
   }

@@ -1,0 +1,89 @@
+// The routes for a site that has origins: purging its cached responses, and following its requests.
+
+import * as v from 'valibot'
+import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+
+export const purgeBytesMax = 64 * 1024
+/** A purge has at most this many URLs, prefixes and tags each. */
+export const purgedMax = 500
+
+const urls = v.pipe(
+  v.array(v.pipe(v.string(), v.regex(/^(\/|https?:\/\/)/i, 'must be a path or a URL'))),
+  v.maxLength(purgedMax),
+)
+const tags = v.pipe(
+  v.array(v.pipe(v.string(), v.regex(/^[^\s,]{1,1024}$/, 'must be one word without a comma'))),
+  v.maxLength(purgedMax),
+)
+
+export const purge = v.object({
+  urls: about(v.optional(urls), 'Paths or URLs. One without a query stands for all its queries.'),
+  prefixes: about(v.optional(urls), 'The beginnings of paths or URLs.'),
+  tags: about(v.optional(tags), 'Values of Cache-Tag or Surrogate-Key.'),
+  all: about(v.optional(v.boolean()), 'Everything of the site.'),
+})
+
+export type Purge = Infer<typeof purge>
+
+export const proxyApi = defineRoutes({
+  purge: {
+    method: 'POST',
+    path: '/inxt/purge/<name>',
+    summary:
+      'Removes cached responses of the origins of a site at all edges, and says which of them confirmed.',
+    caller: 'purger',
+    isBelowSites: true,
+    rate: { perS: 20, burst: 200 },
+    bytesMax: purgeBytesMax,
+    body: purge,
+    response: v.object({
+      confirmed: about(v.array(v.string()), 'The addresses of the edges that have removed the responses.'),
+      unconfirmed: about(
+        v.array(v.string()),
+        'These live edges did not answer. They catch up before they serve.',
+      ),
+      unsupported: about(v.array(v.string()), 'These edges run an earlier version, and keep the responses.'),
+    }),
+  },
+  requests: {
+    method: 'GET',
+    path: '/inxt/requests/<name>',
+    summary: 'Returns the requests for a site at this edge. The edge records them for 15 s after each call.',
+    caller: 'publisher',
+    grant: 'logs',
+    query: v.object({
+      after: about(
+        v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER)),
+        'The value of `last` in the previous response. Without it, no earlier request is returned.',
+      ),
+      addresses: about(
+        v.optional(v.picklist(['short', 'full']), 'short'),
+        'Short addresses have 24 bits of IPv4, and 48 bits of IPv6.',
+      ),
+    }),
+    response: v.object({
+      last: wholeNumber,
+      dropped: about(wholeNumber, 'The number of requests that did not fit into the buffer of the edge.'),
+      requests: v.array(
+        v.object({
+          at: nonNegative,
+          client: v.string(),
+          method: v.string(),
+          url: v.string(),
+          status: wholeNumber,
+          cache: about(
+            v.string(),
+            'hit, miss, revalidated, stale or bypass for an origin; file, function or edge.',
+          ),
+          ms: about(nonNegative, 'The time until the response began.'),
+          bytes: about(v.nullable(wholeNumber), 'The size of the body, if it was known in advance.'),
+        }),
+      ),
+    }),
+  },
+})
+
+export type PurgeResult = ResponseOf<typeof proxyApi.purge>
+export type RequestLogResponse = ResponseOf<typeof proxyApi.requests>
+export type LoggedRequest = RequestLogResponse['requests'][number]

@@ -1,0 +1,86 @@
+// `inxt proxy`: publishes a site that is nothing but its origin.
+
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { readTextFile } from '../../base/io/file.ts'
+import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
+import { planPublication } from '../../client/publish/dry-run.ts'
+import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { findEdges } from '../open-chain.ts'
+import { siteLabel } from '../project.ts'
+import { createTerminal, printJson, quiet } from '../terminal.ts'
+import {
+  counted,
+  listed,
+  type PublishingOptions,
+  printAddresses,
+  sessionOptions,
+} from './publication-options.ts'
+import { warnOfExpiry } from './warn-of-expiry.ts'
+
+interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fallbacks'> {
+  readonly fallback?: readonly string[]
+  readonly folder?: string
+  readonly replace: boolean
+}
+
+export async function proxy(typed: string, origin: string, options: ProxyOptions): Promise<void> {
+  const { host, tlsName, http2, fallback: fallbacks, healthPath, shield } = options
+  const ca = options.ca === undefined ? undefined : await readTextFile(options.ca)
+  const files = proxySiteFiles({ origin, host, tlsName, ca, http2, fallbacks, healthPath, shield })
+  const name = await siteLabel(typed)
+  if (options.folder !== undefined) await requireEmpty(options.folder)
+  const network = await findEdges(options)
+  const terminal = options.json ? quiet : createTerminal()
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
+  try {
+    await writeFiles(folder, files)
+    const request = { ...sessionOptions(options, network, terminal), folder, name, isTemporary: true }
+    if (!options.replace) await requireNothingLost(request)
+    terminal.line()
+    const published = await publishFolder(request)
+    if (options.folder !== undefined) await writeFiles(options.folder, files)
+    warnOfExpiry(name, published)
+    if (options.json) return printJson({ ...published, origin })
+    const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
+    terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
+    printAddresses(terminal, published.urls, network)
+    terminal.line(
+      options.folder === undefined
+        ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
+        : `\n  After a change of ${join(options.folder, '_proxy.json')}: inxt publish ${options.folder} ${name}\n`,
+    )
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+async function requireEmpty(folder: string): Promise<void> {
+  const names = await readdir(folder).catch(error => (error.code === 'ENOENT' ? [] : [folder]))
+  if (names.length > 0)
+    throw new Fault('input/invalid', `--folder: ${folder} exists, and is no empty folder`, {
+      hint: `Name another one, or publish it as it is: inxt publish ${folder}`,
+    })
+}
+
+async function writeFiles(folder: string, files: ReadonlyMap<string, string>): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  for (const [name, text] of files) await writeFile(join(folder, name), text)
+}
+
+/** The live version may have pages, or access rules without which the origin would be open to all. */
+async function requireNothingLost(request: PublishRequest): Promise<void> {
+  const { changes, ownership } = await planPublication({ ...request, onProgress() {} }, true)
+  const lost = changes.filter(({ change }) => change !== 'added').map(({ path }) => path)
+  if (lost.length === 0 || ownership === 'taken') return
+  throw new Fault(
+    'input/invalid',
+    `${request.name} has a site already, with other content in ${listed(lost)}`,
+    {
+      meaning: 'Its files and its cache and access rules would be replaced, so nothing was published.',
+      hint: 'Add --replace if you want that. To keep them, edit the folder of the site and run inxt publish.',
+    },
+  )
+}

@@ -1,0 +1,75 @@
+// Reads a log of a site from all its edges, again and again.
+
+import { type Fault, isFault } from '../base/fault.ts'
+import type { EdgeEndpoint } from '../base/io/edge-client.ts'
+import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
+import {
+  encodeGrant,
+  type GrantHolder,
+  grantText,
+  logsRoot,
+} from '../registry-contract/signed/upload-grant.ts'
+
+export interface LogRequest {
+  readonly wallet: Pick<Wallet, 'sign'>
+  readonly edges: readonly EdgeEndpoint[]
+  /** Grants name this holder. */
+  readonly holder?: GrantHolder | undefined
+  /** Is called once for each edge whose lines are missing. */
+  readonly onMissing: (fault: Fault) => void
+  readonly name: string
+  /** Returns the system time in ms. */
+  readonly now: () => number
+}
+
+const grantMs = 10 * 60_000
+const timeoutMs = 5000
+
+/** Asks one edge for the lines behind `after`. `last` becomes the `after` of the next call. */
+type ReadLog<Line> = (
+  edge: EdgeEndpoint,
+  after: number | undefined,
+  call: { readonly authorization: string; readonly timeoutMs: number },
+) => Promise<{ readonly last: number | undefined; readonly lines: readonly Line[] }>
+
+/** Each call of the result returns the lines since the last one, in the order of time. Fault if no edge answers. */
+export function openEdgeLogs<Line extends { readonly at: number }>(
+  request: LogRequest,
+  read: ReadLog<Line>,
+): () => Promise<(Line & { edge: string })[]> {
+  const { wallet, edges, holder, name, now, onMissing } = request
+  const missing = new Set<EdgeEndpoint>()
+  const lastIds = new Map<string, number | undefined>()
+  let grant = { authorization: '', untilAt: 0 }
+  const renew = async (): Promise<void> => {
+    const terms = { name, root: logsRoot, untilAt: now() + grantMs, holder }
+    const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
+    grant = { authorization, untilAt: terms.untilAt }
+  }
+  const ask = async (edge: EdgeEndpoint): Promise<(Line & { edge: string })[] | Fault> => {
+    const { address } = edge
+    try {
+      const { last, lines } = await read(edge, lastIds.get(address), {
+        authorization: grant.authorization,
+        timeoutMs,
+      })
+      lastIds.set(address, last)
+      return lines.map(line => ({ edge: address, ...line }))
+    } catch (error) {
+      if (isFault(error)) return error
+      throw error
+    }
+  }
+  return async () => {
+    if (grant.untilAt < now() + grantMs / 2) await renew()
+    const answers = await Promise.all(edges.map(ask))
+    const received = answers.filter(answer => Array.isArray(answer))
+    if (received.length === 0 && answers.length > 0) throw answers[0]
+    for (const [i, answer] of answers.entries()) {
+      if (!isFault(answer) || missing.has(edges[i]!)) continue
+      missing.add(edges[i]!)
+      onMissing(answer)
+    }
+    return received.flat().sort((a, b) => a.at - b.at)
+  }
+}

@@ -1,0 +1,37 @@
+// The two files of a site that is nothing but its origin.
+
+import { Fault } from '../../base/fault.ts'
+import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
+
+/** docs/publishing/proxy.md describes the settings. */
+export interface ProxySite {
+  readonly origin: string
+  readonly host?: string | undefined
+  readonly tlsName?: string | undefined
+  readonly ca?: string | undefined
+  readonly http2?: boolean | undefined
+  readonly fallbacks?: readonly string[] | undefined
+  readonly healthPath?: string | undefined
+  readonly shield?: boolean | undefined
+}
+
+/** Returns the text of each file by its name. Fault input/invalid. */
+export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<string, string> {
+  const url = originNameOf(origin)
+  if (url === undefined) {
+    throw new Fault('input/invalid', 'the origin must be a scheme, a host and optionally a port', {
+      hint: 'Write it like https://origin.example.com, without a path, a user name or a password.',
+    })
+  }
+  const json = `${JSON.stringify({ origins: { [url]: settings }, cache: [], access: [] }, null, 2)}\n`
+  const { errors } = parseProxyFile(json)
+  if (errors.length > 0)
+    throw new Fault(
+      'input/invalid',
+      errors.map(({ what }) => what.replace(/^origins\[.*?"\]\./, '')).join('\n'),
+    )
+  return new Map([
+    ['_redirects', `/* ${url}/:splat 200!\n`],
+    [proxyFileName, json],
+  ])
+}

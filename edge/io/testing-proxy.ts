@@ -1,0 +1,170 @@
+// Test fixture: the sites `shop` and `other` on real sockets, with the real client for origins.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type RequestListener, request } from 'node:http'
+import type { AddressInfo, Server, Socket } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import type { TestContext } from 'node:test'
+import type { Purge } from '../../base/api/proxy.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { createMeter } from '../../base/meter.ts'
+import { createSiteStores } from '../cache/site-stores.ts'
+import type { Content, SiteFunctions } from '../dependencies.ts'
+import { createIngress, type IngressOptions } from '../ingress.ts'
+import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
+import type { OtherEdges } from '../proxy/other-edges.ts'
+import { createOrigin } from './origin/origin-client.ts'
+import { serveHttp } from './server.ts'
+
+export const sliceBytes = 16 * 1024
+
+/** Returns the port. The server ends with the test. */
+export async function listen(t: TestContext, server: Server, port = 0): Promise<number> {
+  const sockets = new Set<Socket>()
+  server.on('connection', socket => sockets.add(socket))
+  await once(server.listen(port, '127.0.0.1', 4096), 'listening')
+  t.after(() => {
+    for (const socket of sockets) socket.destroy()
+    server.close()
+  })
+  return (server.address() as AddressInfo).port
+}
+
+/** `seen` has every request that reached the origin. */
+export async function startOrigin(t: TestContext, answer: RequestListener, port = 0) {
+  const seen: IncomingMessage[] = []
+  const server = createServer((from, to) => {
+    seen.push(from)
+    answer(from, to)
+  })
+  return { url: `http://127.0.0.1:${await listen(t, server, port)}`, seen, server }
+}
+
+export interface TestSite {
+  /** The origin of all paths, unless `files` has a `_redirects`. */
+  readonly origin?: string
+  /** The origin is listed in `_proxy.json` with these settings. */
+  readonly settings?: object
+  readonly cache?: readonly object[]
+  readonly access?: readonly object[]
+  readonly files?: Readonly<Record<string, string>>
+  readonly secrets?: Readonly<Record<string, string>>
+  readonly pull?: Partial<OriginPullOptions>
+  readonly ingress?: Partial<IngressOptions>
+  readonly otherEdges?: Partial<OtherEdges>
+}
+
+function contentOf({ origin, settings, cache, access, files }: TestSite): Content {
+  const origins = settings && { [origin!]: settings }
+  const all: Readonly<Record<string, string | undefined>> = {
+    _redirects: origin && `/* ${origin}/:splat 200!`,
+    '_proxy.json': (settings ?? cache ?? access) && JSON.stringify({ origins, cache, access }),
+    ...files,
+  }
+  return {
+    resolve: async (_root, path) =>
+      all[path] === undefined
+        ? { kind: 'missing' }
+        : { kind: 'file', cid: path, sizeBytes: utf8(all[path]).length },
+    async *read(_root, cid, { start, end }) {
+      yield utf8(all[cid]!).subarray(start, end)
+    },
+    block: async () => undefined,
+  }
+}
+
+export interface Sent {
+  readonly method?: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: string
+  readonly localAddress?: string
+}
+
+/** The host `shop.example` and its subdomains belong to the site `shop`. */
+export async function startEdge(t: TestContext, site: TestSite) {
+  const meter = createMeter()
+  const secretsOf = () => ({ values: site.secrets ?? {} })
+  let applyPurge: Parameters<OtherEdges['onPurge']>[0]
+  const pull = createOriginPull({
+    name: 'inxt',
+    meter,
+    now: Date.now,
+    after: realClock.after,
+    open(url, connection) {
+      const origin = createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000, ...connection })
+      t.after(() => origin.close())
+      return origin
+    },
+    refuses: () => undefined,
+    secretsOf,
+    otherEdges: {
+      onPurge: apply => (applyPurge = apply),
+      knowsPurges: () => true,
+      shieldOf: async () => undefined,
+      ...site.otherEdges,
+    },
+    backoffMs: 0,
+    backoffMaxMs: 0,
+    staleOnErrorMs: 0,
+    sharesCookies: false,
+    heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
+    storeOf: createSiteStores(16 << 20),
+    bodyBytesMax: 1 << 20,
+    sliceBytes,
+    arrivingBytesMax: 4 << 20,
+    compressedBytesMax: 1 << 20,
+    connectionsMax: 256,
+    requestsPerSiteMax: 256,
+    streamsPerSiteMax: 1000,
+    onFull() {},
+    onBug: error => assert.fail(String(error)),
+    ...site.pull,
+  })
+  const functions: SiteFunctions = {
+    connect() {},
+    find: () => undefined,
+    request: () => assert.fail(),
+    secretsOf,
+  }
+  const ingress = createIngress({
+    suffixes: ['cdn.example.org'],
+    ownHosts: [],
+    content: contentOf(site),
+    routes: {},
+    meter,
+    pull,
+    functions,
+    sites: {
+      find: () => ({ root: 'root', sequence: 1 }),
+      labelOfDomain: host => (host.endsWith('shop.example') ? 'shop' : 'other'),
+    },
+    ...site.ingress,
+  })
+  const server = await serveHttp({ address: '127.0.0.1', port: 0, ingress, log: silentLog, meter })
+  t.after(async () => {
+    await server.close(0)
+    assert.equal(meter.read()['http.bugs'] ?? 0, 0)
+  })
+  const { port } = server
+  const open = async (path: string, { headers, body, ...sent }: Sent = {}): Promise<IncomingMessage> => {
+    const options = {
+      host: '127.0.0.1',
+      port,
+      path,
+      agent: false,
+      headers: { host: 'shop.example', ...headers },
+    }
+    return (await once(request({ ...options, ...sent }).end(body), 'response'))[0]
+  }
+  const send = async (path: string, sent?: Sent) => {
+    const response = await open(path, sent)
+    const bytes = await buffer(response)
+    const { statusCode: status, headers } = response
+    return { status, headers, bytes, text: `${bytes}`, isHit: /; hit/.test(`${headers['cache-status']}`) }
+  }
+  const purge = (named: Purge, label = 'shop'): void => applyPurge(label, named)
+  return { port, ingress, open, send, purge, counts: meter.read }
+}

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startEdge, startOrigin } from '../io/testing-proxy.ts'
+import { request } from '../transcripts/testing-sites.ts'
+
+const basic = (text: string) => ({
+  headers: { authorization: `Basic ${Buffer.from(text).toString('base64')}` },
+})
+
+test('a password protects every spelling of a path, also when the response is cached', async t => {
+  const { url: origin, seen } = await startOrigin(t, (_, to) =>
+    to.setHeader('Cache-Control', 'max-age=60').end(),
+  )
+  const access = [{ path: '/admin/*', except: '/admin/open/*', passwordSecret: 'USERS' }]
+  const { send } = await startEdge(t, { origin, access, secrets: { USERS: 'ann:pä:ss\r\nshared\n\n' } })
+  for (const right of ['ann:pä:ss', 'anybody:shared'])
+    assert.equal((await send('/admin/a', basic(right))).status, 200)
+  assert.deepEqual([seen.length, seen[0]!.headers.authorization], [1, undefined])
+  for (const wrong of ['bob:pä:ss', 'ann:', ':', ''])
+    assert.equal((await send('/admin/a', basic(wrong))).status, 401)
+  const spellings = [
+    '/admin',
+    '//admin//a',
+    '/ADMIN/a',
+    '/%61dmin/a',
+    '/admin%2Fa',
+    '/admin;x/a',
+    '/x/..;/admin/a',
+  ]
+  for (const path of [...spellings, '/admin\\a', '/admin/open/..;/a', '/admin/open/..%5Ca'])
+    assert.equal((await send(path)).status, 401, path)
+  for (const path of ['/', '/administrator', '/admin/open/a'])
+    assert.equal((await send(path)).status, 200, path)
+  const statuses = new Set()
+  for (let i = 0; i < 40; i++) statuses.add((await send('/admin/a', basic(`ann:${i}`))).status)
+  assert.deepEqual([...statuses], [401, 429])
+})
+
+test('addresses and countries', async t => {
+  const countryOf = async (address: string) => ({ '127.0.2.1': 'DE', '127.0.3.1': 'FR' })[address]
+  const access = [
+    { path: '/*', deny: ['127.0.1.128/25', 'FR'] },
+    { path: '/team.txt', allow: ['127.0.1.0/24', '2001:db8::/32', 'DE'] },
+  ]
+  const files = { 'team.txt': 'a', 'all.txt': 'b' }
+  const { send } = await startEdge(t, { files, access, ingress: { countryOf } })
+  for (const [localAddress, all, team] of [
+    ['127.0.1.127', 200, 200],
+    ['127.0.1.128', 403, 403],
+    ['127.0.2.1', 200, 200],
+    ['127.0.3.1', 403, 403],
+    ['127.0.4.1', 200, 403],
+  ] as const) {
+    const statusOf = async (path: string) => (await send(path, { localAddress })).status
+    assert.deepEqual([await statusOf('/all.txt'), await statusOf('/team.txt')], [all, team], localAddress)
+  }
+})
+
+test('a rate limit counts each client, path and method', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end())
+  const { send } = await startEdge(t, { origin, access: [{ path: '/login', methods: 'POST', rate: '2/h' }] })
+  const post = { method: 'POST' }
+  for (const status of [200, 200, 429]) assert.equal((await send('/login', post)).status, status)
+  assert.equal((await send('/login', post)).headers['retry-after'], '1800')
+  const others = [send('/login'), send('/', post), send('/login', { ...post, localAddress: '127.0.0.2' })]
+  for (const { status } of await Promise.all(others)) assert.equal(status, 200)
+})
+
+test('a rule that cannot be checked refuses, and HTTP threads do not learn a protected file', async t => {
+  const file = { 'a.txt': 'a' }
+  for (const [site, why] of [
+    [{ files: file, access: [{ path: '/*', passwordSecret: 'USERS' }] }, /the secret USERS is not set/],
+    [{ files: file, access: [{ path: '/*', deny: 'FR' }] }, /no database of countries/],
+    [{ files: { ...file, '_proxy.json': '{"acess": []}' } }, /_proxy.json is invalid/],
+  ] as const) {
+    const { status, text } = await (await startEdge(t, site)).send('/a.txt')
+    assert.equal(status, 503)
+    assert.match(text, why)
+  }
+  const files = { ...file, 'b.txt': 'b' }
+  const { ingress, send } = await startEdge(t, { files, access: [{ path: '/a.txt', allow: '127.0.0.1' }] })
+  const versionOf = async (target: string) =>
+    (await ingress(request({ target, fields: [['Host', 'shop.example']] }))).representation!.version
+  assert.deepEqual([await versionOf('/a.txt'), typeof (await versionOf('/b.txt'))], [undefined, 'string'])
+  assert.equal((await send('/_proxy.json')).status, 404)
+})

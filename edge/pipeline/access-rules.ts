@@ -1,0 +1,182 @@
+// Enforces the access rules of a site's `_proxy.json`: addresses and countries, rate limits, and passwords.
+//
+// They apply before functions, files and origins. A rule that cannot be evaluated refuses the request. A password is
+// sent by Basic authentication (RFC 7617), and is not passed on.
+
+import { hash, timingSafeEqual } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import { Fault, isFault } from '../../base/fault.ts'
+import { isInNetworks, networkOf } from '../../base/ip-address.ts'
+import { TokenBucket } from '../../base/limits/token-bucket.ts'
+import type { SecretsOf } from '../dependencies.ts'
+import { errorPage } from '../error-page.ts'
+import { readSecrets } from '../proxy/origin-server.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { detachedString } from '../semantics/detached-string.ts'
+import { type Answer, fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
+import type { AccessRule } from '../sites/proxy-file.ts'
+import type { NumberedAccessRule } from '../sites/proxy-settings.ts'
+
+/** Returns the country code of an address, or undefined if it is unknown. Throws a Fault without a database. */
+export type CountryOf = (address: string) => string | undefined | Promise<string | undefined>
+
+export interface AccessSources {
+  readonly secretsOf: SecretsOf | undefined
+  readonly countryOf: CountryOf | undefined
+  readonly isByHash: (host: string) => boolean
+  /** Answers the requests that a rule applies to, in place of this server. */
+  readonly atEdge: ((context: RequestContext) => Answer) | undefined
+}
+
+/** The limit applies to all sites together. A forgotten client starts with a full bucket. */
+const bucketsMax = 100_000
+/** A client may try this many wrong passwords at one site. */
+const wrongPasswords = { count: 20, periodS: 60 }
+
+export function accessRules(sources: AccessSources): IngressStep {
+  const guard = new Guard(sources)
+  return (context, next) => {
+    const { proxy } = required(context, 'rules')
+    if (proxy === undefined || context.request.isForFiles) return next(context)
+    if (proxy.error !== undefined) return closed(`_proxy.json is invalid: ${proxy.error}`)
+    const { method } = context.request
+    const rules = proxy
+      .accessRulesFor(required(context, 'target').segments)
+      .filter(
+        ({ methods }) => methods?.some(one => one === method || (one === 'GET' && method === 'HEAD')) ?? true,
+      )
+    if (rules.length === 0) return next(context)
+    if (sources.atEdge !== undefined) return sources.atEdge(context)
+    return guard.refusal(context, rules).then(refusal => {
+      if (refusal !== undefined) return refusal
+      if (rules.every(rule => rule.passwordSecret === undefined)) return next(context)
+      const fields = context.request.fields.filter(([name]) => !isNamed(name, 'authorization'))
+      return next({ ...context, request: withChanges(context.request, { fields }) })
+    })
+  }
+}
+
+type Rate = NonNullable<AccessRule['rate']>
+
+class Guard {
+  readonly #sources: AccessSources
+  /** Most edges never need it, and it allocates its tables at once. */
+  #buckets: LRUCache<string, TokenBucket> | undefined
+
+  constructor(sources: AccessSources) {
+    this.#sources = sources
+  }
+
+  /** Requests with a wrong password count against the rate limits too. */
+  async refusal(
+    context: RequestContext,
+    rules: readonly NumberedAccessRule[],
+  ): Promise<IngressResponse | undefined> {
+    const { client, receivedAt } = context.request
+    try {
+      for (const { allow, deny } of rules) {
+        if (deny !== undefined && (await this.#isListed(client, deny))) return forbidden()
+        if (allow !== undefined && !(await this.#isListed(client, allow))) return forbidden()
+      }
+    } catch (error) {
+      if (!isFault(error)) throw error
+      return closed(error.message)
+    }
+    for (const { rate, number } of rules)
+      if (rate !== undefined && !this.#bucket(context, `${number}`, rate).take(receivedAt))
+        return tooMany(rate)
+    for (const { passwordSecret } of rules) {
+      const refusal = passwordSecret && (await this.#checkPassword(context, passwordSecret))
+      if (refusal) return refusal
+    }
+    return undefined
+  }
+
+  async #isListed(client: string, list: NonNullable<AccessRule['allow']>): Promise<boolean> {
+    const networks = list.filter(entry => typeof entry !== 'string')
+    if (isInNetworks(client, networks)) return true
+    if (networks.length === list.length) return false
+    const { countryOf } = this.#sources
+    if (countryOf === undefined)
+      throw new Fault('config/unreadable', 'this server has no database of countries')
+    return list.includes((await countryOf(client)) ?? '')
+  }
+
+  async #checkPassword(context: RequestContext, secret: string): Promise<IngressResponse | undefined> {
+    const { secretsOf, isByHash } = this.#sources
+    const { fields, receivedAt } = context.request
+    const { host } = required(context, 'authority')
+    if (isByHash(host)) return closed('a path with a password is served only under the name of its site')
+    const secrets = await readSecrets(secretsOf, required(context, 'site').label)
+    if (secrets === undefined) return closed('this edge cannot read the secrets of the site')
+    if (!Object.hasOwn(secrets, secret)) return closed(`the secret ${secret} is not set`)
+    const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(fieldValue(fields, 'authorization') ?? '')?.[1]
+    if (sent === undefined) return passwordRequired(host)
+    const tries = this.#bucket(context, 'password', wrongPasswords)
+    if (!tries.take(receivedAt)) return tooMany(wrongPasswords)
+    if (!isAccepted(Buffer.from(sent, 'base64').toString(), secrets[secret]!)) return passwordRequired(host)
+    tries.refund(1)
+    return undefined
+  }
+
+  #bucket(context: RequestContext, purpose: string, { count, periodS }: Rate): TokenBucket {
+    const { client, receivedAt } = context.request
+    const key = `${required(context, 'site').label} ${purpose} ${count}/${periodS} ${networkOf(client, 32)}`
+    const buckets = (this.#buckets ??= new LRUCache({ max: bucketsMax }))
+    let bucket = buckets.get(key)
+    if (bucket === undefined)
+      buckets.set(detachedString(key), (bucket = new TokenBucket(count / periodS, receivedAt, count)))
+    return bucket
+  }
+}
+
+/** Each line of `secret` is "user:password", or a password without a colon, which any user name may use. */
+function isAccepted(sent: string, secret: string): boolean {
+  const digest = (text: string): Buffer => hash('sha256', text.normalize('NFC'), 'buffer')
+  const [withUser, alone] = [digest(sent), digest(sent.slice(sent.indexOf(':') + 1))]
+  const lines = secret.split(/\r?\n/).filter(line => line.trim() !== '')
+  return lines.some(line => timingSafeEqual(digest(line), line.includes(':') ? withUser : alone))
+}
+
+function forbidden(): IngressResponse {
+  return errorPage({
+    status: 403,
+    title: 'Access denied',
+    what: 'The site does not allow your address here.',
+    meaning: 'Its owner limits this page to certain addresses or countries.',
+    hint: 'Ask the owner of the site for access.',
+  })
+}
+
+function tooMany({ count, periodS }: Rate): IngressResponse {
+  const waitS = Math.ceil(periodS / count)
+  const text = {
+    status: 429,
+    title: 'Too many requests',
+    what: 'Your address has sent more requests for this page than the site allows.',
+    meaning: 'The request was not processed.',
+    hint: `Try again in ${waitS} s.`,
+  }
+  return errorPage(text, [['Retry-After', `${waitS}`]])
+}
+
+function passwordRequired(host: string): IngressResponse {
+  const text = {
+    status: 401,
+    title: 'Password required',
+    what: 'The request has no valid password.',
+    meaning: 'The owner of the site protects this page.',
+    hint: 'Load the page again, and enter the user name and the password.',
+  }
+  return errorPage(text, [['WWW-Authenticate', `Basic realm="${host}", charset="UTF-8"`]])
+}
+
+function closed(why: string): IngressResponse {
+  return errorPage({
+    status: 503,
+    title: 'The access rules cannot be checked',
+    what: `The request was refused: ${why}.`,
+    meaning: 'The edge serves nothing that the rules of the site might forbid.',
+    hint: 'Try again in a moment. If that fails too, the owner of the site must correct it.',
+  })
+}

@@ -1,0 +1,24 @@
+// Reports the requests of a site while its owner follows them (`inxt logs --requests`).
+
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import type { IngressStep } from '../request-context.ts'
+import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
+
+export interface RequestLog {
+  /** Whether anybody follows any site. */
+  readonly isFollowed: boolean
+  /** Returns the function that takes the response, or undefined if nobody follows the site of this request. */
+  begin(request: IngressRequest): ((response: IngressResponse) => void) | undefined
+}
+
+export function logRequests(log: RequestLog | undefined): IngressStep {
+  return (context, next) => {
+    const end = log?.isFollowed && !context.request.isForFiles ? log.begin(context.request) : undefined
+    if (end === undefined) return next(context)
+    return andThen(next(context), response => {
+      end(response)
+      // HTTP threads would repeat a representation without asking.
+      return { ...response, representation: undefined }
+    })
+  }
+}

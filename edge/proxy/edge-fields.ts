@@ -1,0 +1,30 @@
+// Removes what neither an origin nor a function may tell a visitor.
+
+import { memoized } from '../semantics/memoized.ts'
+import { type Field, type IngressResponse, isNamed } from '../semantics/message.ts'
+import { covers } from './public-urls.ts'
+
+/** Fields that only the edge may set, or that describe the origin's host and ports. */
+const isOfEdge = memoized(name => /^(alt-svc|x-inxt-.*|x-ipfs-.*)$/i.test(name))
+
+/**
+ * A cookie loses a Domain that would reach other sites of a suffix, or that browsers would refuse. It then belongs to
+ * `host` alone.
+ */
+export function withoutEdgeFields(
+  response: IngressResponse,
+  host: string,
+  suffixes: readonly string[],
+): IngressResponse {
+  const ownDomainOnly = (attribute: string, text: string): string => {
+    const domain = text.trim().replace(/^\./, '').toLowerCase()
+    return covers(domain, host) && !suffixes.some(suffix => covers(domain, suffix)) ? attribute : ''
+  }
+  const fields: Field[] = []
+  for (const field of response.fields) {
+    if (isNamed(field[0], 'set-cookie'))
+      fields.push([field[0], field[1].replace(/;\s*domain\s*=([^;]*)/gi, ownDomainOnly)])
+    else if (!isOfEdge(field[0])) fields.push(field)
+  }
+  return { ...response, fields, isRelayed: true }
+}

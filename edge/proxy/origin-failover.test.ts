@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createMeter } from '../../base/meter.ts'
+import { noBody, noTrailers } from '../semantics/body.ts'
+import { fieldValue } from '../semantics/message.ts'
+import { OriginFailover } from './origin-failover.ts'
+import type { Origin } from './origin-messages.ts'
+
+/** Each server is down, or answers pages and checks with a status. */
+function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
+  const states: Record<string, 'down' | { page: number; check?: number }> = {
+    a: { page: 200 },
+    b: { page: 200 },
+  }
+  const checks: string[] = []
+  const visited: string[] = []
+  const origins = Object.keys(states).map(
+    (name): Origin => ({
+      name,
+      async request({ method, path, fields, client }) {
+        if (client === '') checks.push(`${name} ${method} ${path} ${fieldValue(fields, 'host')}`)
+        else visited.push(name)
+        const state = states[name]!
+        if (state === 'down') return { failure: 'down', what: '' }
+        const status = client === '' ? (state.check ?? 200) : state.page
+        return { status, fields: [], body: noBody, trailers: noTrailers, ended: Promise.resolve() }
+      },
+    }),
+  )
+  let now = 1e6
+  const timers = new Set<{ at: number; action: () => void }>()
+  const after = (ms: number, action: () => void) => {
+    const timer = { at: now + ms, action }
+    timers.add(timer)
+    return () => void timers.delete(timer)
+  }
+  const options = { now: () => now, after, meter: createMeter() }
+  const failover = new OriginFailover(origins, { balance: false, healthInterval: 5, ...settings }, options)
+  const pass = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds; i++) {
+      now += 1000
+      for (const timer of [...timers]) if (timer.at <= now && timers.delete(timer)) timer.action()
+      await new Promise(resolve => setImmediate(resolve))
+    }
+  }
+  /** Returns the servers that the request tried. */
+  const send = async (method = 'GET'): Promise<string> => {
+    const { signal } = new AbortController()
+    const fields = [['Host', 'shop']] as const
+    await failover.request({
+      method,
+      path: '/',
+      fields,
+      body: undefined,
+      upgrade: undefined,
+      client: 'x',
+      signal,
+    })
+    return visited.splice(0).join(' ')
+  }
+  return { states, checks, timers, pass, send }
+}
+
+test('visitors try a dead server once, and it is used again a second after it is back', async () => {
+  const { states, checks, pass, send } = bench()
+  assert.equal(await send(), 'a')
+  states['a'] = 'down'
+  assert.equal(await send('POST'), 'a b')
+  await pass(35)
+  assert.equal(await send(), 'b')
+  states['a'] = { page: 200 }
+  await pass(1)
+  assert.equal(await send(), 'a')
+  assert.deepEqual(new Set(checks), new Set(['a HEAD / shop']))
+})
+
+test('only a repeatable request goes to the next server after an error', async () => {
+  const { states, send } = bench()
+  states['a'] = { page: 503 }
+  assert.deepEqual([await send(), await send('POST')], ['a b', 'a'])
+})
+
+test('a failed check takes a server out, and checks end without visitors', async () => {
+  const { states, timers, pass, send } = bench({ healthPath: '/health', balance: true })
+  assert.deepEqual([await send(), await send(), await send()], ['a', 'b', 'a'])
+  states['a'] = { page: 200, check: 503 }
+  await pass(5)
+  assert.deepEqual([await send(), await send()], ['b', 'b'])
+  states['b'] = 'down'
+  assert.equal(await send(), 'b a')
+  await pass(301)
+  assert.equal(timers.size, 0)
+})

@@ -1,0 +1,136 @@
+// Several servers as one origin: requests go to the first healthy one, or to each healthy one in turn.
+//
+// A server is unhealthy after a request or a check has failed, until a check succeeds. Checks run in the background, so
+// no visitor waits for a dead server twice. They run only while the site has visitors at this edge.
+
+import type { Clock } from '../../base/io/clock.ts'
+import type { Meter } from '../../base/meter.ts'
+import { discard } from '../semantics/body.ts'
+import type { Field } from '../semantics/message.ts'
+import type { OriginSettings } from '../sites/proxy-settings.ts'
+import {
+  isRepeatable,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
+} from './origin-messages.ts'
+
+export interface FailoverOptions extends Clock {
+  readonly meter: Meter
+}
+
+type Settings = Pick<OriginSettings, 'balance' | 'healthPath' | 'healthInterval'>
+type Outcome = OriginAnswer | OriginFailure
+
+interface Server {
+  readonly origin: Origin
+  isHealthy: boolean
+  /** The last check began at this time. */
+  checkedAt: number
+  /** The state follows from what began at this time, so the result of an earlier check is outdated. */
+  knownAt: number
+}
+
+/** An unhealthy server is checked this often. */
+const turnMs = 1000
+const checkTimeoutMs = 5000
+/** Checks end after this time without a request. */
+const activeMs = 300_000
+
+export class OriginFailover implements Origin {
+  readonly name: string
+  readonly #servers: readonly Server[]
+  readonly #settings: Settings
+  readonly #options: FailoverOptions
+  /** Checks name the same host and scheme as the last visitor. */
+  #visitorFields: readonly Field[] = []
+  #usedAt = 0
+  #isChecking = false
+  #turn = 0
+
+  constructor(origins: readonly Origin[], settings: Settings, options: FailoverOptions) {
+    this.name = origins[0]!.name
+    this.#servers = origins.map(origin => ({ origin, isHealthy: true, checkedAt: 0, knownAt: 0 }))
+    this.#settings = settings
+    this.#options = options
+  }
+
+  async request(request: OriginRequest): Promise<Outcome> {
+    this.#visitorFields = request.fields
+    this.#usedAt = this.#options.now()
+    if (!this.#isChecking) this.#checkDue()
+    const servers = this.#order()
+    for (let i = 0; ; i++) {
+      const server = servers[i]!
+      const outcome = await server.origin.request(request)
+      const isUnsent = 'failure' in outcome && /^(down|refused|busy)$/.test(outcome.failure)
+      // One page that fails does not make a server unhealthy.
+      if (isUnsent) this.#record(server, false, this.#options.now())
+      const hasFailed = 'failure' in outcome || (outcome.status >= 502 && outcome.status <= 504)
+      const next = servers[i + 1]
+      if (next === undefined || !(isUnsent || (hasFailed && next.isHealthy && isRepeatable(request))))
+        return outcome
+      if (!('failure' in outcome)) discard(outcome.body)
+      this.#options.meter.count('origin.failovers')
+    }
+  }
+
+  /** Unhealthy servers are the last resort. */
+  #order(): Server[] {
+    const healthy = this.#servers.filter(server => server.isHealthy)
+    const first = this.#settings.balance ? this.#turn++ % (healthy.length || 1) : 0
+    return [
+      ...healthy.slice(first),
+      ...healthy.slice(0, first),
+      ...this.#servers.filter(one => !one.isHealthy),
+    ]
+  }
+
+  #checkDue(): void {
+    const { now, after } = this.#options
+    const { healthPath, healthInterval } = this.#settings
+    this.#isChecking = now() - this.#usedAt < activeMs
+    if (!this.#isChecking) return
+    for (const server of this.#servers) {
+      const isDue = healthPath !== undefined && now() - server.checkedAt >= 1000 * healthInterval
+      if (isDue || !server.isHealthy) void this.#check(server)
+    }
+    after(turnMs, () => this.#checkDue())
+  }
+
+  /** Never rejects. Without a path for checks, any response that is no server error will do. */
+  async #check(server: Server): Promise<void> {
+    const { now, after } = this.#options
+    const { healthPath } = this.#settings
+    const beganAt = (server.checkedAt = now())
+    const late = new AbortController()
+    const cancel = after(checkTimeoutMs, () => late.abort())
+    const own = this.#visitorFields.filter(([name]) =>
+      /^(host|x-forwarded-(host|proto)|cdn-loop)$/i.test(name),
+    )
+    const outcome = await server.origin
+      .request({
+        method: healthPath === undefined ? 'HEAD' : 'GET',
+        path: healthPath ?? '/',
+        fields: [...own, ['User-Agent', 'inxt-health-check']],
+        body: undefined,
+        upgrade: undefined,
+        client: '',
+        signal: late.signal,
+      })
+      .catch(() => undefined)
+    cancel()
+    const answer = outcome === undefined || 'failure' in outcome ? undefined : outcome
+    discard(answer?.body)
+    const { status = 599 } = answer ?? {}
+    // A server that does not know HEAD answers with 501.
+    this.#record(server, healthPath === undefined ? status < 500 || status === 501 : status < 400, beganAt)
+  }
+
+  #record(server: Server, isHealthy: boolean, at: number): void {
+    if (at < server.knownAt) return
+    server.isHealthy = isHealthy
+    server.knownAt = at
+  }
+}

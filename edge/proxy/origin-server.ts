@@ -1,0 +1,92 @@
+// One server of an origin that `_proxy.json` describes: adds the owner's Host, header fields and client certificate.
+
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { isFault } from '../../base/fault.ts'
+import type { SecretsOf } from '../dependencies.ts'
+import { type Field, withChanges } from '../semantics/message.ts'
+import type { OriginSettings } from '../sites/proxy-settings.ts'
+import { type Origin, type OriginFailure, type OriginRequest, originParts } from './origin-messages.ts'
+
+/** The owner of a site chooses this much of the connections to an origin. */
+export interface ConnectionSettings {
+  /** The server's certificate must be valid for this name or address. By default, it is that of the Host field. */
+  readonly tlsName?: string | undefined
+  /** These certificates, as PEM, replace the trusted authorities. */
+  readonly ca?: string | undefined
+  /** Returns the chain and the key in one PEM text. */
+  readonly clientCertificate?: (() => string | undefined) | undefined
+  /** Requests use HTTP/2, except those for a WebSocket. */
+  readonly http2?: boolean
+}
+
+export interface ServerSources {
+  /** Why this edge does not contact an origin, as the end of "the site is to come from …:"; undefined if it does. */
+  readonly refuses: (origin: string) => string | undefined
+  readonly open: (origin: string, connection?: ConnectionSettings) => Origin
+  readonly secretsOf?: SecretsOf | undefined
+}
+
+type Values = Readonly<Record<string, string>>
+
+/** No request is sent without the secrets that the settings name, because the origin might answer it. */
+export function openServer(
+  url: string,
+  settings: OriginSettings,
+  label: string,
+  sources: ServerSources,
+): Origin {
+  const { host, addressHeader, clientCertificate, ca, http2 } = settings
+  const secretHeaders = Object.entries(settings.secretHeaders)
+  const needed = [
+    ...secretHeaders.map(([, secret]) => secret),
+    ...(clientCertificate ? [clientCertificate] : []),
+  ]
+  const ownNames = new Set([addressHeader, ...secretHeaders.map(([name]) => name)].map(spelling))
+  const ownHost: Field[] = host === 'visitor' || host === 'origin' ? [] : [['Host', host]]
+  let certificate: string | undefined
+  const tlsName = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
+  const origin = sources.open(url, { tlsName, ca, http2, clientCertificate: () => certificate })
+  const send = (request: OriginRequest, secrets: Values) => {
+    const missing = needed.find(name => !Object.hasOwn(secrets, name))
+    if (missing !== undefined) return refusal(`the secret ${missing} is not set`)
+    const fields = [...request.fields.filter(([name]) => !ownNames.has(spelling(name))), ...ownHost]
+    if (request.client !== '') fields.push([addressHeader, request.client])
+    for (const [name, secret] of secretHeaders) {
+      const value = secrets[secret]!.trim()
+      if (!/^[ -~]+$/.test(value)) return refusal(`the secret ${secret} is not one line of ASCII`)
+      fields.push([name, value])
+    }
+    certificate = clientCertificate && secrets[clientCertificate]
+    return origin.request(withChanges(request, { fields }))
+  }
+  return {
+    name: origin.name,
+    async request(request) {
+      const why = sources.refuses(url)
+      if (why !== undefined) return refusal(why)
+      if (needed.length === 0) return send(request, {})
+      const secrets = await readSecrets(sources.secretsOf, label)
+      return secrets === undefined
+        ? refusal('this edge cannot read the secrets of the site')
+        : send(request, secrets)
+    },
+  }
+}
+
+/** Returns undefined if the secrets cannot be read. */
+export function readSecrets(
+  secretsOf: SecretsOf | undefined,
+  label: string,
+): Values | undefined | Promise<Values | undefined> {
+  const values = andThen(secretsOf?.(label), secrets => secrets?.values)
+  if (!(values instanceof Promise)) return values
+  return values.catch(error => {
+    if (!isFault(error)) throw error
+    return undefined
+  })
+}
+
+/** CGI gives "X_Key" the same name as "X-Key". */
+const spelling = (name: string): string => name.toLowerCase().replaceAll('_', '-')
+
+const refusal = (what: string): OriginFailure => ({ failure: 'refused', what })

@@ -1,0 +1,16 @@
+// What the cache for origins needs from the other edges of a network. services/proxy/ implements it.
+
+import type { Purge } from '../../base/api/proxy.ts'
+import type { Origin } from './origin-messages.ts'
+
+export interface OtherEdges {
+  /** Calls `apply` with each purge, before the edge confirms it. */
+  onPurge(apply: (label: string, purge: Purge) => void): void
+  /** Whether this edge knows all purges. It returns a promise only if it has to ask other edges first. */
+  knowsPurges(): true | Promise<boolean>
+  /**
+   * Returns the way to the shield of an origin, or undefined if this edge must contact the origin itself. `choice` is
+   * the address of an edge, or true for the one nearest to the origin.
+   */
+  shieldOf(label: string, origin: string, choice: string | true): Promise<Origin | undefined>
+}

@@ -1,0 +1,142 @@
+// What an origin receives of a visitor's request, and what the visitor receives of its response.
+
+import assert from 'node:assert/strict'
+import type { ServerResponse } from 'node:http'
+import { test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
+import { startEdge, startOrigin } from '../io/testing-proxy.ts'
+import { noBody } from '../semantics/body.ts'
+import { fieldValue } from '../semantics/message.ts'
+
+test('the origin gets what a rule captures as it was sent', async t => {
+  const { url } = await startOrigin(t, (from, to) => to.end(from.url))
+  const rules = [
+    '/admin/* /404.html 404!',
+    '/old/* https://new.example/:splat 301!',
+    `/api/* ${url}/v1/:splat 200`,
+    `/pkg/:name/info ${url}/p/:name 200`,
+    `/img-*.png ${url}/i/:splat 200`,
+    `/find/* ${url}/?q=:splat 200`,
+    `/* ${url}/:splat 200`,
+  ]
+  const { send } = await startEdge(t, { files: { _redirects: rules.join('\n') } })
+  for (const [path, expected = path] of [
+    ['/@team%2Ftool'],
+    ['/c%2B%2B;v=1?a=%2b+%E9&&b'],
+    ['//resize/https://img.example//a.png?'],
+    ['/caf%E9.html'],
+    ['/api//a%2fb/%41/', '/v1//a%2fb/%41/'],
+    ['/pkg/@team%2Ftool/info', '/p/@team%2Ftool'],
+    ['/%69mg-a%2Bb.p%6Eg', '/i/a%2Bb'],
+    ['/find/a&b', '/?q=a%26b'],
+  ] as const) {
+    assert.equal((await send(path)).text, expected)
+    assert.equal((await send(path, { method: 'POST' })).text, expected)
+  }
+  assert.equal((await send('/old/a%2Fb%E9')).headers.location, 'https://new.example/a%2Fb%E9')
+  for (const path of ['/admin%2Fusers', '/api/..%2Fsecret', '/api/%2e%2e/secret'])
+    assert.equal((await send(path)).status, 400, path)
+  assert.equal((await send('/admin%2Fusers', { method: 'POST' })).status, 405)
+})
+
+test('the owner chooses the Host, and visitors cannot forge what origins trust', async t => {
+  const { url: origin, seen } = await startOrigin(t, (_, to) => to.end())
+  const names = [
+    'CF-Connecting-IP',
+    'True-Client-IP',
+    'X_Forwarded_For',
+    'X-Original-URL',
+    'X-Real-IP',
+    'Proxy',
+  ]
+  const headers = Object.fromEntries([...names, 'X_Key'].map(name => [name, 'forged']))
+  const secrets = { KEY: 'right\n' }
+  const secretHeaders = { 'X-Key': 'KEY' }
+  for (const [settings, host] of [
+    [{ secretHeaders }, 'shop.example'],
+    [{ secretHeaders, host: 'origin' }, new URL(origin).host],
+    [{ secretHeaders, host: 'backend.internal', addressHeader: 'CF-Connecting-IP' }, 'backend.internal'],
+  ] as const) {
+    await (await startEdge(t, { origin, settings, secrets })).send('/', { headers })
+    const got = seen.at(-1)!.headers
+    const address = got['addressHeader' in settings ? 'cf-connecting-ip' : 'x-real-ip']
+    assert.deepEqual([got.host, got['x-key'], address], [host, 'right', '127.0.0.1'])
+    assert.doesNotMatch(JSON.stringify(got), /forged/)
+  }
+  const { status, text } = await (await startEdge(t, { origin, settings: { secretHeaders } })).send('/')
+  assert.deepEqual([status, seen.length], [502, 3])
+  assert.match(text, /the secret KEY is not set/)
+})
+
+test('cookies keep a Domain of the owner, and none that reaches other sites', async t => {
+  const { url: origin } = await startOrigin(t, ({ url }, to) =>
+    to.setHeader('Set-Cookie', `a=b; Domain=${url!.slice(1)}`).end(),
+  )
+  const { send } = await startEdge(t, { origin, settings: {} })
+  for (const [host, domain, isKept] of [
+    ['www.shop.example', '.Shop.example', true],
+    ['www.shop.example', 'other.example', false],
+    ['shop.cdn.example.org', 'shop.cdn.example.org', true],
+    ['shop.cdn.example.org', 'cdn.example.org', false],
+    ['www.example.org', 'example.org', false],
+  ] as const) {
+    const { headers } = await send(`/${domain}`, { headers: { host } })
+    assert.deepEqual(headers['set-cookie'], [isKept ? `a=b; Domain=${domain}` : 'a=b'], `${host} ${domain}`)
+  }
+})
+
+test('a challenge that is not of the edges reaches the origin, and no file', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end('of the origin'))
+  const ingress = {
+    challenges: async (_: string, token: string) => (token === 'ours' ? 'of the edge' : undefined),
+  }
+  const { send } = await startEdge(t, { origin, ingress })
+  assert.equal((await send('/.well-known/acme-challenge/ours')).text, 'of the edge')
+  assert.equal((await send('/.well-known/acme-challenge/theirs')).text, 'of the origin')
+  const files = await startEdge(t, { files: { _redirects: '/* /a.txt 200', 'a.txt': 'a file' } })
+  assert.equal((await files.send('/.well-known/acme-challenge/theirs')).status, 404)
+})
+
+test('an origin without TLS that demands it gets an explanation instead of an endless redirect', async t => {
+  const { url: origin } = await startOrigin(t, ({ headers, url }, to) =>
+    to.writeHead(301, { location: `https://${headers.host}${url === '/old' ? '/new' : url}` }).end(),
+  )
+  const { ingress, send } = await startEdge(t, { origin, settings: {} })
+  assert.equal((await send('/a')).headers.location, 'https://shop.example/a')
+  const visit = {
+    method: 'GET',
+    version: '1.1',
+    secure: true,
+    body: noBody,
+    client: '',
+    receivedAt: 0,
+  } as const
+  const secure = (target: string) =>
+    ingress({ ...visit, target, fields: [['Host', 'shop.example']], signal: t.signal })
+  assert.equal((await secure('/a')).status, 502)
+  assert.equal(fieldValue((await secure('/old')).fields, 'location'), 'https://shop.example/new')
+})
+
+test('a burst of long polls is accepted, and pages pass it', async t => {
+  const polls: ServerResponse[] = []
+  const { url: origin } = await startOrigin(t, ({ url }, to) => (url === '/page' ? to.end() : polls.push(to)))
+  const { send } = await startEdge(t, { origin, pull: { requestsPerSiteMax: 16, connectionsMax: 16 } })
+  const waiting = Array.from({ length: 100 }, (_, i) => send(`/poll/${i}`))
+  assert.equal((await send('/page')).status, 200)
+  await eventually('the requests reach the origin', () => polls.length === 100)
+  assert.equal((await send('/page')).status, 200)
+  for (const poll of polls) poll.end('news')
+  for (const { text } of await Promise.all(waiting)) assert.equal(text, 'news')
+})
+
+test('`_headers` applies to a listed origin', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.setHeader('X-Powered-By', 'PHP').end())
+  const files = { _headers: '/*\n  X-Frame-Options: DENY\n  ! X-Powered-By\n  Content-Encoding: br' }
+  const fieldsWith = async (site: { settings?: object }) => {
+    const { headers } = await (await startEdge(t, { origin, files, ...site })).send('/')
+    return [headers['x-frame-options'], headers['x-powered-by'], headers['content-encoding']]
+  }
+  assert.deepEqual(await fieldsWith({ settings: {} }), ['DENY', undefined, undefined])
+  assert.deepEqual(await fieldsWith({ settings: { applyHeaders: false } }), [undefined, 'PHP', undefined])
+  assert.deepEqual(await fieldsWith({}), [undefined, 'PHP', undefined])
+})

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { utf8 } from '../../base/bytes.ts'
+import { checkProxySettings } from './check-proxy-settings.ts'
+import { parseProxyFile } from './proxy-file.ts'
+import { readRules } from './rule-files.ts'
+
+test('comments, trailing commas, units and single values are read', () => {
+  const text = `\ufeff{ // the shop\r\n "origins": {"HTTPS://Origin.example:443/": {"healthInterval": "1m",},},
+    "cache": [{"path": "/a", "lifetime": 90, "staleOnError": "7d"}], "access": [{"path": "/", "rate": "5/10s"}]}`
+  const { origins, cache, access } = parseProxyFile(text).settings!
+  assert.equal(origins['https://origin.example']!.healthInterval, 60)
+  assert.deepEqual([cache[0]!.path, cache[0]!.lifetime, cache[0]!.staleOnError], [['/a'], 90, 604_800])
+  assert.deepEqual(access[0]!.rate, { count: 5, periodS: 10 })
+})
+
+test('every error names its place', () => {
+  const origin = (settings: object) => ({ origins: { 'https://o.example': settings } })
+  const rule = (fields: object) => ({ access: [{ path: '/', ...fields }] })
+  const rows: [file: unknown, error: RegExp][] = [
+    [[], /^the file must be an object/],
+    [null, /^the file must be an object/],
+    [{ acess: [] }, /^acess is unknown; use .*access/],
+    [{ origins: [] }, /^origins must be an object with the URL/],
+    [{ origins: { 'https://o.example/v1': {} } }, /must be a URL without a path/],
+    [origin({ host: 'a b' }), /^origins\["https:\/\/o.example"\].host must be "visitor"/],
+    [origin({ ca: 'ca.pem' }), /ca must be certificates in PEM/],
+    [origin({ secretHeaders: { Host: 'KEY' } }), /secretHeaders.Host must be the name of a header/],
+    [origin({ secretHeaders: { 'X-Key': 'hunter2' } }), /^(?!.*hunter2).*not its value/],
+    [{ cache: [{ lifetime: 1 }] }, /^cache\[0\].path is missing/],
+    [{ cache: [{ path: 'a' }] }, /does not begin with "\/"/],
+    [{ cache: [{ path: '/a?b' }] }, /has a query/],
+    [{ cache: [{ path: '/', lifetime: '1 week' }] }, /lifetime must be seconds/],
+    [{ cache: [{ path: '/', lifetime: -1 }] }, /lifetime must be seconds/],
+    [rule({}), /^access\[0\] needs one of/],
+    [rule({ allow: ['DE', 'UK'] }), /^access\[0\].allow\[1\] must be an address/],
+    [rule({ deny: '10.0.0.0/33' }), /must be an address/],
+    [rule({ rate: '0/s' }), /must be a rate/],
+    [rule({ rate: '1/s', methods: 'post' }), /must be a method/],
+  ]
+  for (const [file, error] of rows)
+    assert.match(parseProxyFile(JSON.stringify(file)).errors[0]?.what ?? '', error)
+  assert.match(parseProxyFile('{\n"cache" []}').errors[0]!.what, /not JSON.*line 2/)
+  const twice = '{"access": [{"path": "/", "allow": "DE"}], "cache": [], "access": []}'
+  assert.match(parseProxyFile(twice).errors[0]!.what, /"access" stands twice/)
+})
+
+test('the file is compared with the rest of the site', () => {
+  const check = (file: object) => {
+    const { rules } = readRules({
+      _redirects: utf8('/* http://o.example/:splat 200'),
+      '_proxy.json': utf8(JSON.stringify(file)),
+    })
+    const { errors, notes } = checkProxySettings(rules, new Set(['_redirects', '_proxy.json', 'team/a.pdf']))
+    return [errors.join(), notes.join()]
+  }
+  assert.deepEqual(check({ origins: { 'http://o.example': {} } }), ['', ''])
+  assert.match(check({ origins: { 'https://o.example': {} } })[0]!, /no rule of _redirects leads to https/)
+  assert.match(check({ origins: { 'http://o.example': { clientCertificate: 'A' } } })[0]!, /has no TLS/)
+  const notes = check({ access: [{ path: '/team/*', passwordSecret: 'USERS' }] })[1]!
+  assert.match(notes, /secret is missing: USERS.*team\/a.pdf: anybody can read them/)
+})

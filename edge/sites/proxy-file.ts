@@ -1,0 +1,247 @@
+// The format of a site's `_proxy.json`: settings of its origins, cache rules and access rules.
+//
+// The file is JSON with comments. It is public like every file of a site, so it only names secrets. Unknown fields are
+// errors, because a misspelt rule would silently protect nothing. docs/publishing/proxy.md describes each field.
+
+import { X509Certificate } from 'node:crypto'
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import { parseIpNetwork, parseIpv4 } from '../../base/ip-address.ts'
+import { explain } from '../../base/schema.ts'
+import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
+import { parseAuthority } from '../semantics/host-and-port.ts'
+import { parsePattern } from './path-pattern.ts'
+import { applicationHost, type LineError } from './redirects.ts'
+
+export const proxyFileName = '_proxy.json'
+export const proxyFileBytesMax = 64 * 1024
+
+/** Each request is compared with every path. */
+const rulesMax = 100
+const pathsMax = 20
+const fallbacksMax = 7
+
+/** Reads a text with `read`, which returns undefined for an invalid one. */
+function parsed<Value>(read: (text: string) => Value | undefined, expected: string) {
+  return v.pipe(
+    v.string(),
+    v.rawTransform<string, Value>(({ dataset: { value }, addIssue, NEVER }) => {
+      const result = read(value)
+      if (result === undefined) addIssue({ message: `must be ${expected}, not ${quoted(value)}` })
+      return result ?? NEVER
+    }),
+  )
+}
+
+const quoted = (text: string): string => JSON.stringify(text.slice(0, 60))
+const matching = (pattern: RegExp, expected: string) => parsed(text => pattern.exec(text)?.[0], expected)
+
+/** A single value stands for a list of one. */
+function listOf<Item extends v.GenericSchema>(item: Item) {
+  return v.pipe(
+    v.unknown(),
+    v.transform(value => (Array.isArray(value) ? value : [value])),
+    v.array(item),
+  )
+}
+
+function fields<Entries extends v.ObjectEntries>(entries: Entries) {
+  const unknown = `is unknown; use ${Object.keys(entries).join(', ')}`
+  return v.pipe(
+    v.unknown(),
+    v.check(value => !Array.isArray(value), 'must be an object, not a list'),
+    v.strictObject(entries, ({ expected, input }) =>
+      expected === 'never' ? unknown : input === undefined ? 'is missing' : 'must be an object',
+    ),
+  )
+}
+
+const unitsS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, min: 60, h: 3600, d: 86_400 }
+
+function secondsOf(text: string): number | undefined {
+  const [, count, unit = ''] = /^(\d{1,8}) ?(|s|m|min|h|d)$/.exec(text) ?? []
+  return count === undefined ? undefined : Number(count) * unitsS[unit]!
+}
+
+const seconds = v.pipe(
+  v.unknown(),
+  v.transform(String),
+  parsed(secondsOf, 'seconds, or a time such as "30s", "5m", "2h" or "7d"'),
+)
+
+/** Returns scheme, host and port as `_redirects` has them. */
+export function originNameOf(text: string): string | undefined {
+  const application = /^app:([a-z0-9][a-z0-9-]{0,62})$/.exec(text)?.[1]
+  if (application !== undefined) return `http://${application}${applicationHost}`
+  const url = /^https?:\/\//i.test(text) ? URL.parse(text) : null
+  return url !== null && url.href === `${url.origin}/` ? url.origin : undefined
+}
+
+function hostOf(text: string): string | undefined {
+  try {
+    parseAuthority(text)
+    return text
+  } catch (error) {
+    return withoutFault(error)
+  }
+}
+
+function certificatesOf(text: string): string | undefined {
+  try {
+    return new X509Certificate(text) && !text.includes('PRIVATE KEY') ? text : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const originName = parsed(originNameOf, 'a URL without a path, such as "https://origin.example.com"')
+/** The wrong value is not quoted, because it may be the secret itself. */
+const secretName = v.pipe(
+  v.string(),
+  v.regex(
+    /^[A-Z_][A-Z0-9_]{0,99}$/,
+    'must be the name of a secret in capitals, not its value: the file is public',
+  ),
+)
+const fieldName = matching(
+  /^(?!(host|connection|content-length|transfer-encoding|upgrade|te|expect|keep-alive|cdn-loop)$)[a-z][\w-]{0,63}$/i,
+  'the name of a header field that does not describe the connection',
+)
+const paths = v.pipe(
+  listOf(
+    v.pipe(
+      v.string(),
+      v.rawCheck(({ dataset, addIssue }) => {
+        const pattern =
+          dataset.typed && (dataset.value.includes('?') ? 'has a query' : parsePattern(dataset.value))
+        if (typeof pattern === 'string') addIssue({ message: pattern })
+      }),
+    ),
+  ),
+  v.minLength(1),
+  v.maxLength(pathsMax),
+)
+const names = listOf(matching(/^(?:[^\s*=;&]{1,100}\*?|\*)$/, 'a name, which may end in "*"'))
+
+const origin = fields({
+  host: v.optional(parsed(hostOf, '"visitor", "origin" or a host name'), 'visitor'),
+  tlsName: v.optional(matching(/^[a-z0-9][a-z0-9.-]{0,252}$/i, 'a host name')),
+  ca: v.optional(parsed(certificatesOf, 'certificates in PEM format, without a key')),
+  http2: v.optional(v.boolean(), false),
+  fallbacks: v.optional(v.pipe(listOf(originName), v.maxLength(fallbacksMax)), []),
+  balance: v.optional(v.boolean(), false),
+  healthPath: v.optional(matching(/^\/[!"$-~]{0,500}$/, 'a path such as "/health"')),
+  healthInterval: v.optional(v.pipe(seconds, v.minValue(1)), 5),
+  shield: v.optional(
+    v.union(
+      [v.boolean(), v.custom<string>(text => typeof text === 'string' && parseIpv4(text) !== undefined)],
+      'must be true, false or the IPv4 address of an edge',
+    ),
+    false,
+  ),
+  secretHeaders: v.optional(v.record(fieldName, secretName), {}),
+  clientCertificate: v.optional(secretName),
+  addressHeader: v.optional(fieldName, 'X-Real-IP'),
+  compress: v.optional(v.boolean(), true),
+  applyHeaders: v.optional(v.boolean(), true),
+})
+
+const cacheRule = fields({
+  path: paths,
+  bypass: v.optional(v.boolean(), false),
+  bypassCookies: v.optional(names, []),
+  lifetime: v.optional(seconds),
+  staleOnError: v.optional(seconds),
+  ignoreReloads: v.optional(v.boolean(), false),
+  ignoreQuery: v.optional(names, []),
+  keyQuery: v.optional(names),
+  ignoreCookies: v.optional(names, []),
+  keyCookies: v.optional(names, []),
+})
+
+let regions: Intl.DisplayNames | undefined
+
+/** "UK" and "EU" have names, but no address is assigned to them. */
+function visitorsOf(text: string) {
+  regions ??= new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
+  const isCountry = /^(?!UK|EU)[A-Z]{2}$/.test(text) && regions.of(text) !== undefined
+  return isCountry ? text : parseIpNetwork(text)
+}
+
+function rateOf(text: string): { count: number; periodS: number } | undefined {
+  const [, count, period = ''] = /^([1-9]\d{0,6}) ?\/ ?(\d*[a-z]+)$/.exec(text) ?? []
+  const periodS = secondsOf(/^\d/.test(period) ? period : `1${period}`)
+  return count !== undefined && periodS ? { count: Number(count), periodS } : undefined
+}
+
+const visitors = listOf(parsed(visitorsOf, 'an address, a network, or a country code such as "DE" or "GB"'))
+
+const accessRule = v.pipe(
+  fields({
+    path: paths,
+    except: v.optional(paths),
+    methods: v.optional(
+      v.pipe(listOf(matching(/^[A-Z-]{1,30}$/, 'a method such as "POST"')), v.minLength(1)),
+    ),
+    allow: v.optional(visitors),
+    deny: v.optional(visitors),
+    rate: v.optional(parsed(rateOf, 'a rate such as "10/s", "30/min" or "100/h"')),
+    passwordSecret: v.optional(secretName),
+  }),
+  v.check(
+    ({ allow, deny, rate, passwordSecret }) => (allow ?? deny ?? rate ?? passwordSecret) !== undefined,
+    'needs one of allow, deny, rate and passwordSecret',
+  ),
+)
+
+const file = fields({
+  $schema: v.optional(v.string()),
+  origins: v.optional(
+    v.pipe(
+      v.unknown(),
+      v.check(value => !Array.isArray(value), 'must be an object with the URL of each origin as a key'),
+      v.record(originName, origin),
+    ),
+    {},
+  ),
+  cache: v.optional(v.pipe(v.array(cacheRule), v.maxLength(rulesMax)), []),
+  access: v.optional(v.pipe(v.array(accessRule), v.maxLength(rulesMax)), []),
+})
+
+export type ProxyFile = v.InferOutput<typeof file>
+export type OriginEntry = v.InferOutput<typeof origin>
+export type CacheRule = v.InferOutput<typeof cacheRule>
+export type AccessRule = v.InferOutput<typeof accessRule>
+
+/** `settings` is undefined if there are errors. */
+export function parseProxyFile(text: string): {
+  settings: ProxyFile | undefined
+  errors: readonly LineError[]
+  notes: readonly LineError[]
+} {
+  const fail = (errors: readonly string[]) => ({
+    settings: undefined,
+    errors: errors.map(what => ({ line: 0, what })),
+    notes: [],
+  })
+  let json: unknown
+  try {
+    json = parseJsonText(text.replace(/^\ufeff/, ''))
+  } catch (error) {
+    return fail([`it is not JSON: ${(error as Error).message}`])
+  }
+  const repeated = repeatedKeyIn(text)
+  if (repeated !== undefined)
+    return fail([`${quoted(repeated)} stands twice in one object, so the first would be lost`])
+  const result = v.safeParse(file, json, { message: explain })
+  if (result.success) return { settings: result.output, errors: [], notes: [] }
+  return fail(result.issues.map(issue => `${placeOf(issue)} ${issue.message}`))
+}
+
+/** Returns a text such as `access[0].allow[2]`. */
+function placeOf({ path }: v.BaseIssue<unknown>): string {
+  const keys = (path ?? []).map(({ key }) =>
+    typeof key === 'string' && /^\w{1,60}$/.test(key) ? `.${key}` : `[${JSON.stringify(key).slice(0, 100)}]`,
+  )
+  return keys.join('').replace(/^\./, '') || 'the file'
+}

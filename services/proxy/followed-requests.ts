@@ -1,0 +1,115 @@
+// The latest requests of the sites whose owners follow them. Nothing is recorded otherwise, and nothing reaches a disk.
+
+import type { LoggedRequest, RequestLogResponse } from '../../base/api/proxy.ts'
+import { Fault } from '../../base/fault.ts'
+import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
+import { detachedString } from '../../edge/semantics/detached-string.ts'
+import {
+  fieldLines,
+  fieldValue,
+  type IngressRequest,
+  type IngressResponse,
+} from '../../edge/semantics/message.ts'
+import type { Host } from '../host.ts'
+
+/** A site is recorded for this long after each read. */
+const followedMs = 15_000
+const sitesMax = 100
+/** A command reads each second. All sites together take at most 200 MB. */
+const requestsMax = 2000
+const urlCharactersMax = 300
+
+interface Followed {
+  readonly tenure: string
+  readonly requests: LoggedRequest[]
+  /** Requests are numbered from here on. It is a time, so that the numbers rise over a restart. */
+  readonly first: number
+  count: number
+  cancel: () => void
+}
+
+export class FollowedRequests implements RequestLog {
+  readonly #host: Host
+  readonly #sites = new Map<string, Followed>()
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  get isFollowed(): boolean {
+    return this.#sites.size > 0
+  }
+
+  begin(request: IngressRequest): ((response: IngressResponse) => void) | undefined {
+    const { sites, clock, date } = this.#host
+    const { client, method, target, secure } = request
+    const authority = fieldValue(request.fields, 'host')?.toLowerCase() ?? ''
+    const followed = this.#sites.get(sites.labelOf(authority.replace(/\.?(:\d*)?$/, '')) ?? '')
+    if (followed === undefined) return undefined
+    const [at, beganAt] = [date(), clock.now()]
+    return response => {
+      const url = target.startsWith('/') ? `${secure ? 'https' : 'http'}://${authority}${target}` : target
+      followed.requests[followed.count++ % requestsMax] = {
+        at,
+        client,
+        method: detachedString(method.slice(0, 20)),
+        url: detachedString(url.slice(0, urlCharactersMax)),
+        status: response.status,
+        cache: cacheResultOf(response),
+        ms: Math.round(10 * (clock.now() - beganAt)) / 10,
+        bytes: response.sizeBytes ?? null,
+      }
+    }
+  }
+
+  /** Fault net/limited if too many sites are followed. */
+  read(label: string, after: number | undefined, addresses: 'short' | 'full'): RequestLogResponse {
+    const { requests, first, count } = this.#follow(label)
+    const last = first + count
+    const wanted = last - Math.min(last, Math.max(first, after ?? last))
+    const kept = Math.min(wanted, requestsMax)
+    const latest = Array.from({ length: kept }, (_, i) => requests[(count - kept + i) % requestsMax]!)
+    const shown =
+      addresses === 'full' ? latest : latest.map(one => ({ ...one, client: shortened(one.client) }))
+    return { last, dropped: wanted - kept, requests: shown }
+  }
+
+  #follow(label: string): Followed {
+    const { tenures, clock, date } = this.#host
+    const tenure = tenures.keyOf(label)
+    const before = this.#sites.get(label)
+    if (before === undefined && this.#sites.size >= sitesMax)
+      throw new Fault(
+        'net/limited',
+        `the requests of ${sitesMax} sites are being followed at this edge already`,
+      )
+    before?.cancel()
+    const followed =
+      before?.tenure === tenure
+        ? before
+        : { tenure, requests: [], first: 1000 * Math.round(date()), count: 0, cancel() {} }
+    followed.cancel = clock.after(followedMs, () => this.#sites.delete(label))
+    this.#sites.set(label, followed)
+    return followed
+  }
+}
+
+function shortened(address: string): string {
+  const ipv4 = parseIpv4(address)
+  if (ipv4 !== undefined) return `${addressText(ipv4.fill(0, 3))}/24`
+  const ipv6 = parseIpv6(address)
+  return ipv6 === undefined ? '' : `${addressText(ipv6.fill(0, 6))}/48`
+}
+
+/** The last Cache-Status is that of this edge. Its name is in lower case for responses of origins. */
+function cacheResultOf({ status, fields, source, representation }: IngressResponse): string {
+  const text = fieldLines(fields, 'cache-status').at(-1) ?? ''
+  if (source?.()?.from === 'function') return 'function'
+  if (representation !== undefined || text.startsWith('INXT;')) return 'file'
+  if (!text.startsWith('inxt;')) return 'edge'
+  if (text.includes('; hit')) return 'hit'
+  if (/fwd=(bypass|method)/.test(text)) return 'bypass'
+  if (text.includes('fwd=stale; fwd-status=304')) return 'revalidated'
+  return text.includes('fwd=stale; fwd-status=5') && status < 500 ? 'stale' : 'miss'
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ann, TestNetwork } from '../testing-host.ts'
+import { Purges } from './purges.ts'
+import { TestExchange } from './testing-exchange.ts'
+
+function bench() {
+  const network = new TestNetwork()
+  network.owners.set('shop', ann)
+  const exchange = new TestExchange()
+  const start = (number: number) => {
+    const host = network.start(number, { peers: { nearest: (edges, count) => edges.slice(0, count) } })
+    const purges = new Purges(host, exchange.of(host))
+    const applied: string[] = []
+    purges.onPurge((label, { urls, all }) => applied.push(`${label} ${all ? 'all' : urls}`))
+    return { purges, applied, peer: host.peers.self }
+  }
+  const edges = [start(1), start(2), start(3)] as const
+  /** Lets the time pass that `promise` may need. */
+  const awaited = async <T>(promise: T | Promise<T>, ms = 4000): Promise<T> => {
+    await network.pass(ms)
+    return promise
+  }
+  return { network, exchange, edges, start, awaited }
+}
+
+test('every edge removes exactly what is named, once', async () => {
+  const { edges, awaited } = bench()
+  for (const { purges } of edges) await purges.knowsAll()
+  const result = await awaited(edges[0].purges.start('shop', { urls: ['/a'] }))
+  assert.deepEqual(result, {
+    confirmed: ['192.0.2.1', '192.0.2.2', '192.0.2.3'],
+    unconfirmed: [],
+    unsupported: [],
+  })
+  await awaited(edges[1].purges.start('shop', { urls: ['/b'] }))
+  for (const { applied, purges } of edges) {
+    assert.deepEqual(applied, ['shop /a', 'shop /b'])
+    assert.equal(purges.knowsAll(), true, 'a request does not wait')
+  }
+})
+
+test('an edge that was cut off doubts its cache, and learns of the purge from any edge before it serves', async () => {
+  const { network, exchange, edges, awaited } = bench()
+  const [first, , away] = edges
+  await away.purges.knowsAll()
+  exchange.cutOff.add(away.peer)
+  assert.deepEqual((await awaited(first.purges.start('shop', { urls: ['/a'] }))).unconfirmed, ['192.0.2.3'])
+  assert.equal(await awaited(away.purges.knowsAll(), 2000), false)
+  assert.equal(away.purges.hasAll('shop', first.purges.recentOf('shop')), false)
+  await network.stop(1)
+  exchange.cutOff.clear()
+  assert.equal(await away.purges.knowsAll(), true)
+  assert.deepEqual(away.applied, ['shop all'])
+  assert.equal(away.purges.hasAll('shop', first.purges.recentOf('shop')), true)
+})
+
+test('an edge that reaches nobody for long serves again, and waits when an edge returns', async () => {
+  const { network, exchange, edges, start, awaited } = bench()
+  const { purges, peer } = edges[2]
+  await purges.knowsAll()
+  exchange.cutOff.add(peer)
+  await network.pass(15_000)
+  assert.equal(purges.knowsAll(), true)
+  start(4)
+  const waiting = purges.knowsAll()
+  assert.notEqual(waiting, true)
+  await awaited(waiting)
+})
+
+test('a gap between two purges empties the cache of the site', async () => {
+  const { exchange, edges, awaited } = bench()
+  exchange.cutOff.add(edges[1].peer)
+  await awaited(edges[0].purges.start('shop', { urls: ['/a'] }))
+  exchange.cutOff.clear()
+  await edges[0].purges.start('shop', { urls: ['/b'] })
+  assert.deepEqual(edges[1].applied, ['shop all'])
+})
+
+test('edges of an earlier version are named, and do not stop caching', async () => {
+  const { exchange, edges } = bench()
+  for (const { peer } of edges.slice(1)) exchange.earlier.add(peer)
+  assert.deepEqual((await edges[0].purges.start('shop', { all: true })).unsupported, [
+    '192.0.2.2',
+    '192.0.2.3',
+  ])
+  assert.equal(await edges[0].purges.knowsAll(), true)
+})

@@ -1,0 +1,199 @@
+// Brings each purge to all edges, and lets an edge that has missed one notice that before it serves.
+//
+// The edge that accepts a purge sends it to every member. An edge that serves origins also compares its counts of
+// purges with two others each second, and empties the cache of a site of which it has missed one. Each comparison is a
+// lease: once that has run out, as after a pause of the process, requests wait for the next comparison. A restarted
+// edge has an empty cache. docs/decisions/0035 has the reasons.
+
+import * as v from 'valibot'
+import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
+import { isFault } from '../../base/fault.ts'
+import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
+import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import type { Host, Peer } from '../host.ts'
+import type { Ask, OpenExchange } from './edge-exchange.ts'
+import { countsMax, PurgeCounts, purgeCount } from './purge-counts.ts'
+
+const { site, source, number } = purgeCount.entries
+const question = v.variant('kind', [
+  v.object({ kind: v.literal('purge'), site, source, number, previous: wholeNumber, purge }),
+  v.object({ kind: v.literal('counts'), withinMs: nonNegative }),
+])
+const answer = v.object({ counts: v.pipe(v.array(purgeCount), v.maxLength(countsMax)) })
+
+type Question = Infer<typeof question>
+type Answer = Infer<typeof answer>
+
+const turnMs = 1000
+const leaseMs = 2500
+/** A purge waits longer than a lease for a silent edge. */
+const confirmationMs = 3500
+/** A younger purge is probably still on its way to this edge, and will remove only what it names. */
+const travelMs = 1000
+/** A request waits this long for a comparison. */
+const catchUpMs = 1500
+const retryMs = 200
+/** An edge that reaches nobody for longer serves from its cache again. */
+const doubtMs = 10_000
+/** Comparisons end after this time without a request for an origin. */
+const activeMs = 600_000
+const never = Number.POSITIVE_INFINITY
+
+export class Purges {
+  readonly #host: Host
+  readonly #ask: Ask<Question, Answer>
+  readonly #counts = new PurgeCounts()
+  readonly #source: string
+  #number = 0
+  #apply: (label: string, purge: Purge) => void = () => {}
+  /** The last successful comparison with each edge began at this time. */
+  readonly #comparedAt = new Map<PeerId, number>()
+  /** The edge that was asked least recently comes first. */
+  #turns = new Set<PeerId>()
+  #usedAt = -never
+  #leaseEndsAt = -never
+  #failingSince = never
+  #catchingUp: Promise<boolean> | undefined
+
+  constructor(host: Host, openExchange: OpenExchange) {
+    this.#host = host
+    this.#source = `${host.peers.self.slice(-12)}_${Math.round(host.date()).toString(36)}`
+    this.#ask = openExchange({ question, answer }, asked => this.#answer(asked))
+    this.#followMembers()
+    host.peers.onChange(() => this.#followMembers())
+    host.every(turnMs, 'comparing purges', async () => {
+      if (host.clock.now() - this.#usedAt < activeMs) void this.#compare(turnMs)
+    })
+  }
+
+  onPurge(apply: (label: string, purge: Purge) => void): void {
+    this.#apply = apply
+  }
+
+  /** Never rejects. */
+  async start(label: string, named: Purge): Promise<PurgeResult> {
+    const { peers } = this.#host
+    const own = { site: label, source: this.#source }
+    const previous = this.#counts.numberOf(own)
+    const message = { ...own, kind: 'purge', number: ++this.#number, previous, purge: named } as const
+    this.#answer(message)
+    const outcomeAt = async ({ peer }: Peer): Promise<keyof PurgeResult> => {
+      const outcome = peer === peers.self || (await this.#askFor(confirmationMs, peer, message))
+      return outcome === 'earlier' ? 'unsupported' : outcome ? 'confirmed' : 'unconfirmed'
+    }
+    const edges = peers.members()
+    const outcomes = await Promise.all(edges.map(outcomeAt))
+    const having = (wanted: keyof PurgeResult): string[] =>
+      edges.filter((_, i) => outcomes[i] === wanted).map(({ address }) => address)
+    return {
+      confirmed: having('confirmed'),
+      unconfirmed: having('unconfirmed'),
+      unsupported: having('unsupported'),
+    }
+  }
+
+  /** Returns a promise only if the edge has to ask others first. */
+  knowsAll(): true | Promise<boolean> {
+    const now = (this.#usedAt = this.#host.clock.now())
+    if (now < this.#leaseEndsAt || this.#turns.size === 0 || now > this.#failingSince + doubtMs) return true
+    return (this.#catchingUp ??= this.#compare(catchUpMs).finally(() => {
+      this.#catchingUp = undefined
+    }))
+  }
+
+  /** Describes the purges of a site that another edge may not have received yet. */
+  recentOf(label: string): string {
+    const recent = this.#counts
+      .changedWithin(doubtMs, this.#host.clock.now())
+      .filter(one => one.site === label)
+    return recent.map(one => `${one.source}=${one.number}`).join(' ')
+  }
+
+  /** Whether this edge has applied what `recentOf` returned at another one. */
+  hasAll(label: string, recent: string): boolean {
+    return [...recent.matchAll(/(\w+)=(\d+)/g)].every(
+      ([, name, last]) => this.#counts.numberOf({ site: label, source: name! }) >= Number(last),
+    )
+  }
+
+  #answer(asked: Question): Answer {
+    const { clock, sites } = this.#host
+    if (asked.kind === 'counts') return { counts: this.#counts.changedWithin(asked.withinMs, clock.now()) }
+    if (sites.ownerOf(asked.site) !== undefined) {
+      this.#apply(asked.site, this.#counts.numberOf(asked) < asked.previous ? { all: true } : asked.purge)
+      this.#counts.raise(asked, clock.now())
+    }
+    return { counts: [] }
+  }
+
+  #followMembers(): void {
+    const { peers } = this.#host
+    const others = new Set(peers.members().map(({ peer }) => peer))
+    others.delete(peers.self)
+    const joined = others.difference(this.#turns)
+    // After a split of the network, the edges that return know what this one has missed.
+    if (joined.size > 0 && (this.#turns.size === 0 || this.#failingSince !== never)) {
+      this.#leaseEndsAt = -never
+      this.#failingSince = never
+    }
+    this.#turns = new Set([...joined, ...[...this.#turns].filter(peer => others.has(peer))])
+    for (const peer of this.#comparedAt.keys()) if (!others.has(peer)) this.#comparedAt.delete(peer)
+  }
+
+  /** Asks a near edge, which answers quickly, and the next of all. Resolves with the first success. Never rejects. */
+  async #compare(ms: number): Promise<boolean> {
+    const { peers, clock } = this.#host
+    const [next] = this.#turns
+    if (next === undefined) return true
+    this.#turns.delete(next)
+    this.#turns.add(next)
+    const others = peers.members().filter(({ peer }) => peer !== peers.self && peer !== next)
+    const asked = [next, ...peers.nearest(others, 1).map(({ peer }) => peer)]
+    const succeeded = Promise.withResolvers<boolean>()
+    const all = asked.map(async peer => (await this.#compareWith(peer, ms)) && succeeded.resolve(true))
+    const isCompared = await Promise.race([succeeded.promise, Promise.all(all).then(() => false)])
+    this.#failingSince = isCompared ? never : Math.min(this.#failingSince, clock.now())
+    return isCompared
+  }
+
+  async #compareWith(peer: PeerId, ms: number): Promise<boolean> {
+    const { clock, sites } = this.#host
+    const beganAt = clock.now()
+    const youngMs = beganAt < this.#leaseEndsAt ? travelMs : 0
+    const since = this.#comparedAt.get(peer)
+    const withinMs = since === undefined ? Number.MAX_SAFE_INTEGER : beganAt - since + 2 * travelMs + ms
+    const outcome = await this.#askFor(ms, peer, { kind: 'counts', withinMs })
+    if (outcome === undefined) return false
+    // An earlier edge knows no purges. It counts as an answer, or an upgrade of the network would stop all caching.
+    const counts = outcome === 'earlier' ? [] : outcome.counts
+    const missed = counts.filter(
+      one => one.ageMs >= youngMs && one.number > this.#counts.numberOf(one) && sites.ownerOf(one.site),
+    )
+    for (const label of new Set(missed.map(one => one.site))) this.#apply(label, { all: true })
+    for (const one of missed) this.#counts.raise(one, clock.now())
+    this.#comparedAt.set(peer, beganAt)
+    this.#leaseEndsAt = Math.max(this.#leaseEndsAt, beganAt + leaseMs)
+    return true
+  }
+
+  /** Repeats a question for up to `ms`, because the stream to an edge that has restarted fails once. */
+  #askFor(ms: number, peer: PeerId, asked: Question): Promise<Answer | 'earlier' | undefined> {
+    const { clock, log } = this.#host
+    const endsAt = clock.now() + ms
+    return new Promise(resolve => {
+      const cancel = clock.after(ms, () => resolve(undefined))
+      const finish = (outcome: Answer | 'earlier'): void => {
+        cancel()
+        resolve(outcome)
+      }
+      const attempt = (): void =>
+        void this.#ask(peer, asked).then(finish, err => {
+          if (err instanceof EarlierEdgeFault) finish('earlier')
+          else if (!isFault(err)) log.error({ err }, 'a message about purges failed because of a bug')
+          else if (clock.now() + retryMs < endsAt) clock.after(retryMs, attempt)
+        })
+      attempt()
+    })
+  }
+}
