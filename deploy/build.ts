@@ -169,8 +169,10 @@ for (const name of globSync('**/*.d.ts', { cwd: dist })) {
   if (plain !== text) writeFileSync(path, plain)
 }
 
-// A package that is installed without scripts has the add-ons of the machine that packed it.
-execFileSync(process.execPath, [join(root, 'native', 'build.mjs')], { stdio: 'inherit' })
+// An installation runs no script, so a package has the add-ons of both architectures.
+const addOnOptions =
+  { pack: ['--all'], publish: ['--all', '--require'] }[`${process.env['npm_command']}`] ?? []
+execFileSync(process.execPath, [join(root, 'native', 'build.mjs'), ...addOnOptions], { stdio: 'inherit' })
 
 const inputs = [metafile, page.metafile, reader.metafile].flatMap(({ inputs }) => Object.keys(inputs))
 const others = globSync(

@@ -26,6 +26,8 @@ try {
   const name = `inxt-${packageJson.version}-linux-${arch}`
   const home = join(work, name)
   mkdirSync(join(home, 'bin'), { recursive: true })
+  const addOns = arch === process.arch ? ['--require'] : ['--all', '--require']
+  execFileSync(process.execPath, [join(root, 'native', 'build.mjs'), ...addOns], { stdio: 'inherit' })
   execFileSync('npm', ['pack', '--pack-destination', work], { cwd: root, stdio: 'inherit' })
   const tarball = readdirSync(work).find(file => file.endsWith('.tgz'))!
   writeFileSync(join(home, 'package.json'), '{ "private": true }\n')

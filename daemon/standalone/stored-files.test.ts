@@ -159,7 +159,7 @@ describe('a large file', () => {
 })
 
 test('the add-on is used where it was built', t => {
-  const wasBuilt = existsSync(join(import.meta.dirname, '../../native/tcp.node'))
+  const wasBuilt = existsSync(join(import.meta.dirname, `../../native/tcp.linux-${process.arch}.node`))
   if (!wasBuilt || process.env['INXT_NATIVE'] === 'off') return t.skip('there is no add-on')
   assert.notEqual(nativeTcp(), undefined)
 })

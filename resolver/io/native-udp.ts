@@ -4,7 +4,7 @@
 // same answers for more CPU time. `INXT_NATIVE` can also be the path of another build.
 
 import type { Log } from '../../base/io/log.ts'
-import { loadAddOn } from '../../base/io/native-addon.ts'
+import { addOnHint, loadAddOn } from '../../base/io/native-addon.ts'
 
 declare const socket: unique symbol
 export type NativeSocket = { readonly [socket]: true }
@@ -71,7 +71,7 @@ export function nativeUdp(log?: Log): NativeUdp | undefined {
   if (loaded === 'untried') loaded = loadAddOn<NativeUdp>('udp', wanted)
   if (loaded === undefined && log !== undefined && !isLogged) {
     isLogged = true
-    log.info('dns: without a current add-on for UDP, answers take more CPU time; `npm install` compiles it')
+    log.warn({ hint: addOnHint }, 'dns: the add-on for UDP is missing')
   }
   return loaded
 }

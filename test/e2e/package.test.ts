@@ -6,6 +6,8 @@ import { mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { versionText } from '../../base/io/version.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -24,7 +26,14 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
     const home = join(folder, 'home')
     await mkdir(home)
     await writeFile(join(home, 'package.json'), '{ "type": "module" }')
-    const { code, stderr } = await npm(home, 'install', '--no-audit', '--no-fund', tarball)
+    const { code, stderr } = await npm(
+      home,
+      'install',
+      '--ignore-scripts',
+      '--no-audit',
+      '--no-fund',
+      tarball,
+    )
     assert.equal(code, 0, stderr)
     installed = join(home, 'node_modules', 'inxt')
   })
@@ -89,6 +98,8 @@ console.log(urls, wrong)
       (await ran('tar', ['-tzf', file])).stdout
         .replaceAll(/-[A-Z0-9]{8}\./g, '.')
         .split('\n')
+        // Only `npm pack` itself compiles for the other architecture.
+        .filter(name => !name.endsWith('.node') || name.includes(process.arch))
         .sort()
     assert.deepEqual(await listed(await pack(clone)), await listed(tarball))
   })
@@ -141,4 +152,5 @@ async function read(devnet: Devnet): Promise<void> {
   assert.ok(answer.length > 0 && answer.every(address => addresses.includes(address)), answer.join())
   const { stdout } = await ran('curl', curlArgs(edge, 'mysite.inxt', '/'))
   assert.equal(stdout, 'from an installed package')
+  assert.deepEqual((await callEdge(edge, edgeApi.status)).missingAddOns, [])
 }
