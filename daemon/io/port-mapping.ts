@@ -64,7 +64,7 @@ export async function mapPorts(
  */
 export async function openPortMapping({ settings, log, stack }: EdgeContext): Promise<boolean> {
   if (settings['edge.mapPorts'] === 'off') return true
-  const address = defaultGateway(await readFile('/proc/net/route', 'utf8').catch(() => ''))
+  const address = defaultGateway(await readFile('/proc/self/net/route', 'utf8').catch(() => ''))
   const listenAddress = overlayListenAddress(settings)
   const isAny = listenAddress === '0.0.0.0' && address !== undefined
   const localAddress = (isAny && (await addressTowards(address))) || listenAddress

@@ -15,7 +15,7 @@ import { serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
 import { setRelativePriority } from './process-priority.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
-import type { Sandbox } from './sandbox.ts'
+import { bubblewrap, type Sandbox } from './sandbox.ts'
 
 export interface LogLine {
   readonly level: string
@@ -68,7 +68,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
   const server = await serveBindings(join(sockets, 'edge'), options.bindings, options.onBug)
   const words = options.sandbox.arguments(code, sockets, ['serve', '--control-fd=3', '/config.capnp'])
   const filter = await open(join(folder, filterFile))
-  const child = spawn('bwrap', ['--json-status-fd', '4', ...words], {
+  const child = spawn(...bubblewrap(['--json-status-fd', '4', ...words]), {
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', filter.fd, 'pipe'],
   })
   // A process that ends before it has read this says why.

@@ -5,6 +5,7 @@
 // calls. workerd says itself that it is no hardened sandbox, so each owner's code has a process of its own in here.
 
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
@@ -93,11 +94,21 @@ export async function openSandbox(): Promise<Sandbox> {
   }
 }
 
+/**
+ * Returns the command that starts bubblewrap. It refuses a user who has capabilities, and a service passes on the one
+ * for its low ports, so setpriv drops that first.
+ */
+export function bubblewrap(words: readonly string[]): [program: string, words: string[]] {
+  const hasAmbient = /^CapAmb:\s*0*[1-9a-f]/m.test(readFileSync('/proc/self/status', 'utf8'))
+  if (!hasAmbient) return ['bwrap', [...words]]
+  return ['setpriv', ['--ambient-caps=-all', '--inh-caps=-all', 'bwrap', ...words]]
+}
+
 /** Only a trial shows whether the kernel allows it: containers often forbid new namespaces. */
 async function tryNamespaces(): Promise<void> {
-  await run('bwrap', [...isolation, '--ro-bind', '/', '/', 'true'], { timeout: trialMs }).catch(
+  await run(...bubblewrap([...isolation, '--ro-bind', '/', '/', 'true']), { timeout: trialMs }).catch(
     (cause: NodeJS.ErrnoException & { stderr?: string }) => {
-      if (cause.code === 'ENOENT')
+      if (cause.code === 'ENOENT' || /failed to execute bwrap/.test(cause.stderr ?? ''))
         throw unavailable('bubblewrap is not installed', 'Install it: apt-get install bubblewrap')
       const text = cause.stderr?.trim().split('\n').at(-1) || cause.message
       throw unavailable(`bubblewrap cannot start a sandbox here: ${text}`, 'Allow user namespaces.')
