@@ -85,11 +85,11 @@ async function findProfile({ network, data }: NetworkOptions): Promise<Network> 
   )
 }
 
-/** The network with all its edges. Faults as above, and chain/* if the profile has no edges either. */
+/** The network with all its edges. Faults as above, and chain/* if no edge is known either. */
 export async function findEdges(options: NetworkOptions): Promise<Network> {
   const network = await findNetwork(options)
-  const { withRegisteredEdges } = await import('../client/registry-from-edges.ts')
-  return withRegisteredEdges(network)
+  const { withKnownEdges } = await import('./known-edges.ts')
+  return withKnownEdges(network)
 }
 
 /** `openWallet` as in ChainOptions. Faults: config/unreadable, state/broken, chain/mismatch, chain/unreachable. */

@@ -3,6 +3,7 @@
 import type { EdgeProblem, EdgeStatus } from '../base/api/edge.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
+import { missingAddOns } from '../base/io/native-addon.ts'
 import { programVersion } from '../base/io/version.ts'
 import { formatCid } from '../content/dag/cid.ts'
 import { siteBlocksMax } from '../content/replication/pinned-sites.ts'
@@ -35,6 +36,7 @@ export function createStatus(
   const { follower, overlay } = network
   const expiring = watchExpiry(edgeContext, network)
   const rates = createRateMeter(edgeContext)
+  const missing = missingAddOns()
   return () => {
     const { height, healthy, behindMs, endpoints } = follower.status()
     const { blocks, bytes, bytesMax } = content.store.usage()
@@ -57,6 +59,7 @@ export function createStatus(
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),
       },
       names: follower.registry.nameCount(),
+      missingAddOns: missing,
       expiringNames: expiring.status(Date.now()),
       refused: follower.registry.rejectedEvents(),
       ...overlay.status(),

@@ -99,6 +99,7 @@ const edgeStatus = v.object({
     endpoints: v.array(v.object({ host: v.string(), state: v.string(), height: v.number() })),
   }),
   names: wholeNumber,
+  missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
   expiringNames: about(
     v.optional(
       v.object({

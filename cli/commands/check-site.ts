@@ -1,7 +1,7 @@
 // `inxt doctor NAME`: checks a name and its site as readers meet them: on chain, in the DNS of each edge, and by HTTP.
 
 import { edgeApi } from '../../base/api/edge.ts'
-import { isFault } from '../../base/fault.ts'
+import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { renewalMs } from '../../base/text/name-expiry.ts'
@@ -52,10 +52,27 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
     results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
   if (live.length === 0) return results
   results.push(await storageResult(live, root, name))
-  const failed = await failingPages(live, `${name}.${network.suffix}`)
+  return [...results, await pageResult(live, `${name}.${network.suffix}`)]
+}
+
+/** The name and its version cannot be compared with the chain then, but the edges may still serve it. */
+export async function checkSiteWithoutChain(
+  { message }: Fault,
+  { edges, suffix }: Network,
+  name: string,
+): Promise<CheckResult[]> {
+  const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
+  return [
+    { name: 'chain', state: 'failed', what: message, hint },
+    await pageResult(edges, `${name}.${suffix}`),
+  ]
+}
+
+async function pageResult(edges: readonly NetworkEdge[], host: string): Promise<CheckResult> {
+  const failed = await failingPages(edges, host)
   const hint = [...new Set(failed.map(({ status }) => pageHint(status)))].join(' ')
   const addresses = failed.map(({ address }) => address)
-  return [...results, edgesResult('page', live, addresses, 'send the start page', hint)]
+  return edgesResult('page', edges, addresses, 'send the start page', hint)
 }
 
 function pageHint(status: number | undefined): string {

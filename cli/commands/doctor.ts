@@ -1,18 +1,18 @@
 // `inxt doctor`: checks an edge and its machine, or a site, and says what to do about each problem.
 
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
-import { withRegisteredEdges } from '../../client/registry-from-edges.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { findEdges, openChainFor } from '../open-chain.ts'
+import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
-import { checkSite } from './check-site.ts'
+import { checkSite, checkSiteWithoutChain } from './check-site.ts'
 import { type CheckResult, checkEdge } from './edge/check-machine.ts'
+import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
   json: boolean
@@ -21,7 +21,8 @@ interface DoctorOptions extends EdgeOptions {
 
 /** Checks a site, or without a name an edge. */
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
-  const results = site === undefined ? await checkEdgeOf(options) : await checkSiteOf(site, options)
+  const results =
+    site === undefined ? await checkSettings(withUsualPaths(options)) : await checkSiteOf(site, options)
   if (results.some(({ state }) => state === 'failed')) process.exitCode = 1
   if (options.json) return printJson({ checks: results })
   printChecks(createTerminal(), results)
@@ -29,37 +30,46 @@ export async function doctor(site: string | undefined, options: DoctorOptions): 
 
 async function checkSiteOf(typed: string, options: DoctorOptions): Promise<CheckResult[]> {
   const [name, network] = await Promise.all([siteLabel(typed), findEdges(options)])
-  await using chain = await openChainFor(options)
-  return await checkSite(chain, network, name)
+  await using stack = new AsyncDisposableStack()
+  const chain = await tryChain(options, stack)
+  return await (isFault(chain)
+    ? checkSiteWithoutChain(chain, network, name)
+    : checkSite(chain, network, name))
 }
 
-function checkEdgeOf(options: DoctorOptions): Promise<CheckResult[]> {
-  const usual = options.data && join(options.data, 'edge.json')
-  const config = options.config ?? (usual && existsSync(usual) ? usual : undefined)
-  return checkSettings({ ...options, ...(config && { config }) })
+/** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */
+async function tryChain(options: AccountOptions, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {
+  try {
+    return stack.use(await openChainFor(options))
+  } catch (error) {
+    if (isFault(error) && error.code.startsWith('chain/')) return error
+    throw error
+  }
 }
 
-/** Faults: config/invalid, config/unreadable, chain/*. */
+/** Faults: config/invalid, config/unreadable. */
 export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]> {
   const { data, settings } = await edgeSettings(options)
   const account = edgeAccount(data, settings)
-  await using chain = await openChainFor(account)
+  const address = settings['edge.address']
+  const own = {
+    number: 1,
+    address,
+    dnsPort: settings['dns.port'],
+    httpPort: settings['http.port'],
+    httpsPort: settings['http.tlsPort'],
+    overlayPort: settings['overlay.port'],
+    pid: 0,
+  }
+  await using stack = new AsyncDisposableStack()
+  // A running edge knows the others without the chain.
+  const [chain, { edges }] = await Promise.all([
+    tryChain(account, stack),
+    findEdges({ ...account, knownEdges: [own] }),
+  ])
   const operator = await readWalletAddress(account.wallet)
-    .then(async address => address ?? (await chain.openWallet()).address)
-    .catch(error => {
-      if (isFault(error)) return undefined
-      throw error
-    })
-  const { addresses } = chain
-  const network = { version: 1 as const, suffix: addresses.suffix, rpc: settings['chain.rpc'], addresses }
-  const profile = { ...network, addressesFile: '', walletFile: '', edges: [], chainPid: 0 }
-  const edges = await withRegisteredEdges(profile).then(
-    found => found.edges,
-    error => {
-      if (isFault(error)) return []
-      throw error
-    },
-  )
+    .then(async found => found ?? (isFault(chain) ? undefined : (await chain.openWallet()).address))
+    .catch(withoutFault)
   const identity = await readIdentity(join(data, 'identity.pem'))
   return await checkEdge({
     settings,
@@ -67,7 +77,7 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
     chain,
     operator,
     peerKey: identity && `0x${toHex(identity.publicKey)}`,
-    others: edges.filter(({ address }) => address !== settings['edge.address']),
+    others: edges.filter(edge => edge.address !== address),
   })
 }
 

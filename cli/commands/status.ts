@@ -39,6 +39,9 @@ export async function status(options: StatusOptions): Promise<void> {
   if (chosen === undefined) terminal.line('  No edge answers. `inxt devnet` starts the devnet.')
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
   printProblems(terminal, reports, 'names', expiryWarnings)
+  printProblems(terminal, reports, 'add-ons', ({ missingAddOns = [] }) =>
+    missingAddOns.map(name => `${printableText(name)} is missing, so serving takes more CPU time`),
+  )
   printProblems(terminal, reports, 'domains', ({ domains }) =>
     domains.problems.map(({ domain, site, what }) => `${domain}${site === '' ? '' : ` (${site})`} ${what}`),
   )

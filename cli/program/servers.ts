@@ -95,7 +95,7 @@ function onEdge(command: Command): Command {
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
     .description('check an edge and its machine, or a site: name, edges, storage and start page')
-    .argument('[site]', 'name of a site (default: the edge in --data)')
+    .argument('[site]', 'name of a site (default: the edge in --data, or the service of this machine)')
     .option('--network <name>', 'network of the site')
     .action(async (site, options) => (await import('../commands/doctor.ts')).doctor(site, options))
 }
@@ -126,16 +126,16 @@ export function addEdge(program: Command): void {
     withJson(onNetwork(edge.command('init'))),
     'inxt edge init /var/lib/inxt --network inxt.example.org --address 203.0.113.7',
   )
-    .description('prepare this machine to run an edge: settings, wallet, and a check of everything')
+    .description('prepare and check this machine for an edge; a second run changes only what is given')
     .argument('<folder>', 'data folder of the edge')
     .option('--config <file>', 'settings file to write (default: edge.json in the data folder)')
     .option('--address <ip>', 'public IPv4 address of the machine (default: a prompt)')
     .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
-    .option('--dns-port <port>', 'port of DNS', wholeNumber, 53)
-    .option('--http-port <port>', 'port of HTTP', wholeNumber, 80)
-    .option('--https-port <port>', 'port of HTTPS; 0 turns it off', wholeNumber, 443)
-    .option('--overlay-port <port>', 'port for other edges', wholeNumber, 4001)
+    .option('--dns-port <port>', 'port of DNS (default: 53)', wholeNumber)
+    .option('--http-port <port>', 'port of HTTP (default: 80)', wholeNumber)
+    .option('--https-port <port>', 'port of HTTPS; 0 turns it off (default: 443)', wholeNumber)
+    .option('--overlay-port <port>', 'port for other edges (default: 4001)', wholeNumber)
     .option('--authority <url>', "ACME directory, local or none (default: Let's Encrypt for a public suffix)")
     .action(async (folder, options) =>
       (await import('../commands/edge/init.ts')).edgeInit({ ...options, folder }),
@@ -147,7 +147,29 @@ export function addEdge(program: Command): void {
     .option('--yes', 'accept the cost without a prompt', false)
     .action(async options => (await import('../commands/edge/leave.ts')).edgeLeave(options))
 
+  addBackup(edge)
   addStakeCommands(edge)
+}
+
+function addBackup(edge: Command): void {
+  example(withJson(onEdge(edge.command('backup'))), 'inxt edge backup inxt-backup.tar.gz')
+    .description('write the settings, keys and data of an edge to one archive, also while it runs')
+    .argument('<file>', 'archive to write')
+    .option('--no-content', 'leave out the files of sites, which other edges have too')
+    .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
+
+  example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
+    .description('unpack a backup on a machine without an edge')
+    .argument('<file>', 'archive that `inxt edge backup` wrote')
+    .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
+    .option(
+      '--config <file>',
+      'settings file to write (default: /etc/inxt/edge.json, or edge.json in --data)',
+    )
+    .option('--address <ip>', 'public IPv4 address, if this machine has another one')
+    .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
+    .option('--ipv6 <ip>', 'public IPv6 address of the machine')
+    .action(async (file, options) => (await import('../commands/edge/restore.ts')).edgeRestore(file, options))
 }
 
 /** Commands with which other wallets than the one on the server own or take the stake of an edge. */

@@ -286,8 +286,12 @@ describe('from the documentation alone', { skip: missing }, () => {
     assert.match(await runAll(publisher, 'publishing.md', 'Use your own domain'), /ns1\.\w+\.example\.com/)
   })
 
-  test('an edge is backed up and upgraded, another one leaves', async () => {
+  test('an edge is restored on an empty disk and upgraded, another one leaves', async () => {
     await runAll(1, 'operating.md', 'Back up')
+    const { peer, certificates } = await statusOf(1)
+    await run(1, 'systemctl disable --now inxt-edge')
+    await run(1, 'rm -r /etc/inxt /var/lib/inxt')
+    await runAll(1, 'operating.md', 'Restore')
     await runAll(1, 'operating.md', 'Upgrade')
     await until(
       'the new release serves',
@@ -295,12 +299,27 @@ describe('from the documentation alone', { skip: missing }, () => {
       async () =>
         (await statusOf(1).catch(() => undefined))?.serving.includes(machines.address(1)) || undefined,
     )
+    const restored = await statusOf(1)
+    assert.deepEqual([restored.peer, restored.certificates.held], [peer, certificates.held])
     const [leave] = await commandsIn('operating.md', 'Leave')
     assert.match((await run(3, leave!)).stdout, /Nobody names this edge/)
     await until(
       'DNS names two edges',
       60_000,
       async () => (await digShort(machines.address(2), 53, `mysite.${suffix}`)).length === 2 || undefined,
+    )
+  })
+
+  test('without the chain, doctor and status still check the edges', async () => {
+    await endpoint.close()
+    const [doctor] = (await commandsIn('operating.md', 'Start')).slice(-1)
+    const { stdout } = await run(2, `${doctor}; test $? = 1`)
+    for (const line of [/✖ endpoint/, /✔ edge/, /DNS names this edge/, /✔ add-ons/])
+      assert.match(stdout, line)
+    assert.match((await run(publisher, 'inxt status')).stdout, /serving/)
+    assert.match(
+      (await run(publisher, 'inxt doctor mysite; test $? = 1')).stdout,
+      /edges send the start page/,
     )
   })
 })

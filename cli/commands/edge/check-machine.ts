@@ -11,9 +11,10 @@ import { type EdgeStatus, edgeApi, type PortsResponse, type ProblemKind } from '
 import { readResponse } from '../../../base/api/response.ts'
 import type { QueryOf } from '../../../base/api/route.ts'
 import { targetOf } from '../../../base/api/route.ts'
-import { isFault, withoutFault } from '../../../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
+import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
@@ -23,6 +24,7 @@ import { spareBytes } from '../../../content/io/disk-space.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
+import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import { nodesFrom } from '../../../registry-contract/io/request-proof.ts'
 import { createReader } from '../../../registry-contract/io/wallet/contract-reader.ts'
@@ -49,7 +51,8 @@ export interface CheckResult {
 export interface CheckContext {
   readonly settings: Settings
   readonly folder: string
-  readonly chain: OpenChain
+  /** It is the Fault if the chain could not be opened. */
+  readonly chain: OpenChain | Fault
   /** This is the address of the operator's wallet, if there is one. */
   readonly operator: string | undefined
   /** The edge has no key before its first start. */
@@ -57,6 +60,8 @@ export interface CheckContext {
   /** Other edges, any of which can check ports. */
   readonly others: readonly { readonly address: string; readonly httpPort: number }[]
 }
+
+type ChainContext = CheckContext & { readonly chain: OpenChain }
 
 const ok = (name: string, what: string): CheckResult => ({ name, state: 'ok', what, hint: '' })
 const warning = (name: string, what: string, hint: string): CheckResult => ({
@@ -104,9 +109,9 @@ const behindChainMsMax = 60_000
 async function checkClock({ chain, others }: CheckContext): Promise<CheckResult> {
   const name = 'clock'
   const hint = 'Start a time service.'
-  const errorMs = await compareClocks(others, chain.endpoints)
+  const errorMs = await compareClocks(others, isFault(chain) ? [] : chain.endpoints)
   if (errorMs) return failed(name, clockErrorText(errorMs), hint)
-  const behindMs = (await chain.reader.now()) * 1000 - Date.now()
+  const behindMs = isFault(chain) ? 0 : (await chain.reader.now()) * 1000 - Date.now()
   if (behindMs > behindChainMsMax)
     return failed(name, `the clock is ${Math.round(behindMs / 1000)} s behind the chain`, hint)
   return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))
@@ -125,7 +130,7 @@ async function checkDisk({ settings, folder }: CheckContext): Promise<CheckResul
   return warning(name, `${gib(free)} free`, hint)
 }
 
-async function checkEndpoint({ chain, settings }: CheckContext): Promise<CheckResult> {
+async function checkEndpoint({ chain, settings }: ChainContext): Promise<CheckResult> {
   const name = 'endpoint'
   const { address, blockNumber } = chain.addresses.contracts.NameRegistry
   const hosts = chain.endpoints.map(({ host }) => host).join(', ')
@@ -168,7 +173,7 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
   return failed('funds', 'the stake of this edge was taken', hint)
 }
 
-async function checkFunds({ chain, operator, peerKey, settings }: CheckContext): Promise<CheckResult> {
+async function checkFunds({ chain, operator, peerKey, settings }: ChainContext): Promise<CheckResult> {
   const name = 'funds'
   if (operator === undefined)
     return failed(
@@ -331,27 +336,49 @@ async function checkHosting({ settings }: CheckContext): Promise<CheckResult> {
   return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')
 }
 
+/** A running edge may be another installation than this command. */
+function checkAddOns(status: EdgeStatus | undefined): CheckResult {
+  const missing = status?.missingAddOns ?? missingAddOns()
+  if (missing.length === 0) return ok('add-ons', 'UDP in batches, sendfile')
+  return warning('add-ons', `missing: ${printableText(missing.join(', '))}`, addOnHint)
+}
+
+async function checkChain(context: CheckContext): Promise<CheckResult[]> {
+  const { chain } = context
+  if (isFault(chain, 'chain/unreachable'))
+    return [
+      failed('endpoint', chain.message, 'Check chain.rpc. An edge serves the names that it knows meanwhile.'),
+    ]
+  if (isFault(chain)) return [failed('endpoint', chain.message, chain.hint)]
+  if (isPrivateNetwork(chain.addresses)) return [ok('endpoint', 'the built-in chain answers')]
+  return [
+    await attempt('endpoint', () => checkEndpoint({ ...context, chain })),
+    await attempt('funds', () => checkFunds({ ...context, chain })),
+  ]
+}
+
+async function attempt(name: string, check: () => Promise<CheckResult>): Promise<CheckResult> {
+  try {
+    return await check()
+  } catch (error) {
+    if (isFault(error)) return failed(name, error.message, error.hint)
+    throw error
+  }
+}
+
 /** Runs all checks, in the order in which an operator would fix their problems. */
 export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
   const { settings } = context
   const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
   const status = await callEdge(own, edgeApi.status, { timeoutMs: 2000 }).catch(() => undefined)
-  const attempt = async (name: string, check: () => Promise<CheckResult>): Promise<CheckResult> => {
-    try {
-      return await check()
-    } catch (error) {
-      if (isFault(error)) return failed(name, error.message, error.hint)
-      throw error
-    }
-  }
   const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
   return [
     checkAddress(context),
     ...(status === undefined ? await checkPorts(context) : checkRunning(status)),
     ...(isReported('clock') ? [] : [await attempt('clock', () => checkClock(context))]),
     ...(isReported('disk') ? [] : [await attempt('disk', () => checkDisk(context))]),
-    await attempt('endpoint', () => checkEndpoint(context)),
-    await attempt('funds', () => checkFunds(context)),
+    ...(await checkChain(context)),
+    checkAddOns(status),
     await checkFunctions(context),
     await checkHosting(context),
   ]

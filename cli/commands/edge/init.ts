@@ -8,22 +8,25 @@
 //
 // A second run keeps what is there, and changes only the settings that are given.
 
-import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { chmod } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../../../base/fault.ts'
-import { readJson, writeWhole } from '../../../base/io/file.ts'
-import { hasKey } from '../../../base/text/endpoint-url.ts'
+import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
+import type { SettingName, Settings } from '../../../config/all-settings.ts'
+import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
+import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
+import { readPassphrase } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { checkSettings, printChecks } from '../doctor.ts'
+import { writeSettings } from './settings-file.ts'
 
 export interface InitOptions extends NetworkOptions {
   folder: string
@@ -31,57 +34,35 @@ export interface InitOptions extends NetworkOptions {
   address?: string
   listen?: string
   ipv6?: string
-  dnsPort: number
-  httpPort: number
-  httpsPort: number
-  overlayPort: number
+  dnsPort?: number
+  httpPort?: number
+  httpsPort?: number
+  overlayPort?: number
   authority?: string
   json: boolean
 }
-
-/** deploy/systemd/inxt-edge.service runs the edge in this group. */
-const serviceGroup = 'inxt'
 
 /** An operator who uses this authority accepts its terms. */
 const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
 
 export async function edgeInit(options: InitOptions): Promise<void> {
   const folder = resolve(options.folder)
-  const network = await findNetwork(options)
-  const addresses = await addressesOf(network)
   const file = resolve(options.config ?? join(folder, 'edge.json'))
-  const before = ((await readJson(file)) ?? {}) as Record<string, unknown>
-  const address = options.address ?? (before['edge.address'] as string | undefined) ?? (await askAddress())
-  const contracts = join(folder, 'contracts.json')
-  const [wallet, passphrase] = [join(folder, 'operator.json'), join(folder, 'operator.passphrase')]
-  const isPublic = network.suffix.includes('.')
-  const values = {
-    version: 1,
-    ...before,
-    'edge.address': address,
-    ...(options.listen !== undefined && { 'edge.listen': options.listen }),
-    ...(options.ipv6 !== undefined && { 'edge.ipv6': options.ipv6 }),
-    'edge.suffix': addresses.suffix,
-    'dns.port': options.dnsPort,
-    'http.port': options.httpPort,
-    'http.tlsPort': options.httpsPort,
-    'overlay.port': options.overlayPort,
-    'chain.rpc': options.rpc ?? before['chain.rpc'] ?? network.rpc,
-    'chain.addresses': contracts,
-    'chain.snapshots': before['chain.snapshots'] ?? snapshotsFrom(network, address),
-    'chain.wallet': wallet,
-    'chain.passphraseFile': passphrase,
-    'certificates.authority':
-      options.authority ?? before['certificates.authority'] ?? authorityFor(options.httpsPort, isPublic),
-  }
-  settingsFrom([{ source: file, values }]) // throws a Fault that names every error
-  await writeWhole(contracts, `${JSON.stringify(addresses, null, 2)}\n`, { folder: 0o700 })
-  if (!existsSync(wallet)) {
-    const secret = randomBytes(24).toString('base64url')
-    await writeWhole(passphrase, `${secret}\n`, { file: 0o600 })
-    await createKeystore({ file: wallet, passphrase: secret })
-  }
-  await writeSettings(file, values)
+  const before = (await readOptionalText(file)) ?? '{\n  "version": 1\n}\n'
+  const { settings: old } = await readSettings(existsSync(file) ? { config: file, set: [] } : { set: [] })
+  const keepsNetwork =
+    options.network === undefined && options.data === undefined && existsSync(old['chain.addresses'])
+  const network = keepsNetwork ? undefined : await findNetwork(options)
+  const addresses = network && (await addressesOf(network))
+  const text = withSettings(before, await changesFor(options, network, old, valueSpans(before)))
+  // Every error is named before anything is written.
+  const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
+  if (addresses !== undefined)
+    await writeWhole(settings['chain.addresses'], `${JSON.stringify(addresses, null, 2)}\n`, {
+      folder: 0o700,
+    })
+  if (!existsSync(settings['chain.wallet'])) await createWallet(settings)
+  await writeSettings(file, text)
   const results = await checkSettings({ data: folder, config: file, preset: 'internet', set: [] })
   const isReady = results.every(({ state }) => state !== 'failed')
   if (!isReady) process.exitCode = 1
@@ -96,18 +77,53 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   )
 }
 
-/** Settings with the key of a provider are for their owner, and for the group of the systemd service. */
-async function writeSettings(file: string, values: object): Promise<void> {
-  const text = `${JSON.stringify(values, null, 2)}\n`
-  const endpoints = Object.entries(values).filter(([name]) => /^chain(\.rpc|\.beacon)?$/.test(name))
-  if (!hasKey(JSON.stringify(endpoints))) return writeWhole(file, text)
-  await writeWhole(file, text, { file: 0o600 })
-  const isShared = spawnSync('chgrp', [serviceGroup, file]).status === 0
-  if (isShared) await chmod(file, 0o640)
-  const readers = isShared ? `its owner and the group ${serviceGroup}` : 'its owner'
-  createTerminal(process.stderr).line(
-    `\n  ${file} contains the key of a provider, so only ${readers} can read it.`,
-  )
+/** An option replaces a setting. A default applies only to a setting that the file lacks. */
+async function changesFor(
+  options: InitOptions,
+  network: Network | undefined,
+  old: Settings,
+  written: Pick<ReadonlySet<string>, 'has'>,
+): Promise<Partial<Settings>> {
+  const folder = resolve(options.folder)
+  const address = options.address ?? (written.has('edge.address') ? old['edge.address'] : await askAddress())
+  const tlsPort = options.httpsPort ?? (written.has('http.tlsPort') ? old['http.tlsPort'] : 443)
+  const authority = authorityFor(tlsPort, (network?.suffix ?? old['edge.suffix']).includes('.'))
+  // An edge with an HTTPS port does not start without an authority.
+  const turnsOnHttps = tlsPort !== 0 && old['certificates.authority'] === 'none'
+  const wallet = old['chain.wallet'] || join(folder, 'operator.json')
+  const passphrase = join(folder, 'operator.passphrase')
+  const rows: [name: SettingName, given: string | number | undefined, usual?: string | number | undefined][] =
+    [
+      ['edge.address', address],
+      ['edge.listen', options.listen],
+      ['edge.ipv6', options.ipv6],
+      ['edge.suffix', network?.suffix],
+      ['dns.port', options.dnsPort, 53],
+      ['http.port', options.httpPort, 80],
+      ['http.tlsPort', tlsPort],
+      ['overlay.port', options.overlayPort, 4001],
+      ['chain.rpc', options.rpc, network?.rpc],
+      ['chain.addresses', old['chain.addresses'] || join(folder, 'contracts.json')],
+      ['chain.snapshots', undefined, network && snapshotsFrom(network, address)],
+      ['chain.wallet', wallet],
+      [
+        'chain.passphraseFile',
+        undefined,
+        existsSync(wallet) && !existsSync(passphrase) ? undefined : passphrase,
+      ],
+      ['certificates.authority', options.authority ?? (turnsOnHttps ? authority : undefined), authority],
+    ]
+  const values = rows.map(([name, given, usual]) => [name, given ?? (written.has(name) ? undefined : usual)])
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined))
+}
+
+/** A passphrase that the operator has provided is used. */
+async function createWallet(settings: Settings): Promise<void> {
+  const file = settings['chain.passphraseFile']
+  if (file !== '' && !existsSync(file))
+    await writeWhole(file, `${randomBytes(24).toString('base64url')}\n`, { file: 0o600, folder: 0o700 })
+  const passphrase = await readPassphrase({ file }, settings['chain.wallet'])
+  await createKeystore({ file: settings['chain.wallet'], passphrase })
 }
 
 /** Returns the URLs of up to three other edges of the profile. */

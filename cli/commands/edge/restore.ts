@@ -1,0 +1,158 @@
+// `inxt edge restore`: unpacks the archive of `inxt edge backup` on a machine without an edge.
+//
+// Nothing is overwritten, and the archive does not choose where files go: they are written to the data folder and to
+// the settings file only. Paths in the settings are changed to fit.
+
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import * as fs from 'node:fs/promises'
+import { join, relative, resolve } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { readJson, readTextFile, unwritten } from '../../../base/io/file.ts'
+import { type Infer, parse } from '../../../base/schema.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { withSettings } from '../../../config/edit-settings.ts'
+import { readSettings } from '../../../config/io/read-settings.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
+import { identityIn } from './leave.ts'
+import { service, writeSettings } from './settings-file.ts'
+
+interface RestoreOptions {
+  data: string
+  config?: string
+  address?: string
+  listen?: string
+  ipv6?: string
+}
+
+type Manifest = Infer<typeof manifestSchema>
+
+interface Restored {
+  readonly data: string
+  readonly config: string
+  readonly createdAt: string
+  /** These settings differ from those in the backup. */
+  readonly changes: Readonly<Record<string, string>>
+}
+
+export async function edgeRestore(file: string, options: RestoreOptions & { json: boolean }): Promise<void> {
+  const restored = await restoreBackup(file, options)
+  const { data, config, createdAt, changes } = restored
+  if (data === service.data) spawnSync('chown', ['-R', `${service.user}:`, data, config])
+  if (options.json) return printJson(restored)
+  const { line, paint } = createTerminal()
+  line(
+    `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
+  )
+  for (const [name, value] of Object.entries(changes))
+    line(`  ${name} is now ${printableText(value) || 'empty'}`)
+  line(`\n  Start the edge: ${paint('cyan', `inxt edge --data ${data} --config ${config}`)}`)
+  line(`  Then check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
+}
+
+export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
+  const data = resolve(options.data)
+  const config = resolve(options.config ?? (data === service.data ? service.config : join(data, 'edge.json')))
+  await requireNoEdge(data, config)
+  const stage = join(data, stageName)
+  try {
+    await fs.rm(stage, { recursive: true, force: true })
+    await fs.mkdir(data, { recursive: true })
+    await fs.chmod(data, 0o700)
+    await fs.mkdir(stage)
+    return await unpack(resolve(file), stage, { ...options, data, config })
+  } catch (error) {
+    throw isSystemError(error) ? unwritten(data, error) : error
+  } finally {
+    await fs.rm(stage, { recursive: true, force: true }).catch(() => {})
+  }
+}
+
+const stageName = '.restore'
+
+async function requireNoEdge(data: string, config: string): Promise<void> {
+  const present = (await fs.readdir(data).catch(() => [])).filter(
+    name => name !== stageName && name !== 'lost+found',
+  )
+  if (present.length === 0 && !existsSync(config)) return
+  throw new Fault(
+    'input/invalid',
+    present.length > 0 ? `${data} is not empty.` : `${config} exists already.`,
+    {
+      meaning: 'A restore overwrites nothing, because the files may be the keys of another edge.',
+      hint: 'Move it away, or name other places with --data and --config.',
+    },
+  )
+}
+
+async function unpack(
+  file: string,
+  stage: string,
+  { data, config, address, listen, ipv6 }: RestoreOptions & { config: string },
+): Promise<Restored> {
+  const notBackup = `${file} is not a complete backup of an edge`
+  const hint = 'Name a file that `inxt edge backup` wrote. Nothing was changed.'
+  await tar(['--force-local', '--no-same-owner', '-xzf', file, '-C', stage], notBackup, hint)
+  const entries = await fs.readdir(stage, { recursive: true, withFileTypes: true })
+  if (!existsSync(join(stage, manifestName)) || entries.some(one => !one.isFile() && !one.isDirectory()))
+    throw new Fault('state/broken', notBackup, { hint })
+  const manifest = parse(manifestSchema, await readJson(join(stage, manifestName)), 'state/broken', file)
+  await identityIn(join(stage, 'data'))
+  const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
+  const changes: Record<string, string> = await placeNamedFiles(settings, manifest, stage, data)
+  const given = { 'edge.address': address, 'edge.listen': listen, 'edge.ipv6': ipv6 }
+  for (const [name, value] of Object.entries(given)) if (value !== undefined) changes[name] = value
+  // The old server's own addresses would keep the edge from listening.
+  for (const name of ['edge.listen', 'edge.ipv6'] as const) {
+    const isOld = address !== undefined && address !== settings['edge.address'] && !(name in changes)
+    if (isOld && !/^(0\.0\.0\.0|::|,)*$/.test(settings[name])) changes[name] = ''
+  }
+  const text = withSettings(await readTextFile(join(stage, 'edge.json')), changes)
+  await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
+  await writeSettings(config, text)
+  for (const name of await fs.readdir(join(stage, 'data'))) {
+    if (join(data, name) !== config) await fs.rename(join(stage, 'data', name), join(data, name))
+  }
+  return { data, config, createdAt: manifest.createdAt, changes }
+}
+
+/** Moves the files from outside the data folder into it, and returns the settings that change. */
+async function placeNamedFiles(
+  settings: Settings,
+  manifest: Manifest,
+  stage: string,
+  data: string,
+): Promise<Record<string, string>> {
+  const changes: Record<string, string> = {}
+  for (const [name, value] of pathSettings(settings)) {
+    const entries = value.split(',').map(async (entry, i) => {
+      const copy = i === 0 ? name : `${name}.${i}`
+      const [from, to] = [join(stage, 'files', copy), join(stage, 'data', 'restored', copy)]
+      if (existsSync(from)) {
+        // Another program, such as certbot, may keep the original up to date on this machine too.
+        if (await isSameFile(from, entry)) return entry
+        await fs.mkdir(join(stage, 'data', 'restored'), { recursive: true })
+        await fs.rm(to, { recursive: true, force: true })
+        await fs.rename(from, to)
+        return join(data, 'restored', copy)
+      }
+      const inside = relative(manifest.data, resolve(manifest.workingFolder, entry))
+      const wasInside = entry.startsWith('/')
+        ? !inside.startsWith('..')
+        : existsSync(join(stage, 'data', inside))
+      return wasInside ? join(data, inside) : entry
+    })
+    const placed = (await Promise.all(entries)).join()
+    if (placed !== value) changes[name] = placed
+  }
+  return changes
+}
+
+function isSameFile(one: string, other: string): Promise<boolean> {
+  return Promise.all([fs.readFile(one), fs.readFile(other)]).then(
+    ([a, b]) => a.equals(b),
+    () => false,
+  )
+}

@@ -1,0 +1,44 @@
+// Finds and writes the settings file of an edge.
+
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { chmod, chown, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { writeWhole } from '../../../base/io/file.ts'
+import { hasKey } from '../../../base/text/endpoint-url.ts'
+import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
+import type { EdgeOptions } from '../../read-edge-settings.ts'
+import { createTerminal } from '../../terminal.ts'
+
+/** deploy/systemd/inxt-edge.service runs the edge as this user and group, with these paths. */
+export const service = { user: 'inxt', data: '/var/lib/inxt', config: '/etc/inxt/edge.json' } as const
+
+/** Completes the options with the settings in the data folder, or with the paths of the service. */
+export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
+  const data = options.data ?? (existsSync(service.config) ? service.data : undefined)
+  const candidates: string[] = data === service.data ? [service.config] : []
+  if (data !== undefined) candidates.push(join(data, 'edge.json'))
+  const config = options.config ?? candidates.find(file => existsSync(file))
+  return Object.assign({}, options, data && { data }, config && { config })
+}
+
+/**
+ * The file keeps its owner and its mode. With the key of a provider, only its owner and the service may read it. Fault
+ * config/invalid names every error, and nothing is written then.
+ */
+export async function writeSettings(file: string, text: string): Promise<void> {
+  const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
+  const before = await stat(file).catch(() => undefined)
+  const mode = (before?.mode ?? 0o644) & 0o777
+  const isExposed = (mode & 0o004) !== 0 && hasKey(`${settings['chain.rpc']},${settings['chain.beacon']}`)
+  await writeWhole(file, text, { file: isExposed ? 0o600 : mode })
+  if (before !== undefined && process.getuid?.() === 0) await chown(file, before.uid, before.gid)
+  if (!isExposed) return
+  const isShared = spawnSync('chgrp', [service.user, file]).status === 0
+  if (isShared) await chmod(file, 0o640)
+  const readers = isShared ? `its owner and the group ${service.user}` : 'its owner'
+  createTerminal(process.stderr).line(
+    `\n  ${file} contains the key of a provider, so only ${readers} can read it.`,
+  )
+}
