@@ -5,11 +5,7 @@ import { example, onChain, spending, wholeNumber, withWallet } from './options.t
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
-  example(
-    withWallet(onChain(program.command('logs'))),
-    'inxt logs mysite --follow',
-    'inxt logs mysite --requests',
-  )
+  example(withWallet(onChain(program.command('logs'))), 'inxt logs mysite --follow')
     .description('show what the functions of your site printed, or follow its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)

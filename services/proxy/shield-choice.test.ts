@@ -48,6 +48,7 @@ test('all edges agree on a shield, keep it while it is about as near, and replac
     await network.pass(ms, ms)
     assert.deepEqual(await shields(), ['192.0.2.2'])
   }
+  await network.pass(200)
   await network.stop(2)
   assert.deepEqual(await shields(), ['192.0.2.3'])
 })
