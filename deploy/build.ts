@@ -30,6 +30,7 @@ const entryPoints = [
   'edge/io/workers/http-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',
+  'registry-contract/built-in/io/ledger-thread.ts',
   'registry-contract/io/wallet/registration-child.ts',
   'services/functions/io/strip-types-worker.ts',
   'services/hosting/io/port-forwarder.ts',

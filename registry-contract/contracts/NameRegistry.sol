@@ -243,7 +243,7 @@ contract NameRegistry is NameRecords, ERC721, Powers {
         }
     }
 
-    function _termEnd(bytes32 node, uint256 from, uint256 duration) private view returns (uint256 expiresAt) {
+    function _termEnd(bytes32 node, uint256 from, uint256 duration) internal view virtual returns (uint256 expiresAt) {
         unchecked {
             uint256 expiresAtMax = block.timestamp + TERM_MAX;
             expiresAt = from + duration;

@@ -5,6 +5,7 @@
 // other functions and events, and edges and commands still work with them (docs/decisions/0016).
 
 import { Fault } from '../../base/fault.ts'
+import { isPrivateNetwork } from './known-chains.ts'
 import type { Created } from './plan-deployment.ts'
 
 /** The contracts are created in this order. */
@@ -43,6 +44,15 @@ export interface Addresses {
     Readonly<Partial<Record<OptionalName, Created>>>
   /** No earlier block has an event of the contracts. */
   readonly deployedAtBlock: number
+  /** Only a private network has this. */
+  readonly builtIn?: BuiltInChain
+}
+
+export interface BuiltInChain {
+  /** This is the hash of block 0. */
+  readonly genesis: string
+  /** This is the address of the contract Members. */
+  readonly members: string
 }
 
 const hash = /^0x[0-9a-f]{64}$/
@@ -61,6 +71,11 @@ function invalidField(value: unknown, form: Readonly<Record<string, RegExp | 'nu
     if (rule === 'number') return !Number.isSafeInteger(field) || (field as number) < 0
     return typeof field !== 'string' || !rule.test(field)
   })?.[0]
+}
+
+function fitsChain(addresses: Addresses): boolean {
+  if (!isPrivateNetwork(addresses)) return addresses.builtIn === undefined
+  return invalidField(addresses.builtIn, { genesis: hash, members: createdForm.address }) === undefined
 }
 
 /** The contracts whose entries are valid. */
@@ -87,7 +102,8 @@ export function parseAddresses(value: unknown, file: string): Addresses {
   const missing =
     invalidField(value, form) ??
     (format === 1 || format === 2 ? undefined : 'format') ??
-    contractNames.find(isMissing)
+    contractNames.find(isMissing) ??
+    (fitsChain(value as Addresses) ? undefined : 'builtIn')
   if (missing === undefined) return { ...(value as Addresses), format }
   throw new Fault('state/broken', `${file} has no valid ${missing}.`, {
     hint: 'Get the file from the operator of the network again, or restore it from a backup.',

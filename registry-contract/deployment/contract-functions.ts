@@ -269,3 +269,18 @@ export const firstErrorTexts = [
   'error SiteZero()',
   'error TermsInvalid(uint256 terms, uint256 termsMax)',
 ] as const
+
+const invitation = '(address key, uint8 role, uint40 expiresAt, uint32 usesLeft)'
+
+/** These are the functions of Members, which only private networks have. */
+export const memberCalls = [
+  `function invite(${invitation} invitation)`,
+  'function revoke(address key)',
+  'function join(uint8 role, string name, bytes signature)',
+  `function registerEdge(bytes32 peerKey, ${endpoint} endpoint, ${proof})`,
+  'function remove(address account)',
+  'function assign(bytes32 node, address to)',
+  'function members() view returns ' +
+    '((address account, uint8 role, address invitation, bytes32 peerKey, string name)[] list)',
+  `function invitations() view returns (${invitation}[] list)`,
+] as const

@@ -13,7 +13,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, delay, realClock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
-import { knownChain } from '../deployment/known-chains.ts'
+import { isPrivateNetwork, knownChain } from '../deployment/known-chains.ts'
 import { type Source, sources } from '../names/event-signatures.ts'
 import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
@@ -87,6 +87,11 @@ const missedMax = 10
 /** The chain id of anvil and other development chains. */
 const developmentChainId = 31_337
 
+/** Such a chain is read from one node, whose last blocks may be undone, and its timestamps decide nothing. */
+function isOwnChain(addresses: Addresses): boolean {
+  return addresses.chainId === developmentChainId || isPrivateNetwork(addresses)
+}
+
 async function checkChain(chain: EndpointQuorum, { chainId, contracts }: Addresses): Promise<void> {
   const found = await chain.chainId()
   if (found !== chainId) {
@@ -128,7 +133,6 @@ function registryOptionsOf({ addresses, depthMax, meter }: Settled): RegistryOpt
 
 function quorumOf(options: Settled): EndpointQuorum {
   const { rpc, addresses, clock } = options
-  const isDevelopment = addresses.chainId === developmentChainId
   return createEndpointQuorum({
     endpoints: (Array.isArray(rpc) ? (rpc as readonly Rpc[]) : [rpc as Rpc]).map(createChain),
     need: options.quorum,
@@ -137,7 +141,7 @@ function quorumOf(options: Settled): EndpointQuorum {
     // A monotonic clock stops while the machine sleeps, and all later blocks would seem to be of the future.
     date: Date.now,
     onWarning: options.onWarning,
-    futureMsMax: options.futureMsMax ?? (isDevelopment ? Number.POSITIVE_INFINITY : undefined),
+    futureMsMax: options.futureMsMax ?? (isOwnChain(addresses) ? Number.POSITIVE_INFINITY : undefined),
   })
 }
 
@@ -185,6 +189,7 @@ export class Follower {
   readonly #waiting = new Set<(fault?: Fault) => void>()
   #caughtUpAt = Number.NEGATIVE_INFINITY
   #progressAt = Number.NEGATIVE_INFINITY
+  #woken = new AbortController()
   #pauseMs = 0
   #fault: Fault | undefined
   #failures = 0
@@ -241,18 +246,25 @@ export class Follower {
     })
   }
 
+  /** Starts the next round at once, for a caller that knows of a new block. */
+  wake(): void {
+    this.#woken.abort()
+  }
+
   /** Stops and writes the checkpoint. */
   async stop(): Promise<void> {
     this.#stopped.abort()
+    this.wake()
     await this.#running
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#stopped
     while (!signal.aborted) {
+      this.#woken = new AbortController()
       this.#pauseMs = await this.#round()
       await this.#saved.save(this.#sync.draft(), true)
-      await delay(this.#pauseMs, signal)
+      await delay(this.#pauseMs, this.#woken.signal)
     }
     await this.#saved.save(this.#sync.draft(), false)
   }
@@ -298,8 +310,7 @@ export class Follower {
       },
       registry: this.registry,
       blockMs: knownChain(addresses.chainId).blockMs,
-      // A development chain is one node, whose last blocks may be undone.
-      ...(addresses.chainId === developmentChainId && { behindMax: 0 }),
+      ...(isOwnChain(addresses) && { behindMax: 0 }),
       draft: this.#saved.draft,
       snapshots: snapshotsOf(options),
       now: clock.now,

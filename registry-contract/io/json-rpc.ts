@@ -10,8 +10,13 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
 import { hostWithoutKey, withoutKeys } from '../../base/text/endpoint-url.ts'
+import { isEdgeUrls } from '../built-in/edge-urls.ts'
+import { EdgeRpc } from '../built-in/io/edge-rpc.ts'
 import { limitOf } from './endpoint-limits.ts'
 import { createRequestRate } from './request-rate.ts'
+import type { Rpc, RpcAnswer, RpcRefusal } from './rpc-endpoint.ts'
+
+export type { Rpc, RpcAnswer, RpcRefusal }
 
 export interface RpcOptions {
   readonly url: string
@@ -24,27 +29,6 @@ export interface RpcOptions {
   readonly retryPausesMs?: readonly number[]
   /** It is called for every request that is sent. */
   readonly onRequest?: (method: string) => void
-}
-
-/** An error of the endpoint; `data` is the revert data of a contract. */
-export interface RpcRefusal {
-  readonly code: number
-  readonly message: string
-  readonly data: string
-}
-
-export type RpcAnswer = { readonly result: unknown } | { readonly refusal: RpcRefusal }
-
-export interface Rpc {
-  /** The URL may contain a key, so show `host` to people. */
-  readonly url: string
-  /** The host includes the port. */
-  readonly host: string
-  /** Throws `chain/unreachable` if there is no answer in JSON-RPC, or `bytes/too-large`. */
-  request(method: string, params: readonly unknown[]): Promise<RpcAnswer>
-  /** Works like `request`, and throws `chain/unreachable` for a refusal. */
-  call(method: string, params: readonly unknown[]): Promise<unknown>
-  close(): Promise<void>
 }
 
 /**
@@ -192,8 +176,12 @@ export function createRpc(options: RpcOptions): Rpc {
   }
 }
 
-/** One endpoint for each URL of a list with commas; a URL that is listed twice has one vote. */
+/**
+ * Returns one endpoint for each URL of a list with commas; a URL that is listed twice has one vote. The edges of a
+ * private network are one endpoint together.
+ */
 export function createRpcs(urls: string, options: Omit<RpcOptions, 'url'> = {}): Rpc[] {
+  if (isEdgeUrls(urls)) return [new EdgeRpc(urls)]
   const list = urls.split(',').map(url => url.trim())
   return [...new Set(list)].filter(url => url !== '').map(url => createRpc({ ...options, url }))
 }

@@ -30,7 +30,11 @@ export function ownerClaimBytes({ chainId, registry, owner, signedAt }: OwnerCla
 
 /** `peerKey` and `signature` as 0x and hexadecimal digits. */
 export function isOwnerSigned(peerKey: string, claim: OwnerClaim, signature: string): boolean {
+  return isSignedByEdge(peerKey, ownerClaimBytes(claim), signature)
+}
+
+export function isSignedByEdge(peerKey: string, bytes: Uint8Array, signature: string): boolean {
   const der = Buffer.from(concatBytes([keyPrefix, fromHex(peerKey)!]))
   const key = createPublicKey({ key: der, format: 'der', type: 'spki' })
-  return verify(null, ownerClaimBytes(claim), key, fromHex(signature)!)
+  return verify(null, bytes, key, fromHex(signature)!)
 }

@@ -15,7 +15,7 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
-import { type ContractName, contractNames } from '../../deployment/contract-addresses.ts'
+import { contractNames } from '../../deployment/contract-addresses.ts'
 
 export interface Artifact {
   /** This is Solidity's JSON ABI. */
@@ -24,7 +24,11 @@ export interface Artifact {
   readonly bytecode: string
 }
 
-export type Artifacts = Readonly<Record<ContractName, Artifact>>
+/** The last two are deployed on the built-in chain only. */
+const compiledNames = [...contractNames, 'LastingNameRegistry', 'Members'] as const
+type CompiledName = (typeof compiledNames)[number]
+
+export type Artifacts = Readonly<Record<CompiledName, Artifact>>
 
 /** One compilation in node_modules serves the tests, devnets and deployments of this checkout. */
 export const artifactsCache = fileURLToPath(
@@ -46,9 +50,9 @@ const settings = {
 }
 
 /** Both take about the same time. */
-const shares: readonly (readonly ContractName[])[] = [
-  ['NameRegistry', 'NameRegistrar', 'SlashPolicy', 'Treasury', 'EdgePayments'],
-  ['TokenSale', 'EdgeRegistry', 'InxtToken', 'NameResolver', 'DomainClaims', 'PaymentAccounts'],
+const shares: readonly (readonly CompiledName[])[] = [
+  ['NameRegistry', 'NameRegistrar', 'SlashPolicy', 'Treasury', 'EdgePayments', 'LastingNameRegistry'],
+  ['TokenSale', 'EdgeRegistry', 'InxtToken', 'NameResolver', 'DomainClaims', 'PaymentAccounts', 'Members'],
 ]
 
 interface Output {
@@ -104,19 +108,19 @@ async function runCompiler(input: string): Promise<Output> {
 function artifactsOf(outputs: readonly Output[]): Artifacts {
   const errors = outputs.flatMap(({ errors = [] }) => errors).filter(error => error.severity === 'error')
   if (errors.length > 0) throw new Error(errors.map(error => error.formattedMessage).join('\n'))
-  const entries = contractNames.map((name): [ContractName, Artifact] => {
+  const entries = compiledNames.map((name): [CompiledName, Artifact] => {
     const { abi, evm } = outputs.find(({ contracts }) => contracts?.[`${name}.sol`]?.[name])!.contracts![
       `${name}.sol`
     ]![name]!
     return [name, { abi, bytecode: `0x${evm.bytecode.object}` }]
   })
-  return Object.fromEntries(entries) as Record<ContractName, Artifact>
+  return Object.fromEntries(entries) as Record<CompiledName, Artifact>
 }
 
 /** Checks that artifacts from the cache are complete. */
 export function isArtifacts(value: unknown): value is Artifacts {
   const artifacts = value as Partial<Artifacts> | null | undefined
-  return contractNames.every(name => {
+  return compiledNames.every(name => {
     const one = artifacts?.[name]
     return Array.isArray(one?.abi) && /^0x[0-9a-f]+$/.test(String(one?.bytecode))
   })

@@ -13,6 +13,7 @@ import {
   edgeCalls,
   edgePaymentCalls,
   errorTexts,
+  memberCalls,
   powerCalls,
   registrarCalls,
   registryCalls,
@@ -56,6 +57,7 @@ test('every call, error and constructor in contract-functions.ts exists in the c
     ['PaymentAccounts', [...accountCalls, ...powerCalls]],
     ['Treasury', [...treasuryCalls, ...powerCalls]],
     ['EdgePayments', edgePaymentCalls],
+    ['Members', memberCalls],
   ] as const
   const lines = (one: Interface, type: string): string[] =>
     one.fragments.filter(fragment => fragment.type === type).map(fragment => fragment.format('minimal'))

@@ -10,7 +10,7 @@ import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
-import { edgeCalls, firstEdgeCalls } from '../../deployment/contract-functions.ts'
+import { edgeCalls, firstEdgeCalls, memberCalls } from '../../deployment/contract-functions.ts'
 import { ipv6Hex } from '../../names/edge-address.ts'
 import { ownerClaimBytes } from '../../names/edge-owner.ts'
 import { createViewCaller } from '../contract-call.ts'
@@ -114,7 +114,7 @@ function endpointOf(place: EdgePlace): unknown[] {
 
 /** The signature of `owner` by the edge's key, at this second. */
 export async function signOwner(
-  { chainId, contracts }: Addresses,
+  { chainId, contracts }: { chainId: number; contracts: { EdgeRegistry: { address: string } } },
   owner: string,
   signedAt: number,
   sign: SignByEdge,
@@ -122,6 +122,12 @@ export async function signOwner(
   const registry = contracts.EdgeRegistry.address
   const signature = await sign(ownerClaimBytes({ chainId, registry, owner, signedAt }))
   return { signedAt, signature: `0x${toHex(signature)}` }
+}
+
+/** Registers the edge of a member of a private network. `members` is the address of that contract. */
+export function memberEdgeCall(members: string, place: EdgePlace, proof: OwnerProof): Call {
+  const values = [requireKey(place.peerKey), endpointOf(place), [proof.signedAt, proof.signature]]
+  return { to: members, data: new Interface(memberCalls).encodeFunctionData('registerEdge', values) }
 }
 
 function createEdgeCalls({ format, contracts }: Addresses): EdgeCalls {
@@ -173,7 +179,7 @@ function requireStake({ stake }: EdgeState): void {
 export function createEdgeTransactions({
   wallet,
   addresses,
-  owner = wallet.address,
+  owner = addresses.builtIn?.members ?? wallet.address,
 }: EdgeTransactionsOptions): EdgeTransactions {
   const isFirst = addresses.format === 1
   const registry = isFirst ? first : present
@@ -229,6 +235,10 @@ export function createEdgeTransactions({
       const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(place.peerKey)])
       if (owner !== wallet.address) {
         if (state.owner !== undefined) return update(place)
+        if (addresses.builtIn !== undefined) {
+          const proof = await signOwner(addresses, owner, Math.floor(realClock.now() / 1000), sign)
+          return wallet.send(memberEdgeCall(owner, place, proof))
+        }
         throw new Fault('input/invalid', `${owner} has not registered this edge.`, {
           hint: `Run \`inxt edge authorize ${owner}\` here, and \`inxt edge register\` with the owner's wallet.`,
         })

@@ -11,6 +11,7 @@ import { AbiCoder, Interface } from 'ethers/abi'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { neverExpires } from '../../../base/text/name-expiry.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { firstRegistrarCalls, registrarCalls } from '../../deployment/contract-functions.ts'
 import { requireLabel } from '../../names/label.ts'
@@ -128,6 +129,11 @@ export class NameTransactions {
   async requireFree(label: string): Promise<void> {
     if (await this.#view<boolean>('available', requireLabel(label))) return
     const { owner, expiresAt } = await this.record(label)
+    if (neverExpires(expiresAt))
+      throw new Fault(
+        'name/taken',
+        `${label} ${owner === this.address ? 'is yours already' : `belongs to ${owner}`}.`,
+      )
     const day = (at: number): string => new Date(at).toISOString().slice(0, 10)
     const until = day(expiresAt)
     const now = (await this.#wallet.now()) * 1000

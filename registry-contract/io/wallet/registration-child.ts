@@ -3,7 +3,7 @@
 
 import { once } from 'node:events'
 import { isFault } from '../../../base/fault.ts'
-import { createRpc } from '../json-rpc.ts'
+import { createRpcs } from '../json-rpc.ts'
 import { createEdgeTransactions, type SignByEdge } from './edge-transactions.ts'
 import type { ChildMessage, EdgeRegistration } from './spawn-registration.ts'
 import { createWallet } from './wallet.ts'
@@ -17,7 +17,7 @@ const signByParent: SignByEdge = async bytes => {
 
 async function register(registration: EdgeRegistration): Promise<ChildMessage> {
   const { url, chainId, key, addresses, place, stake, owner, sentFolder } = registration
-  const rpc = createRpc({ url })
+  const rpc = createRpcs(url)[0]!
   try {
     const wallet = await createWallet({ rpc, chainId, key, sentFolder })
     await createEdgeTransactions({ wallet, addresses, owner }).registerEdge(place, signByParent, stake)

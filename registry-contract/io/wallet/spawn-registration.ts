@@ -15,7 +15,7 @@ import type { EdgePlace, SignByEdge } from './edge-transactions.ts'
 import type { WalletKey } from './wallet.ts'
 
 export interface EdgeRegistration {
-  /** This is the URL of an Ethereum endpoint. */
+  /** This is the URL of an Ethereum endpoint, or those of the edges of a private network. */
   readonly url: string
   readonly chainId: number
   readonly key: WalletKey
@@ -26,7 +26,7 @@ export interface EdgeRegistration {
   /** The unit is INXT wei. */
   readonly stake: bigint
   /** `WalletOptions` explains it. */
-  readonly sentFolder?: string
+  readonly sentFolder?: string | undefined
 }
 
 /** Messages of the child: bytes for the edge to sign, and at the end the owner of the entry or an error. */

@@ -1,13 +1,14 @@
-// The file with the private key of an account: an encrypted keystore (`inxt wallet new`) or, for a devnet only, an
-// unencrypted key: `{ "mnemonic": …, "account": n }` or `{ "privateKey": "0x…" }`.
+// The file with the private key of an account: an encrypted keystore (`inxt wallet new`) or an unencrypted key:
+// `{ "mnemonic": …, "account": n }` or `{ "privateKey": "0x…" }`.
 //
-// An unencrypted key is accepted only for the chain id of development chains, whose coins have no value. For any other
-// chain the result is an error instead of a possible loss.
+// An unencrypted key is accepted only for development chains and private networks, where it holds no money. For any
+// other chain the result is an error instead of a possible loss.
 
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
+import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import { openKeystore, parseKeystore } from './keystore.ts'
 import type { WalletKey } from './wallet.ts'
 
@@ -16,17 +17,21 @@ export const devnetChainId = 31_337
 
 const hint = 'Name a wallet with --wallet, or create one with `inxt wallet new`.'
 
+const memberHint = 'Become a member with `inxt network join INVITATION`, or name a deploy key with --wallet.'
+
 /** The wallet that is used if no other is named. It is in the user's settings folder, not in a project. */
 export function defaultWalletFile(): string {
   return join(settingsFolder(), 'wallet.json')
 }
 
 /**
- * Returns the folder in which commands keep transactions whose result is not known yet. A devnet has none, because its
- * blocks come at once and a new devnet has the same accounts.
+ * Returns the folder in which commands keep transactions whose result is not known yet. Devnets and private networks
+ * have none, because their blocks come at once. A new devnet also has the same accounts.
  */
 export function sentFolderFor(chainId: number): string | undefined {
-  return chainId === devnetChainId ? undefined : join(settingsFolder(), 'transactions')
+  return chainId === devnetChainId || isPrivateNetwork({ chainId })
+    ? undefined
+    : join(settingsFolder(), 'transactions')
 }
 
 export interface WalletUse {
@@ -40,14 +45,14 @@ export interface WalletUse {
  * key on a chain that is not a devnet, state/broken if the file contains no key. No Fault quotes the file.
  */
 export async function readWalletKey(file: string, use: WalletUse): Promise<WalletKey> {
-  const text = await readWallet(file)
+  const text = await readWallet(file, isPrivateNetwork(use) ? memberHint : hint)
   const keystore = parseKeystore(text, file)
   if (keystore !== undefined) {
     return { privateKey: await openKeystore(keystore, await use.passphrase(), file) }
   }
   const key = unencryptedKey(text)
   if (key === undefined) throw new Fault('state/broken', `${file} contains no wallet key`, { hint })
-  if (use.chainId === devnetChainId) return key
+  if (use.chainId === devnetChainId || isPrivateNetwork(use)) return key
   throw new Fault('config/invalid', `${file} is not encrypted, and chain ${use.chainId} is not a devnet`, {
     hint: 'Create a wallet with `inxt wallet new`, or encrypt a key with `inxt wallet import`.',
   })
@@ -58,8 +63,8 @@ export async function readWalletAddress(file: string): Promise<string | undefine
   return parseKeystore(await readWallet(file), file)?.address
 }
 
-function readWallet(file: string): Promise<string> {
-  return readTextFile(file, fileLimits.text, hint)
+function readWallet(file: string, advice = hint): Promise<string> {
+  return readTextFile(file, fileLimits.text, advice)
 }
 
 function unencryptedKey(text: string): WalletKey | undefined {

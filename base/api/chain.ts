@@ -1,0 +1,86 @@
+// The profile of the network, and the built-in chain of a private network.
+
+import * as v from 'valibot'
+import { about, hex, type Infer, wholeNumber } from '../schema.ts'
+import { defineRoutes } from './route.ts'
+
+const envelope = v.object({
+  key: about(hex(32), 'The Ed25519 key of the edge that wrote the text.'),
+  text: about(v.string(), 'A message in JSON.'),
+  signature: hex(64),
+})
+export type Envelope = Infer<typeof envelope>
+
+/** This is the text of the envelope that asks an edge to take over. `at` is in ms since the epoch. */
+export const takeOverRequest = v.object({ at: v.number(), without: v.array(v.string()) })
+
+const id = v.union([v.pipe(v.string(), v.maxLength(100)), v.number()])
+
+export const chainApi = defineRoutes({
+  profile: {
+    method: 'GET',
+    path: '/.well-known/inxt-network.json',
+    summary: 'Returns the profile of the network, for `inxt network add`. The suffix serves it too.',
+    caller: 'anybody',
+    response: v.object({
+      version: v.number(),
+      suffix: v.string(),
+      rpc: about(v.string(), 'On an open network, it is the setting `chain.publicRpc`.'),
+      addresses: v.unknown(),
+      edges: v.array(
+        v.object({
+          address: v.string(),
+          dnsPort: v.number(),
+          httpPort: v.number(),
+          httpsPort: v.number(),
+          overlayPort: v.number(),
+        }),
+      ),
+    }),
+  },
+  rpc: {
+    method: 'POST',
+    path: '/inxt/chain/rpc',
+    summary: 'Answers JSON-RPC from the copy of the built-in chain. Only members can send transactions.',
+    caller: 'anybody',
+    bytesMax: 80 * 1024,
+    body: v.object({
+      id,
+      method: v.pipe(v.string(), v.maxLength(100)),
+      params: v.optional(v.array(v.unknown()), []),
+    }),
+    response: v.object({
+      jsonrpc: v.string(),
+      id,
+      result: v.optional(v.unknown()),
+      error: v.optional(v.object({ code: v.number(), message: v.string(), data: v.string() })),
+      edges: about(v.string(), 'The URLs of the edges, with their keys.'),
+      signature: about(hex(64), 'The edge signs the request together with the response.'),
+    }),
+  },
+  sync: {
+    method: 'POST',
+    path: '/inxt/chain/sync',
+    summary: 'Returns the blocks that the caller lacks. The request of an edge confirms those that it has.',
+    caller: 'anybody',
+    bytesMax: 128 * 1024,
+    rate: { perS: 50, burst: 200 },
+    body: envelope,
+    response: envelope,
+  },
+  takeOver: {
+    method: 'POST',
+    path: '/inxt/chain/take-over',
+    summary: "Makes this edge the sequencer. The request must be signed with the edge's own key.",
+    caller: 'anybody',
+    bytesMax: 16 * 1024,
+    rate: { perS: 1, burst: 10 },
+    body: envelope,
+    response: v.object({
+      height: wholeNumber,
+      isChanged: about(v.boolean(), 'It is false if the edge was the sequencer already.'),
+      isConfirmed: about(v.boolean(), 'It is false while changes wait for a second edge.'),
+      unreachable: about(v.array(v.string()), 'The addresses of the edges that did not answer.'),
+    }),
+  },
+})

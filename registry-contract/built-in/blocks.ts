@@ -1,0 +1,64 @@
+// The blocks of the built-in chain, and the order of two copies of it.
+//
+// One edge, the sequencer, writes all blocks of a term. Each take-over begins a term with a higher number. Two copies
+// that have the same term therefore agree on it, as far as both reach.
+
+import * as v from 'valibot'
+import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
+
+export const termSchema = v.object({ number: wholeNumber, sequencer: hex(32) })
+/** `sequencer` is the peer key of an edge. */
+export type Term = Infer<typeof termSchema>
+
+export const termEndSchema = v.object({ ...termSchema.entries, lastBlock: wholeNumber })
+export type TermEnd = Infer<typeof termEndSchema>
+
+export const blockSchema = v.object({
+  number: wholeNumber,
+  term: termSchema,
+  /** The unit is seconds since the epoch, by the clock of the sequencer. It may be less than that of the parent. */
+  time: wholeNumber,
+  transactions: v.pipe(v.array(v.pipe(v.string(), v.regex(/^0x[0-9a-f]+$/))), v.maxLength(32)),
+  /** The hash covers the resulting state, so a copy must execute the block to check it. */
+  hash: hex(32),
+  signature: hex(64),
+})
+export type SealedBlock = Infer<typeof blockSchema>
+
+/** An edge that keeps a copy of the chain. */
+export interface ChainPeer {
+  readonly peerKey: string
+  readonly address: string
+  readonly httpPort: number
+}
+
+export interface ChainEdge extends ChainPeer {
+  readonly account: string
+}
+
+/** The end of a copy. */
+export interface Tip {
+  readonly number: number
+  readonly hash: string
+  /** The list has all terms, the oldest first. */
+  readonly terms: readonly TermEnd[]
+  readonly edges: readonly ChainEdge[]
+}
+
+/** The key decides between two edges that take over at the same time. */
+export function compareTerms(a: Term, b: Term): number {
+  return a.number - b.number || Number(a.sequencer > b.sequencer) - Number(a.sequencer < b.sequencer)
+}
+
+/** Returns whether the copy with the terms `a` replaces or continues the one with `b`. */
+export function isAhead(a: readonly TermEnd[], b: readonly TermEnd[]): boolean {
+  const [mine, other] = [a.at(-1), b.at(-1)]
+  if (mine === undefined || other === undefined) return mine !== undefined
+  return (compareTerms(mine, other) || mine.lastBlock - other.lastBlock) > 0
+}
+
+/** Returns the last block that both copies have, or -1. */
+export function commonHeight(a: readonly TermEnd[], b: readonly TermEnd[]): number {
+  const shared = a.findLastIndex((term, i) => b[i] !== undefined && compareTerms(term, b[i]) === 0)
+  return shared < 0 ? -1 : Math.min(a[shared]!.lastBlock, b[shared]!.lastBlock)
+}

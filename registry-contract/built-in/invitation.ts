@@ -1,0 +1,98 @@
+// An invitation to a private network, as one word that people copy.
+//
+// It holds a secret from which the key of the invitation is derived. The chain knows only the address of that key, and
+// the guest signs with it, so the secret never travels. The keys of some edges let the guest verify what they answer.
+//
+//   inxt1_ base64url( role:1  chain id:8  secret:16  count:1  (IPv4:4 port:2 key:32)…  settings in JSON  checksum:4 )
+
+import { createHash } from 'node:crypto'
+import * as v from 'valibot'
+import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { addressText, parseIpv4 } from '../../base/ip-address.ts'
+import { parseJson } from '../../base/schema.ts'
+import type { ChainPeer } from './blocks.ts'
+
+/** The index of a role is its number in Members.sol. */
+export const roles = ['none', 'publisher', 'edge'] as const
+export type Role = Exclude<(typeof roles)[number], 'none'>
+
+export interface Invitation {
+  readonly role: Role
+  readonly chainId: number
+  readonly secret: Uint8Array
+  readonly edges: readonly ChainPeer[]
+  /** A new edge uses this certificate authority. It is empty for the usual one. */
+  readonly authority: string
+  /** A new edge gives this contact to the authority. It may be empty. */
+  readonly contact: string
+}
+
+export const invitationPrefix = 'inxt1_'
+export const secretBytes = 16
+const edgesMax = 3
+const headBytes = 10 + secretBytes
+const edgeBytes = 38
+
+const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
+const checksumOf = (bytes: Uint8Array): Uint8Array => sha256(bytes).subarray(0, 4)
+const numberBytes = (value: number, bytes: number): Uint8Array =>
+  fromHex(value.toString(16).padStart(2 * bytes, '0'))!
+
+/** Returns the secp256k1 private key. */
+export function invitationKey({ secret }: Pick<Invitation, 'secret'>): string {
+  return `0x${toHex(sha256(concatBytes([utf8('inxt/invitation/1\0'), secret])))}`
+}
+
+export function formatInvitation({ role, chainId, secret, edges, authority, contact }: Invitation): string {
+  const named = edges.slice(0, edgesMax)
+  const body = concatBytes([
+    Uint8Array.of(roles.indexOf(role)),
+    numberBytes(chainId, 8),
+    secret,
+    Uint8Array.of(named.length),
+    ...named.flatMap(edge => [
+      parseIpv4(edge.address)!,
+      numberBytes(edge.httpPort, 2),
+      fromHex(edge.peerKey)!,
+    ]),
+    utf8(JSON.stringify([authority, contact])),
+  ])
+  return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
+}
+
+/** Ignores white space, which mail programs add. Throws Fault input/invalid, which never quotes the text. */
+export function parseInvitation(text: string): Invitation {
+  const word = text.replace(/\s/g, '')
+  const bytes = Buffer.from(word.slice(invitationPrefix.length), 'base64url')
+  const body = bytes.subarray(0, -4)
+  const [role, count = 0] = [roles[body[0] ?? 0], body[headBytes - 1]]
+  const settingsAt = headBytes + count * edgeBytes
+  const isWhole = word.startsWith(invitationPrefix) && equalBytes(checksumOf(body), bytes.subarray(-4))
+  if (!isWhole || role === undefined || role === 'none' || count === 0 || body.length < settingsAt) {
+    throw new Fault('input/invalid', 'the invitation is incomplete or has a wrong character', {
+      hint: `Copy the whole word that begins with ${invitationPrefix}, or ask for a new one.`,
+    })
+  }
+  const edges = Array.from({ length: count }, (_, i) => {
+    const edge = body.subarray(headBytes + i * edgeBytes, headBytes + (i + 1) * edgeBytes)
+    const peerKey = `0x${toHex(edge.subarray(6))}`
+    return { address: addressText(edge.subarray(0, 4)), httpPort: edge.readUInt16BE(4), peerKey }
+  })
+  const settings = v.tuple([v.string(), v.string()])
+  const [authority, contact] = parseJson(
+    settings,
+    `${body.subarray(settingsAt)}`,
+    'input/invalid',
+    'the invitation',
+  )
+  const secret = Uint8Array.from(body.subarray(9, 9 + secretBytes))
+  return {
+    role,
+    chainId: Number(body.readBigUInt64BE(1)),
+    secret,
+    edges,
+    authority: authority!,
+    contact: contact!,
+  }
+}

@@ -1,0 +1,129 @@
+// The blocks of the built-in chain as a file: a line with the format, then one line of JSON for each block.
+//
+// This file is the copy of the chain; everything else is computed from it. It only grows, except when a take-over
+// replaces its end, so a backup can copy it at any time. A last line without its end is ignored. The calls are
+// synchronous, because they run on the ledger's own thread.
+
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  fsyncSync,
+  ftruncateSync,
+  openSync,
+  readSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
+import { Fault } from '../../../base/fault.ts'
+import { unreadable, unwritten } from '../../../base/io/file.ts'
+import { parseJson } from '../../../base/schema.ts'
+import { blockSchema, type SealedBlock } from '../blocks.ts'
+
+const formatLine = '{"version":1}\n'
+/** Block 0 has the code of all contracts, and is by far the longest. */
+const readBytesMax = 1024 * 1024
+const readBlocksMax = 100
+
+export interface StoredBlock {
+  readonly block: SealedBlock
+  /** The next block begins at this offset. */
+  readonly endsAt: number
+}
+
+export class BlockFile {
+  /** Block 0 begins at this offset. */
+  static readonly start = formatLine.length
+  readonly path: string
+  readonly #descriptor: number
+
+  /** Creates a missing file. Faults: config/unreadable, state/broken, state/unwritten, store/full. */
+  constructor(path: string) {
+    this.path = path
+    try {
+      this.#descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600)
+    } catch (cause) {
+      throw unreadable(path, cause)
+    }
+    const first = `${this.#bytes(0, BlockFile.start)}`
+    if (first === formatLine) return
+    if (formatLine.startsWith(first)) this.#replace(0, formatLine)
+    else {
+      this.close()
+      throw this.damaged('it does not begin with a format that this version reads')
+    }
+  }
+
+  /** Returns some of the blocks between two offsets, and at least one if there is one. Fault state/broken. */
+  read(from: number, to = Number.POSITIVE_INFINITY): StoredBlock[] {
+    const bytes = this.#bytes(from, Math.min(to - from, readBytesMax))
+    const found: StoredBlock[] = []
+    for (let at = 0; found.length < readBlocksMax; ) {
+      const end = bytes.indexOf('\n', at)
+      if (end < 0) break
+      try {
+        const block = parseJson(blockSchema, `${bytes.subarray(at, end)}`, 'state/broken', 'a block')
+        found.push({ block, endsAt: from + end + 1 })
+      } catch {
+        throw this.damaged(`the line at byte ${from + at} is not a block`)
+      }
+      at = end + 1
+    }
+    if (found.length === 0 && bytes.length === readBytesMax)
+      throw this.damaged(`the line at byte ${from} has no end`)
+    return found
+  }
+
+  /** Replaces everything from an offset on. The blocks are on the disk when it returns. */
+  write(from: number, blocks: readonly SealedBlock[]): StoredBlock[] {
+    const lines = blocks.map(block => `${JSON.stringify(block)}\n`)
+    this.#replace(from, lines.join(''))
+    let endsAt = from
+    return blocks.map((block, i) => ({ block, endsAt: (endsAt += lines[i]!.length) }))
+  }
+
+  /** Copies everything from an offset on to a file beside this one, and returns its path. */
+  setAside(from: number, name: string): string {
+    const path = `${this.path}.${name}`
+    try {
+      writeFileSync(path, this.#bytes(from, fstatSync(this.#descriptor).size - from), {
+        mode: 0o600,
+        flush: true,
+      })
+    } catch (cause) {
+      throw unwritten(path, cause)
+    }
+    return path
+  }
+
+  damaged(what: string): Fault {
+    return new Fault('state/broken', `${this.path} is damaged: ${what}`, {
+      hint: 'Move the file away: the edge then fetches it from the others. Without another edge, restore a backup.',
+    })
+  }
+
+  close(): void {
+    closeSync(this.#descriptor)
+  }
+
+  #bytes(from: number, count: number): Buffer {
+    try {
+      const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(count, fstatSync(this.#descriptor).size - from)))
+      return bytes.subarray(0, readSync(this.#descriptor, bytes, 0, bytes.length, from))
+    } catch (cause) {
+      throw unreadable(this.path, cause)
+    }
+  }
+
+  #replace(from: number, text: string): void {
+    try {
+      ftruncateSync(this.#descriptor, from)
+      const bytes = Buffer.from(text)
+      for (let at = 0; at < bytes.length; )
+        at += writeSync(this.#descriptor, bytes, at, bytes.length - at, from + at)
+      fsyncSync(this.#descriptor)
+    } catch (cause) {
+      throw unwritten(this.path, cause)
+    }
+  }
+}

@@ -1,0 +1,122 @@
+// The built-in chain as commands reach it: through any edge of the network, whose signature it checks.
+//
+// Each answer lists the present edges, so a client follows the network while its servers are replaced. It stays with
+// the edge that answered, which has every block that it confirmed to this client.
+
+import { randomUUID } from 'node:crypto'
+import { chainApi } from '../../../base/api/chain.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
+import type { Rpc, RpcAnswer } from '../../io/rpc-endpoint.ts'
+import type { ChainPeer } from '../blocks.ts'
+import { distinctPeers, edgeUrls, parseEdgeUrls } from '../edge-urls.ts'
+import { isTextSigned, rpcText } from '../signatures.ts'
+
+/** A read goes to the next edge too if the first one is silent for this long. */
+const hedgeMs = 1000
+const readMs = 10_000
+/** An edge answers a transaction when a second one has it, or has waited for that in vain (replica.ts). */
+const sendMs = 50_000
+
+export interface EdgeAnswer {
+  readonly answer: RpcAnswer
+  readonly edges: readonly ChainPeer[]
+}
+
+/** Sends one request to one edge. Throws the Fault that it sent, net/unreachable, or edge/failed. */
+export async function askEdge(
+  edge: ChainPeer,
+  method: string,
+  params: readonly unknown[],
+  limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
+): Promise<EdgeAnswer> {
+  const body = { id: randomUUID(), method, params }
+  const { result = null, error, edges, signature } = await callEdge(edge, chainApi.rpc, { body, ...limits })
+  const answer = error === undefined ? { result } : { refusal: error }
+  if (isTextSigned(edge.peerKey, 'rpc', rpcText(body, answer, edges), signature))
+    return { answer, edges: parseEdgeUrls(edges) }
+  throw new Fault('edge/failed', `${edge.address} does not have the key that is known for it`)
+}
+
+/** Returns the result of an answer. Throws Fault chain/unreachable for a refusal. */
+export function resultOf(answer: RpcAnswer, method: string): unknown {
+  if ('result' in answer) return answer.result
+  const reason = printableText(answer.refusal.message.slice(0, 200))
+  throw new Fault('chain/unreachable', `The built-in chain refused ${method}: ${reason}.`)
+}
+
+export class EdgeRpc implements Rpc {
+  readonly host = 'the built-in chain'
+  readonly #closed = new AbortController()
+  #edges: readonly ChainPeer[]
+
+  /** Throws Fault input/invalid. */
+  constructor(urls: string) {
+    this.#edges = parseEdgeUrls(urls)
+  }
+
+  get url(): string {
+    return edgeUrls(this.#edges)
+  }
+
+  request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
+    const isSend = method === 'eth_sendRawTransaction'
+    const done = new AbortController()
+    const limits = {
+      timeoutMs: isSend ? sendMs : readMs,
+      signal: AbortSignal.any([done.signal, this.#closed.signal]),
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<RpcAnswer>()
+    const failures: string[] = []
+    let candidates = this.#edges
+    let [started, running] = [0, 0]
+    const askNext = async (): Promise<void> => {
+      const edge = candidates[started]
+      if (edge === undefined || done.signal.aborted) return
+      started++
+      running++
+      const hedge = isSend ? undefined : setTimeout(askNext, hedgeMs)
+      try {
+        const { answer, edges } = await askEdge(edge, method, params, limits)
+        if (edges.some(({ peerKey }) => peerKey === edge.peerKey)) {
+          if (!done.signal.aborted) this.#edges = distinctPeers([edge, ...edges])
+          return resolve(answer)
+        }
+        // The edge is new or was removed. It can still say where the others are.
+        candidates = distinctPeers([...candidates, ...edges])
+        failures.push(`${edge.address} is not registered`)
+      } catch (error) {
+        const isFinal = isFault(error, 'access/denied') || (isSend && isFault(error, 'chain/unreachable'))
+        if (isFinal || !isFault(error)) return reject(error)
+        failures.push(error.message.replace(/^http:\/\/([\d.]+)\S*:/, '$1:'))
+      } finally {
+        running--
+        clearTimeout(hedge)
+      }
+      if (running === 0 && started === candidates.length) reject(unanswered(failures))
+      else void askNext()
+    }
+    void askNext()
+    return promise.finally(() => done.abort())
+  }
+
+  async call(method: string, params: readonly unknown[]): Promise<unknown> {
+    return resultOf(await this.request(method, params), method)
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort()
+  }
+}
+
+function unanswered(failures: readonly string[]): Fault {
+  return new Fault(
+    'chain/unreachable',
+    `No edge of the network answers (${failures.slice(0, 3).join('; ')}).`,
+    {
+      meaning: 'The edges keep the names of a private network.',
+      hint: 'Check that they run, and that their HTTP port is open. If all were replaced, join with a new invitation.',
+    },
+  )
+}

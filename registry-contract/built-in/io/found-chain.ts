@@ -1,0 +1,129 @@
+// Creates the built-in chain of a new private network. Block 0 deploys the contracts and registers the first edge.
+
+import { type KeyObject, randomInt, sign } from 'node:crypto'
+import { AbiCoder } from 'ethers/abi'
+import { getCreateAddress } from 'ethers/address'
+import { keccak256 } from 'ethers/crypto'
+import { Wallet } from 'ethers/wallet'
+import { assert } from '../../../base/fault.ts'
+import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
+import { privateChainIds } from '../../deployment/known-chains.ts'
+import {
+  constructorTypes,
+  constructorValues,
+  deploymentPresets,
+  type Parameters,
+} from '../../deployment/parameters.ts'
+import { planSteps } from '../../deployment/plan-deployment.ts'
+import { compileContracts } from '../../io/deployment/compile.ts'
+import type { Call } from '../../io/wallet/contract-reader.ts'
+import { type EdgePlace, memberEdgeCall, signOwner } from '../../io/wallet/edge-transactions.ts'
+import { nodeOf } from '../../names/label.ts'
+import { resultOf } from './edge-rpc.ts'
+import { inviteCall, type NewInvitation } from './members.ts'
+import { openLedger } from './open-ledger.ts'
+
+export interface Founding {
+  /** The chain is written to this folder, which must be empty. */
+  readonly folder: string
+  readonly suffix: string
+  /** The first edge has this identity, this private key of its account, and this name as a member. */
+  readonly key: KeyObject
+  readonly privateKey: string
+  readonly name: string
+  readonly place: EdgePlace
+  readonly invitations: readonly NewInvitation[]
+}
+
+/** Profiles must name Treasury and SlashPolicy. Nobody can call them. */
+const deployed = [
+  'InxtToken',
+  'Treasury',
+  'NameRegistry',
+  'NameResolver',
+  'NameRegistrar',
+  'DomainClaims',
+  'EdgeRegistry',
+  'SlashPolicy',
+  'Members',
+] as const
+
+/** Edges count only with a stake, so Members pays the smallest one. */
+const parameters: Parameters = {
+  token: { kind: 'deployer' },
+  names: {
+    commitmentAgeMinS: 0,
+    commitmentAgeMaxS: 86_400,
+    premiumStartInxt: 0n,
+    rentsInxt: [0n, 0n, 0n, 0n, 0n],
+  },
+  edges: { stakeMin: 1n, unbondingS: 0, rewardBips: 0 },
+  payments: deploymentPresets.production.payments,
+}
+
+/** The largest contract needs about half of this gas. */
+const gasLimit = 8_000_000
+
+/** Throws the Faults of the disk. */
+export async function foundChain(founding: Founding): Promise<Addresses> {
+  const { folder, suffix, key, place } = founding
+  const wallet = new Wallet(founding.privateKey)
+  const chainId = privateChainIds.first + randomInt(privateChainIds.count)
+  const steps = await planContracts(founding, wallet.address)
+  const addressOf = (name: (typeof deployed)[number]): string => steps[deployed.indexOf(name)]!.address
+  const [members, edgeRegistry] = [addressOf('Members'), addressOf('EdgeRegistry')]
+  const registry = { chainId, contracts: { EdgeRegistry: { address: edgeRegistry } } }
+  const proof = await signOwner(registry, members, Math.floor(Date.now() / 1000), bytes =>
+    sign(null, bytes, key),
+  )
+  const calls: Call[] = [
+    ...steps.map(({ creation }) => ({ data: creation })),
+    memberEdgeCall(members, place, proof),
+    ...founding.invitations.map(invitation => inviteCall(members, invitation)),
+  ]
+  const transactions = await Promise.all(
+    calls.map((call, nonce) => wallet.signTransaction({ ...call, type: 2, chainId, nonce, gasLimit })),
+  )
+  const ledger = openLedger({ folder, chainId, members, edgeRegistry, genesis: undefined, key })
+  try {
+    const tip = await ledger.seal({ number: 1, sequencer: place.peerKey }, transactions)
+    assert('hash' in tip, `block 0 is valid: ${JSON.stringify(tip)}`)
+    const entries = steps.slice(0, -1).map(async ({ name, address, creationHash }) => {
+      const code = resultOf(await ledger.query('eth_getCode', [address], 0), 'eth_getCode')
+      return [name, { address, codeHash: keccak256(`${code}`), creationHash, blockNumber: 0 }]
+    })
+    const contracts = Object.fromEntries(await Promise.all(entries))
+    const builtIn = { genesis: tip.hash, members }
+    return { format: 2, chainId, suffix, suffixNode: nodeOf(suffix), deployedAtBlock: 0, contracts, builtIn }
+  } finally {
+    await ledger.close()
+  }
+}
+
+async function planContracts({ suffix, name: founder }: Founding, from: string) {
+  const artifacts = await compileContracts()
+  const encode = (types: readonly string[], values: readonly unknown[]): string =>
+    AbiCoder.defaultAbiCoder().encode(types, values).slice(2)
+  return planSteps<(typeof deployed)[number]>({
+    names: deployed,
+    kept: new Map(),
+    addressOf: nonce => getCreateAddress({ from, nonce }).toLowerCase(),
+    creationOf(name, at) {
+      if (name === 'Members') {
+        const open = [at.NameRegistry, at.NameResolver, at.NameRegistrar, at.DomainClaims, at.EdgeRegistry]
+        const values = [at.InxtToken, at.NameRegistry, at.EdgeRegistry, open, founder]
+        return (
+          artifacts.Members.bytecode +
+          encode(['address', 'address', 'address', 'address[]', 'string'], values)
+        )
+      }
+      // Members has every role, so that no key can mint tokens or change the rules.
+      const { Members: all } = at
+      const receivers = { governor: all, treasury: all, team: all, company: all, bounty: all }
+      const construction = { parameters, receivers, deployer: all, suffix, suffixNode: nodeOf(suffix) }
+      const values = constructorValues(name, at as unknown as Record<ContractName, string>, construction)
+      const { bytecode } = artifacts[name === 'NameRegistry' ? 'LastingNameRegistry' : name]
+      return bytecode + encode(constructorTypes[name], values)
+    },
+  })
+}

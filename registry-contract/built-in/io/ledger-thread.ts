@@ -1,0 +1,21 @@
+// The worker thread of a ledger (open-ledger.ts).
+
+import { parentPort, workerData } from 'node:worker_threads'
+import { isFault } from '../../../base/fault.ts'
+import { Ledger, type LedgerOptions } from './ledger.ts'
+import type { LedgerReply, LedgerRequest } from './open-ledger.ts'
+
+const opened = Ledger.open(workerData as LedgerOptions)
+// Each call reports the failure.
+opened.catch(() => {})
+
+parentPort!.on('message', async ({ id, method, values }: LedgerRequest) => {
+  const reply = (message: LedgerReply): void => parentPort!.postMessage(message)
+  try {
+    const ledger = await opened
+    reply({ id, result: await Reflect.apply(ledger[method], ledger, values) })
+  } catch (error) {
+    if (!isFault(error)) return reply({ id, bug: error instanceof Error ? `${error.stack}` : `${error}` })
+    reply({ id, fault: { code: error.code, what: error.message, meaning: error.meaning, hint: error.hint } })
+  }
+})

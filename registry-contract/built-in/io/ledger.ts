@@ -1,0 +1,270 @@
+// One verified copy of the built-in chain: it executes every block before it stores it.
+//
+// A block is valid if its sequencer has signed it and its execution gives its hash. Within a term the sequencer stays
+// the same, and any edge may begin a later term. When that is safe is decided in replica.ts, which also makes sure that
+// only one call at a time changes the ledger.
+
+import type { KeyObject } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { keccak_256 } from '@noble/hashes/sha3.js'
+import { fromHex, toHex } from '../../../base/bytes.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { syncFolder, unwritten } from '../../../base/io/file.ts'
+import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
+import { type ChainEdge, compareTerms, type SealedBlock, type Term, type Tip } from '../blocks.ts'
+import {
+  type ChainRules,
+  type Draft,
+  Evm,
+  type ExecutedBlock,
+  Nodes,
+  type ParentBlock,
+  Refusal,
+} from '../evm.ts'
+import { isTextSigned, signText } from '../signatures.ts'
+import { BlockFile } from './block-file.ts'
+import { ReadMethods } from './read-methods.ts'
+import { StateDatabase } from './state-database.ts'
+
+export interface LedgerOptions extends ChainRules {
+  readonly folder: string
+  /** This is the hash of block 0. Only the founder, who seals that block, lacks it. */
+  readonly genesis: string | undefined
+  /** The identity of this edge signs the blocks that it seals. */
+  readonly key: KeyObject
+}
+
+/** A transaction is refused, is in a block already, or would leave these edges registered. */
+export type Trial =
+  | { readonly refusal: RpcRefusal }
+  | { readonly hash: string; readonly block: number }
+  | { readonly hash: string; readonly edges: readonly ChainEdge[] }
+
+export interface Adoption {
+  readonly tip: Tip | undefined
+  /** The blocks from this number on were replaced, and are kept in this file. */
+  readonly discarded?: { readonly from: number; readonly file: string }
+}
+
+type Verified = ExecutedBlock & { readonly block: SealedBlock }
+
+const nowS = (): number => Math.floor(Date.now() / 1000)
+
+function refusalOf(error: unknown): { readonly refusal: RpcRefusal } {
+  if (!(error instanceof Refusal)) throw error
+  return { refusal: { code: error.code, message: error.message, data: error.data } }
+}
+
+export class Ledger {
+  readonly #options: LedgerOptions
+  readonly #evm: Evm
+  readonly #file: BlockFile
+  readonly #database: StateDatabase
+
+  private constructor(options: LedgerOptions, file: BlockFile, database: StateDatabase) {
+    this.#options = options
+    this.#evm = new Evm(options)
+    this.#file = file
+    this.#database = database
+  }
+
+  /** Executes the blocks that the database lacks. Faults: state/*, config/unreadable, store/full. */
+  static async open(options: LedgerOptions): Promise<Ledger> {
+    const { folder } = options
+    using stack = new DisposableStack()
+    await mkdir(folder, { recursive: true, mode: 0o700 }).catch(cause =>
+      Promise.reject(unwritten(folder, cause)),
+    )
+    const database = stack.adopt(await StateDatabase.open(join(folder, 'state.sqlite')), one => one.close())
+    const file = stack.adopt(new BlockFile(join(folder, 'blocks')), one => one.close())
+    await syncFolder(folder)
+    const ledger = new Ledger(options, file, database)
+    await ledger.#replay()
+    stack.move()
+    return ledger
+  }
+
+  async tip(): Promise<Tip | undefined> {
+    const number = this.#database.height()
+    const last = this.#blockAt(number)
+    return last && { number, hash: last.header.hash, terms: this.#database.terms(), edges: last.edges }
+  }
+
+  async hashAt(number: number): Promise<string | undefined> {
+    return this.#database.header(number)?.hash
+  }
+
+  async edgesAt(number: number): Promise<ChainEdge[]> {
+    return this.#database.edgesAt(number)
+  }
+
+  /** Returns as many of the following blocks as fit one message. */
+  async blocksAfter(number: number): Promise<SealedBlock[]> {
+    const height = this.#database.height()
+    if (number >= height) return []
+    return this.#file.read(this.#endOf(number), this.#endOf(height)).map(({ block }) => block)
+  }
+
+  /** Answers a method of read-methods.ts as if `height` were the last block. */
+  async query(method: string, params: readonly unknown[], height: number): Promise<RpcAnswer> {
+    const view = {
+      chainId: this.#options.chainId,
+      evm: this.#evm,
+      database: this.#database,
+      height,
+      time: nowS(),
+    }
+    return new ReadMethods(view).answer(method, params).then(result => ({ result }), refusalOf)
+  }
+
+  /** Executes a transaction without storing it. Throws Fault access/denied for that of a stranger. */
+  async attempt(transaction: string): Promise<Trial> {
+    const hash = `0x${toHex(keccak_256(fromHex(transaction)!))}`
+    const mined = this.#database.transaction(hash)
+    if (mined !== undefined) return { hash, block: mined.number }
+    const draft = this.#draft(this.#database.terms().at(-1)!, [transaction])
+    return this.#evm
+      .execute(new Nodes(this.#database.node), this.#blockAt(draft.number - 1), draft)
+      .then(({ edges }) => ({ hash, edges }), refusalOf)
+  }
+
+  /** Adds a block of this edge. Faults as `attempt`, and those of the disk. */
+  async seal(term: Term, transactions: readonly string[]): Promise<Tip | { readonly refusal: RpcRefusal }> {
+    const draft = this.#draft(term, transactions)
+    const nodes = new Nodes(this.#database.node)
+    const executed = await this.#evm.execute(nodes, this.#blockAt(draft.number - 1), draft).catch(refusalOf)
+    if ('refusal' in executed) return executed
+    const { hash } = executed.header
+    const block = { ...draft, hash, signature: signText(this.#options.key, 'block', hash) }
+    this.#store([{ ...executed, block }], nodes)
+    return (await this.tip())!
+  }
+
+  /**
+   * Adds consecutive blocks of another edge. They replace stored ones only if they reach a later term that one of the
+   * `trusted` edges has begun: a removed edge could otherwise continue the chain from before its removal. Throws Fault
+   * proof/invalid, and changes nothing then.
+   */
+  async adopt(offered: readonly SealedBlock[], trusted: readonly string[]): Promise<Adoption> {
+    const firstNew = offered.findIndex(({ number, hash }) => this.#database.header(number)?.hash !== hash)
+    if (firstNew < 0) return { tip: await this.tip() }
+    const blocks = offered.slice(firstNew)
+    const from = blocks[0]!.number
+    const isFork = from <= this.#database.height()
+    if (isFork) {
+      const present = this.#database.terms().at(-1)!
+      const later = blocks.find(({ term }) => compareTerms(term, present) > 0)
+      if (later === undefined || !trusted.includes(later.term.sequencer))
+        throw new Fault(
+          'proof/invalid',
+          `block ${from} differs from the stored one, and no edge has taken over`,
+        )
+    }
+    const nodes = new Nodes(this.#database.node)
+    const verified = await this.#verify(blocks, nodes)
+    const file = isFork ? this.#file.setAside(this.#endOf(from - 1), `discarded-${nowS()}`) : undefined
+    if (isFork) this.#database.truncate(from - 1)
+    this.#store(verified, nodes)
+    return { tip: await this.tip(), ...(file !== undefined && { discarded: { from, file } }) }
+  }
+
+  async close(): Promise<void> {
+    this.#database.close()
+    this.#file.close()
+  }
+
+  #draft({ number, sequencer }: Term, transactions: readonly string[]): Draft {
+    return { number: this.#database.height() + 1, term: { number, sequencer }, time: nowS(), transactions }
+  }
+
+  #blockAt(number: number): ParentBlock | undefined {
+    const header = this.#database.header(number)
+    return header && { header, edges: this.#database.edgesAt(number) }
+  }
+
+  #endOf(number: number): number {
+    return this.#database.endOf(number) ?? BlockFile.start
+  }
+
+  async #verify(blocks: readonly SealedBlock[], nodes: Nodes): Promise<Verified[]> {
+    const from = blocks[0]!.number
+    let parent = this.#blockAt(from - 1)
+    let term: Term | undefined = this.#database.terms().find(({ lastBlock }) => lastBlock >= from - 1)
+    const verified: Verified[] = []
+    for (const block of blocks) {
+      const invalid = (what: string): Fault => new Fault('proof/invalid', `block ${block.number} ${what}`)
+      if (block.number !== Number(parent?.header.number ?? -1) + 1)
+        throw invalid('does not follow the stored ones')
+      if (block.number === 0 && block.hash !== this.#options.genesis) throw invalid('is of another network')
+      if (term !== undefined && block.term.number <= term.number && compareTerms(block.term, term) !== 0)
+        throw invalid('is not of the present sequencer')
+      if (!isTextSigned(block.term.sequencer, 'block', block.hash, block.signature))
+        throw invalid('has a wrong signature')
+      const executed = await this.#evm.execute(nodes, parent, block).catch(error => {
+        if (!(error instanceof Refusal || isFault(error, 'access/denied'))) throw error
+        throw invalid(`is not valid: ${error.message}`)
+      })
+      if (executed.header.hash !== block.hash) throw invalid('does not have the hash of its execution')
+      verified.push({ ...executed, block })
+      parent = executed
+      term = block.term
+    }
+    return verified
+  }
+
+  #store(verified: readonly Verified[], nodes: Nodes): void {
+    const from = this.#endOf(verified[0]!.block.number - 1)
+    const stored = this.#file.write(
+      from,
+      verified.map(({ block }) => block),
+    )
+    try {
+      this.#database.append(
+        verified.map((one, i) => ({ ...one, ...stored[i]! })),
+        nodes.unsaved,
+      )
+    } catch (error) {
+      // The next start would otherwise find a block that this edge has reported as not stored.
+      this.#file.write(from, [])
+      throw error
+    }
+  }
+
+  async #replay(): Promise<void> {
+    if (!this.#isDatabaseOfFile()) this.#database.truncate(-1)
+    for (;;) {
+      const stored = this.#file.read(this.#endOf(this.#database.height()))
+      if (stored.length === 0) return
+      if (stored[0]!.block.number !== this.#database.height() + 1)
+        throw this.#file.damaged('a block is out of order')
+      const nodes = new Nodes(this.#database.node)
+      const verified = await this.#verify(
+        stored.map(({ block }) => block),
+        nodes,
+      ).catch(error => {
+        throw isFault(error, 'proof/invalid') ? this.#file.damaged(error.message) : error
+      })
+      this.#database.append(
+        verified.map((one, i) => ({ ...one, ...stored[i]! })),
+        nodes.unsaved,
+      )
+    }
+  }
+
+  /** The file may have been replaced by a backup, or moved away. */
+  #isDatabaseOfFile(): boolean {
+    const height = this.#database.height()
+    if (height < 0 || this.#database.header(0)!.hash !== this.#options.genesis) return false
+    try {
+      const [last] = this.#file.read(this.#endOf(height - 1), this.#endOf(height))
+      return last?.block.hash === this.#database.header(height)!.hash
+    } catch (error) {
+      if (!isFault(error, 'state/broken')) throw error
+      return false
+    }
+  }
+}
+
+/** The methods of a ledger, on this thread or on its own (open-ledger.ts). */
+export type LedgerCalls = Pick<Ledger, keyof Ledger>

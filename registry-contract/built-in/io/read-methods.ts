@@ -1,0 +1,190 @@
+// The JSON-RPC methods with which anybody can read the built-in chain. There are no others, apart from
+// `eth_sendRawTransaction` and `inxt_addresses` (replica.ts, daemon/chain/built-in-chain.ts).
+
+import { createAddressFromString } from '@ethereumjs/util'
+import * as v from 'valibot'
+import { toHex } from '../../../base/bytes.ts'
+import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
+import type { MinedTransaction, StateDatabase } from './state-database.ts'
+
+const logsMax = 5000
+/** A proof of 50 names needs fewer. */
+const slotsMax = 1024
+
+const digits = (pattern: string) =>
+  v.pipe(v.string(), v.regex(new RegExp(`^0x${pattern}$`, 'i')), v.toLowerCase())
+const address = digits('[0-9a-f]{40}')
+const hash = digits('[0-9a-f]{64}')
+const data = v.pipe(
+  digits(`[0-9a-f]{0,${2 * dataBytesMax}}`),
+  v.check(text => text.length % 2 === 0),
+)
+const tag = v.optional(
+  v.union([v.picklist(['latest', 'safe', 'finalized', 'pending', 'earliest']), digits('[0-9a-f]{1,12}')]),
+  'latest',
+)
+const oneOrMore = (item: typeof address) =>
+  v.nullish(
+    v.union([
+      v.pipe(
+        item,
+        v.transform(one => [one]),
+      ),
+      v.pipe(v.array(item), v.maxLength(100)),
+    ]),
+    [],
+  )
+const call = v.object({
+  from: v.optional(address, `0x${'00'.repeat(20)}`),
+  to: address,
+  data: v.optional(data),
+  input: v.optional(data),
+})
+const filter = v.object({
+  fromBlock: tag,
+  toBlock: tag,
+  blockHash: v.optional(hash),
+  address: oneOrMore(address),
+  topics: v.optional(v.pipe(v.array(oneOrMore(hash)), v.maxLength(4)), []),
+})
+
+const quantity = (value: number | bigint): string => `0x${value.toString(16)}`
+
+function paramsOf<const Items extends v.TupleItems>(params: readonly unknown[], ...items: Items) {
+  const result = v.safeParse(v.tuple(items), params, { abortEarly: true })
+  if (result.success) return result.output
+  throw new Refusal(`the parameter ${v.getDotPath(result.issues[0])} is not valid`, -32602)
+}
+
+export interface ChainView {
+  readonly chainId: number
+  readonly evm: Evm
+  readonly database: StateDatabase
+  /** This is the last confirmed block. Later ones show only in the state with the tag `pending`. */
+  readonly height: number
+  /** The unit is seconds since the epoch. */
+  readonly time: number
+}
+
+export class ReadMethods {
+  readonly #view: ChainView
+  readonly #database: StateDatabase
+  readonly #nodes: Nodes
+
+  constructor(view: ChainView) {
+    this.#view = view
+    this.#database = view.database
+    this.#nodes = new Nodes(view.database.node)
+  }
+
+  /** Throws a Refusal. */
+  async answer(method: string, params: readonly unknown[]): Promise<unknown> {
+    const { chainId, evm, height } = this.#view
+    switch (method) {
+      case 'eth_chainId':
+        return quantity(chainId)
+      case 'eth_blockNumber':
+        return quantity(height)
+      case 'eth_coinbase':
+        return this.#headerAt('pending').miner
+      case 'eth_gasPrice':
+      case 'eth_maxPriorityFeePerGas':
+      case 'eth_getBalance':
+        return '0x0'
+      case 'eth_getBlockByNumber': {
+        const [at, isFull] = paramsOf(params, tag, v.optional(v.boolean()))
+        return this.#block(this.#numberOf(at), isFull)
+      }
+      case 'eth_getBlockByHash': {
+        const [wanted, isFull] = paramsOf(params, hash, v.optional(v.boolean()))
+        return this.#block(this.#database.numberOf(wanted), isFull)
+      }
+      case 'eth_getTransactionByHash':
+      case 'eth_getTransactionReceipt': {
+        const found = this.#database.transaction(paramsOf(params, hash)[0])
+        if (found === undefined || found.number > height) return null
+        return method === 'eth_getTransactionByHash' ? this.#transaction(found) : this.#receipt(found)
+      }
+      case 'eth_getLogs':
+        return this.#logs(paramsOf(params, filter)[0])
+      case 'eth_getCode':
+      case 'eth_getTransactionCount': {
+        const [account, at] = paramsOf(params, address, tag)
+        const state = evm.state(this.#nodes, this.#headerAt(at).stateRoot)
+        const key = createAddressFromString(account)
+        if (method === 'eth_getCode') return `0x${toHex(await state.getCode(key))}`
+        return quantity((await state.getAccount(key))?.nonce ?? 0n)
+      }
+      case 'eth_getProof': {
+        const slots = v.pipe(v.array(digits('[0-9a-f]{1,64}')), v.maxLength(slotsMax))
+        const [contract, wanted, at] = paramsOf(params, address, slots, tag)
+        return evm.proof(this.#nodes, this.#headerAt(at).stateRoot, contract, wanted)
+      }
+      case 'eth_call':
+      case 'eth_estimateGas': {
+        const [{ from, to, input = '0x', data = input }, at] = paramsOf(params, call, tag)
+        const result = await evm.call(this.#nodes, this.#headerAt(at), { from, to, data })
+        if (method === 'eth_call') return result.data
+        // Gas is free, so the estimate is generous. Wallets add a fifth to it.
+        return quantity(Math.min(Math.ceil(1.25 * result.gas) + 50_000 + 8 * data.length, 0.8 * gasMax))
+      }
+      default:
+        throw new Refusal('the built-in chain has no such method', -32601)
+    }
+  }
+
+  #numberOf(at: string): number {
+    if (at.startsWith('0x')) return Number(at)
+    return at === 'earliest' ? 0 : this.#view.height
+  }
+
+  #headerAt(at: string): Header {
+    const { height, time } = this.#view
+    if (at === 'pending')
+      return { ...this.#database.header(this.#database.height())!, timestamp: quantity(time) }
+    const number = this.#numberOf(at)
+    const header = number <= height ? this.#database.header(number) : undefined
+    if (header === undefined) throw new Refusal('unknown block')
+    return header
+  }
+
+  #block(number: number | undefined, isFull = false): object | null {
+    const header = number !== undefined && number <= this.#view.height && this.#database.header(number)
+    if (!header) return null
+    const mined = this.#database.transactionsIn(number)
+    return {
+      ...header,
+      uncles: [],
+      transactions: mined.map(one => (isFull ? this.#transaction(one) : one.hash)),
+    }
+  }
+
+  #placeOf({ number, position }: MinedTransaction) {
+    const blockHash = this.#database.header(number)!.hash
+    return { blockHash, blockNumber: quantity(number), transactionIndex: quantity(position), type: '0x2' }
+  }
+
+  #transaction(mined: MinedTransaction): object {
+    const { hash, from, to, nonce, input } = mined
+    return { hash, from, to, nonce, input, value: '0x0', ...this.#placeOf(mined) }
+  }
+
+  /** A transaction that fails is in no block. */
+  #receipt(mined: MinedTransaction): object {
+    const { hash, number, from, to, gasUsed, contractAddress } = mined
+    const all = this.#database.logs({ from: number, to: number, addresses: [], topics: [] }, logsMax)
+    const logs = all.filter(({ transactionHash }) => transactionHash === hash)
+    const outcome = { status: '0x1', gasUsed, effectiveGasPrice: '0x0', contractAddress, logs }
+    return { transactionHash: hash, from, to, ...outcome, ...this.#placeOf(mined) }
+  }
+
+  #logs({ fromBlock, toBlock, blockHash, address, topics }: v.InferOutput<typeof filter>): object[] {
+    const { height } = this.#view
+    const only = blockHash === undefined ? undefined : (this.#database.numberOf(blockHash) ?? height + 1)
+    if (only !== undefined && only > height) throw new Refusal('unknown block')
+    const [from, to] = [only ?? this.#numberOf(fromBlock), only ?? Math.min(this.#numberOf(toBlock), height)]
+    const logs = this.#database.logs({ from, to, addresses: address, topics }, logsMax + 1)
+    if (logs.length > logsMax) throw new Refusal(`the query has more than ${logsMax} results`, -32005)
+    return logs
+  }
+}

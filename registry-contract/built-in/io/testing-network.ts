@@ -1,0 +1,186 @@
+// A private network in one process, for tests: real ledgers and replicas, whose messages a test can block.
+
+import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import type { Addresses } from '../../deployment/contract-addresses.ts'
+import type { Rpc, RpcAnswer } from '../../io/json-rpc.ts'
+import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
+import { createWallet, type Wallet } from '../../io/wallet/wallet.ts'
+import type { ChainPeer } from '../blocks.ts'
+import type { Role } from '../invitation.ts'
+import { peerKeyOf } from '../signatures.ts'
+import { ChainCopy } from './chain-copy.ts'
+import { resultOf } from './edge-rpc.ts'
+import { foundChain } from './found-chain.ts'
+import { Ledger } from './ledger.ts'
+import { Members, type NewInvitation, newInvitation } from './members.ts'
+import { Replica, type Transport } from './replica.ts'
+
+/** No message takes time here, so only the wait for an edge that is away is short. */
+const times = { holdMs: 2000, answerMs: 60_000, retryMs: 50, surveyMs: 60_000, patienceMs: 10_000 }
+
+let accountCount = 0
+export const newPrivateKey = (): string => `0x${(++accountCount).toString(16).padStart(64, '0')}`
+
+export class TestEdge implements ChainPeer {
+  readonly key: KeyObject = generateKeyPairSync('ed25519').privateKey
+  readonly peerKey = peerKeyOf(this.key)
+  readonly privateKey = newPrivateKey()
+  readonly httpPort = 80
+  readonly logged: string[] = []
+  readonly times = { ...times }
+  readonly address: string
+  readonly folder: string
+  readonly #network: TestNetwork
+  #stopped = new AbortController()
+  isRunning = false
+  ledger!: Ledger
+  copy!: ChainCopy
+  replica!: Replica
+
+  constructor(network: TestNetwork, number: number) {
+    this.#network = network
+    this.address = `192.0.2.${number}`
+    this.folder = join(network.folder, `${number}`)
+  }
+
+  get place() {
+    return { peerKey: this.peerKey, address: this.address, dnsPort: 53, httpPort: 80, overlayPort: 4001 }
+  }
+
+  get rpc(): Rpc {
+    const request = (method: string, params: readonly unknown[]): Promise<RpcAnswer> =>
+      method === 'eth_sendRawTransaction'
+        ? this.#send(`${params[0]}`, true)
+        : this.ledger.query(method, params, this.copy.confirmed.number)
+    const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
+    return { url: '', host: this.address, request, call, async close() {} }
+  }
+
+  /** Returns a wallet that sends through this edge. */
+  wallet(privateKey = this.privateKey): Promise<Wallet> {
+    return createWallet({ rpc: this.rpc, chainId: this.#network.addresses.chainId, key: { privateKey } })
+  }
+
+  openLedger(folder = this.folder): Promise<Ledger> {
+    const { chainId, builtIn, contracts } = this.#network.addresses
+    return Ledger.open({
+      folder,
+      chainId,
+      ...builtIn!,
+      edgeRegistry: contracts.EdgeRegistry.address,
+      key: this.key,
+    })
+  }
+
+  async start(): Promise<void> {
+    const note = (...values: unknown[]): void => void this.logged.push(`${values.at(-1)}`)
+    const log = { info: note, warn: note, error: note }
+    const roleFile = join(this.folder, 'role.json')
+    const bootstrap = this.#network.edges
+    this.#stopped = new AbortController()
+    const ledger = (this.ledger = await this.openLedger())
+    const copy = await ChainCopy.open({ ledger, roleFile, self: this.peerKey, bootstrap, log, onBlocks() {} })
+    this.copy = copy
+    this.replica = new Replica({
+      copy,
+      ledger,
+      key: this.key,
+      transport: this.#transport(),
+      log,
+      times: this.times,
+    })
+    if (!copy.isEdge(this.peerKey)) await this.replica.download()
+    this.isRunning = true
+    this.replica.start()
+  }
+
+  async stop(): Promise<void> {
+    if (!this.isRunning) return
+    this.isRunning = false
+    this.#stopped.abort()
+    await this.replica.stop()
+    await this.ledger.close()
+  }
+
+  async #send(transaction: string, mayForward: boolean): Promise<RpcAnswer> {
+    return this.replica.send(transaction, await this.ledger.attempt(transaction), mayForward)
+  }
+
+  #transport(): Transport {
+    const reach = ({ peerKey, address }: ChainPeer): TestEdge => {
+      const other = this.#network.edges.find(edge => edge.peerKey === peerKey)
+      if (other?.isRunning && !this.#network.isCut(this, other)) return other
+      throw new Fault('net/unreachable', `${address} does not answer`)
+    }
+    return {
+      sync: async (to, request, { signal }) => {
+        const response = await reach(to)
+          .replica.answerSync(request, signal, read => read())
+          .finally(() => reach(to))
+        if (signal.aborted || this.#stopped.signal.aborted) throw new Fault('net/unreachable', 'aborted')
+        return response
+      },
+      forward: async (to, transaction) => reach(to).#send(transaction, false),
+    }
+  }
+}
+
+export class TestNetwork implements AsyncDisposable {
+  readonly folder: string
+  readonly edges: TestEdge[] = []
+  /** The founding has made these. */
+  readonly invitations: Record<Role, NewInvitation> = {
+    edge: newInvitation('edge', 1, 10),
+    publisher: newInvitation('publisher', 1, 10),
+  }
+  addresses!: Addresses
+  isCut: (from: TestEdge, to: TestEdge) => boolean = () => false
+
+  private constructor(folder: string) {
+    this.folder = folder
+  }
+
+  static async found(size: number): Promise<TestNetwork> {
+    const network = new TestNetwork(await mkdtemp(join(tmpdir(), 'inxt-built-in-')))
+    const first = new TestEdge(network, 1)
+    const { folder, key, privateKey, place } = first
+    const invitations = Object.values(network.invitations)
+    network.addresses = await foundChain({
+      folder,
+      suffix: 'cdn.test',
+      key,
+      privateKey,
+      name: 'one',
+      place,
+      invitations,
+    })
+    network.edges.push(first)
+    await first.start()
+    while (network.edges.length < size) await network.addEdge(first)
+    return network
+  }
+
+  async addEdge(through: TestEdge): Promise<TestEdge> {
+    const edge = new TestEdge(this, this.edges.length + 1)
+    const wallet = await through.wallet(edge.privateKey)
+    await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address)
+    this.edges.push(edge)
+    await edge.start()
+    const transactions = createEdgeTransactions({ wallet, addresses: this.addresses })
+    await transactions.registerEdge(edge.place, bytes => sign(null, bytes, edge.key))
+    return edge
+  }
+
+  members(reader: Wallet): Members {
+    return new Members(reader, this.addresses)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.edges.map(edge => edge.stop()))
+    await rm(this.folder, { recursive: true })
+  }
+}
