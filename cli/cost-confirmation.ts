@@ -23,6 +23,8 @@ export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: bo
   const { expenses, gasPrice, payer } = cost
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   const inxt = expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
+  // Nothing costs anything on a private network.
+  if (gasPrice.max === 0n && inxt === 0n) return
   const row = (what: string, units: bigint, amount: bigint, fee = 0n): string[] => [
     what,
     units.toLocaleString('en'),
@@ -120,6 +122,12 @@ async function promptForConsent(): Promise<void> {
   }
   if (!(await askYesOrNo('  Continue?')))
     throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Answer y, or use --yes.' })
+}
+
+/** Asks before a change that costs nothing, but cannot be undone. Fault input/declined. */
+export async function requireConsent(yes: boolean): Promise<void> {
+  if (yes || (process.stdin.isTTY && (await askYesOrNo('  Continue?')))) return
+  throw new Fault('input/declined', 'Nothing was changed.')
 }
 
 export async function askYesOrNo(question: string): Promise<boolean> {

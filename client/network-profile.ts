@@ -31,7 +31,7 @@ export interface Network {
   /** This is the version of the file format. */
   readonly version: 1
   readonly suffix: string
-  /** The Ethereum endpoints are separated by commas. It is empty if each user brings an endpoint. */
+  /** Ethereum endpoints or edges of a private network, with commas. It is empty if each user brings an endpoint. */
   readonly rpc: string
   /** `inxt deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
@@ -60,6 +60,13 @@ export function profileOf(network: PublicNetwork): object {
     return { address, dnsPort, httpPort, httpsPort, overlayPort }
   })
   return { version: 1, suffix: addresses.suffix, rpc, addresses, edges: ports, ...(faucet && { faucet }) }
+}
+
+export type OwnNetwork = PublicNetwork & Pick<Network, 'walletFile'>
+
+/** Returns a profile for this machine, which may name a wallet. */
+export function ownProfileText({ walletFile, ...network }: OwnNetwork): string {
+  return `${JSON.stringify({ ...profileOf(network), ...(walletFile !== '' && { walletFile }) }, null, 2)}\n`
 }
 
 export function writeProfile(file: string, network: PublicNetwork, modes: Modes = {}): Promise<void> {

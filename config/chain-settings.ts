@@ -6,10 +6,19 @@ export const chainSettings = {
   'chain.rpc': {
     default: 'http://127.0.0.1:8545',
     unit: 'url',
-    pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$/,
+    pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$|^edge:\/\/[^\s,]+(,edge:\/\/[^\s,]+)*$/,
     expected: 'an http or https URL, several joined by commas',
-    description: 'JSON-RPC endpoints of Ethereum. With several, a majority must agree.',
+    description:
+      'JSON-RPC endpoints of Ethereum. With several, a majority must agree. On a private network, URLs of its edges.',
     advice: 'Use a node of your own, or at least three endpoints of different providers.',
+  },
+  'chain.publicRpc': {
+    default: '',
+    unit: 'url',
+    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
+    expected: 'http or https URLs, joined by commas, or empty',
+    description: 'Endpoints of Ethereum in the profile that this edge serves to everybody.',
+    advice: 'Name endpoints without a key. If it is empty, users of the profile bring their own.',
   },
   'chain.addresses': {
     ...path,

@@ -41,6 +41,7 @@ import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
 import { openHttp } from './http/http.ts'
+import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
 import { createCidSubdomains } from './http/roots-with-subdomain.ts'
 import { selectionRoutes } from './http/selection-routes.ts'
@@ -137,6 +138,7 @@ async function start(context: ServiceContext, lifecycle: Lifecycle): Promise<Ove
   const sites = await openSites(context, core, naming)
   await openListeners(context, { ...core, ...naming, ...reports, ...sites })
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
+  core.chain.builtIn?.watch(core.health.problems)
   return core.overlay
 }
 
@@ -283,6 +285,8 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
       }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
       ...parts.health.routes,
+      ...profileRoute(context.settings, chain),
+      ...chain.builtIn?.routes,
       ...reverseConnectionRoute(content.suppliers),
     },
     preview: parts.previews?.add,

@@ -21,6 +21,7 @@ const longest = [
   'main-path',
   'overlay',
   'operating',
+  'private-network',
   'names',
   'package',
   'container',

@@ -51,11 +51,11 @@ const overlayStatus = v.object({
   }),
 })
 
-export const problemKinds = ['clock', 'disk', 'twin', 'stale'] as const
+export const problemKinds = ['clock', 'disk', 'twin', 'changes', 'stale'] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
 const problem = v.object({
-  kind: about(v.string(), 'It is `clock`, `disk`, `twin` or `stale`.'),
+  kind: about(v.string(), 'It is `clock`, `disk`, `twin`, `changes` or `stale`.'),
   what: v.string(),
   hint: v.string(),
 })

@@ -5,6 +5,11 @@ const dayMs = 86_400_000
 /** An owner has this time to notice the warning and to renew. */
 export const renewalMs = 30 * dayMs
 
+/** The names of a private network have the latest expiry that the contract can store. */
+export function neverExpires(expiresAt: number): boolean {
+  return expiresAt === (2 ** 40 - 1) * 1000
+}
+
 /** Returns undefined while there is more time than `renewalMs`. */
 export function expiryWarning(label: string, expiresAt: number, now: number): string | undefined {
   if (expiresAt - now >= renewalMs) return undefined

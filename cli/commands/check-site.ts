@@ -4,7 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
-import { renewalMs } from '../../base/text/name-expiry.ts'
+import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { collectReceipts } from '../../client/publish/receipts.ts'
@@ -31,7 +31,7 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
     {
       name: 'name',
       state: isShort ? 'warning' : 'ok',
-      what: `${name} is registered for ${days} more days`,
+      what: `${name} is registered${neverExpires(expiresAt) ? '' : ` for ${days} more days`}`,
       hint: isShort ? `inxt name renew ${name}` : '',
     },
   ]

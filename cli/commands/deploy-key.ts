@@ -6,6 +6,8 @@ import { Fault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { requireOwner } from '../../client/require-owner.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
@@ -61,7 +63,10 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   const file = options.out ?? `${name}.deploy-key.json`
   const { wallet, registrar } = await chain.openRegistrar()
   await requireOwner(chain, name, wallet.address)
-  const address = await openKey(file, options.keyPassphraseFile ?? options.passphraseFile)
+  const isPrivate = isPrivateNetwork(chain.addresses)
+  const address = isPrivate
+    ? (await openKeyFile(file)).address
+    : await openKey(file, options.keyPassphraseFile ?? options.passphraseFile)
   const steps: Step[] = []
   const present = await scopesOf(chain, name, address)
   // The present key keeps its scopes. The first deployment of the contracts cannot limit any key.
@@ -78,7 +83,7 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
     steps.push({ what: `let ${address} publish ${name}${replaced}`, call })
   }
   const missingWei = wei - (await chain.balancesOf(address)).eth
-  if (missingWei > 0n) {
+  if (missingWei > 0n && !isPrivate) {
     const what = `send ${amountText(missingWei)} ETH to it, for gas`
     steps.push({ what, call: { to: address, data: '0x', value: `0x${missingWei.toString(16)}` } })
   }
@@ -87,6 +92,13 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   const terminal = createTerminal()
   terminal.line(`\n  ${address} can publish ${name}.`)
   for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
+  if (isPrivate) {
+    terminal.line(`  Its key is in ${file}. Keep the file secret, and give it to a build server:`)
+    const { suffix } = chain.addresses
+    return terminal.line(
+      `  inxt network add ${suffix} && inxt publish FOLDER ${name} --network ${suffix} --wallet ${file}\n`,
+    )
+  }
   terminal.line(`  Its key is in ${file}, encrypted. Give a build server the file and its passphrase:`)
   terminal.line(`  INXT_PASSPHRASE=… inxt publish FOLDER ${name} --wallet ${file} --yes\n`)
 }
@@ -110,7 +122,8 @@ export async function deployKeyList(typed: string, options: KeyOptions): Promise
   const terminal = createTerminal()
   terminal.line()
   for (const { address, eth, scopes } of keys) {
-    terminal.line(`  ${address} can publish ${name}, and has ${amountText(eth, 'down')} ETH for gas`)
+    const funds = isPrivateNetwork(chain.addresses) ? '' : `, and has ${amountText(eth, 'down')} ETH for gas`
+    terminal.line(`  ${address} can publish ${name}${funds}`)
     for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
   }
   if (keys.length === 0) terminal.line(`  ${name} has no deploy key. Make one: inxt deploy-key new ${name}`)

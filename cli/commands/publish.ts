@@ -174,7 +174,8 @@ async function dryRun(request: PublishRequest, options: PublishOptions, terminal
     unknown: `${name} is registered`,
   }
   terminal.line(`  ${counted(plan.files, 'file')}, ${sizeText(plan.bytes)} in all; ${owners[ownership]}`)
-  terminal.line(`  costs ${amountText(rentWei)} INXT and about ${amountText(gasWei)} ETH for gas`)
+  if (request.network.addresses?.builtIn === undefined)
+    terminal.line(`  costs ${amountText(rentWei)} INXT and about ${amountText(gasWei)} ETH for gas`)
   terminal.line('  Nothing was uploaded or sent.\n')
 }
 

@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 import { example, onNetwork, wholeNumber, withJson, withWallet } from './options.ts'
+import { addPrivateNetworks } from './private-networks.ts'
 
 const publicRpc = [
   '--public-rpc <url>',
@@ -11,7 +12,9 @@ const publicRpc = [
 export function addNetworks(program: Command): void {
   const network = program
     .command('network')
-    .description('add, list and choose the networks that commands use')
+    .description('found or join a network, and choose the one that commands use')
+
+  addPrivateNetworks(network)
 
   example(withJson(network.command('add')), 'inxt network add https://inxt.example.org/network.json')
     .description('add a network after a check that its contracts are on its chain')

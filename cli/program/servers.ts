@@ -6,6 +6,7 @@ import { type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
 import type { StandaloneOptions } from '../../daemon/standalone/name-server.ts'
 import { collect, example, onNetwork, spending, wholeNumber, withJson } from './options.ts'
+import { addEdgeJoin } from './private-networks.ts'
 
 type ServeOptions = Omit<StandaloneHttpOptions, 'car'>
 
@@ -121,6 +122,8 @@ export function addEdge(program: Command): void {
     const isHttp = [origin, site, ...car, ...http, ...https].some(Boolean)
     return isHttp ? serveHttp(options) : serveDns(options)
   })
+
+  addEdgeJoin(edge)
 
   example(
     withJson(onNetwork(edge.command('init'))),

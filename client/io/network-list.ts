@@ -2,22 +2,26 @@
 
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   addressesOf,
   type Network,
+  type OwnNetwork,
+  ownProfileText,
   parseProfile,
   profileName,
   readNetwork,
-  writeProfile,
 } from '../network-profile.ts'
 
 /** A domain publishes the profile of its network at this path (RFC 8615). */
 const wellKnownPath = '/.well-known/inxt-network.json'
 const fetchMs = 20_000
+const refreshMs = 5000
 /** The devnet in the folder `.inxt`, which needs no profile. */
 export const devnetName = 'devnet'
 
@@ -95,9 +99,7 @@ export async function addNetwork(
   const profile = await readSource(source)
   const network = { ...profile, rpc: rpc ?? profile.rpc }
   const addresses = await addressesOf(network)
-  const name = wanted ?? network.suffix
-  if (!/^[a-z0-9][a-z0-9.-]{0,62}$/.test(name) || name === devnetName)
-    throw new Fault('input/invalid', `${JSON.stringify(name)} cannot be the name of a network`)
+  const name = requireNetworkName(wanted ?? network.suffix)
   if (addresses.suffix !== network.suffix) {
     const what = `the profile is for .${network.suffix}, its contracts are for .${addresses.suffix}`
     throw new Fault('chain/mismatch', `${source}: ${what}`)
@@ -111,9 +113,35 @@ export async function addNetwork(
   await using chain = await openChain({ rpc: network.rpc, addresses, walletFile: '', passphrase: unused })
   const { address } = addresses.contracts.InxtToken
   const token = { address, name: await tokenName(chain.reader, address), chainId: addresses.chainId }
-  // The endpoint may contain the user's own key.
-  await writeProfile(profileFile(name), { ...network, addresses }, { file: 0o600 })
+  await saveNetwork(name, { ...network, addresses, walletFile: '' })
   return { name, network, token }
+}
+
+/** Throws Fault input/invalid. */
+export function requireNetworkName(name: string): string {
+  if (/^[a-z0-9][a-z0-9.-]{0,179}$/.test(name) && name !== devnetName) return name
+  throw new Fault('input/invalid', `${JSON.stringify(name)} cannot be the name of a network`)
+}
+
+export function saveNetwork(name: string, network: OwnNetwork): Promise<void> {
+  // The endpoint may contain the user's own key.
+  return writeWhole(profileFile(name), ownProfileText(network), { file: 0o600 })
+}
+
+/** Returns the file with the user's key for a private network. A new network with the same suffix gets another. */
+export function memberKeyFile({ suffix, chainId }: Pick<Addresses, 'suffix' | 'chainId'>): string {
+  return join(settingsFolder(), 'members', `${suffix}-${chainId}.json`)
+}
+
+/** The servers of a private network change over the years, so each use saves the present ones. */
+async function withPresentEdges(name: string, network: Network, addresses: Addresses): Promise<Network> {
+  const { EdgeRpc } = await import('../../registry-contract/built-in/io/edge-rpc.ts')
+  const edges = new EdgeRpc(network.rpc)
+  const cancel = realClock.after(refreshMs, () => void edges.close())
+  await edges.call('eth_chainId', []).catch(withoutFault).finally(cancel)
+  const present = { ...network, rpc: edges.url }
+  if (present.rpc !== network.rpc) await saveNetwork(name, { ...present, addresses }).catch(withoutFault)
+  return present
 }
 
 async function readSource(source: string): Promise<Network> {
@@ -160,6 +188,10 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
   const isName = /^[a-z0-9][a-z0-9.-]*$/.test(nameOrPath)
   const added = isName ? await findLocal(profileFile(nameOrPath)) : undefined
   const found = added ?? (await findLocal(nameOrPath))
+  if (found?.addresses?.builtIn !== undefined) {
+    const present = added === undefined ? found : await withPresentEdges(nameOrPath, found, found.addresses)
+    return { ...present, walletFile: found.walletFile || memberKeyFile(found.addresses) }
+  }
   if (found !== undefined) return found
   const names = await listNetworks()
   throw new Fault('config/unreadable', `there is no network ${nameOrPath}`, {

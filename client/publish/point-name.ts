@@ -8,6 +8,7 @@ import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { estimateCommit, guessGas } from '../../registry-contract/io/wallet/fees.ts'
 import {
@@ -72,7 +73,7 @@ export interface OwnedName {
 
 /**
  * Makes sure that the wallet may publish under the name: as its owner, or as its delegate. A free name is registered.
- * Transactions need consent, except on a devnet, whose coins have no value. `root` is undefined if the name will not be
+ * Transactions need consent, except on a devnet and on a private network. `root` is undefined if the name will not be
  * pointed to new content. Faults: name/taken, wallet/empty, wallet/refused.
  */
 export async function ownName(
@@ -100,7 +101,9 @@ export async function ownName(
   const before = isFree ? '0x' : contenthash.toLowerCase()
   const isClearedFirst = clearsFirst && before !== '0x'
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
-  if ((isFree || isClearedFirst || next !== undefined) && chain.addresses.chainId !== devnetChainId) {
+  const isPrivate = isPrivateNetwork(chain.addresses)
+  const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
+  if ((isFree || isClearedFirst || next !== undefined) && costsMoney) {
     const expenses = await expensesOf(account, name, {
       price: isFree ? rent + premium : undefined,
       isClearedFirst,
@@ -113,7 +116,8 @@ export async function ownName(
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
   await steps.step(`${name} ${role} this wallet`, async rename => {
     if (!isFree) return
-    const registered = `${name} was free and is registered, ${amountText(rent + premium)} INXT for a year`
+    const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
+    const registered = `${name} was free and is registered${price}`
     const waiting = `${name}: waiting until the contract accepts the commitment`
     await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
   })

@@ -5,6 +5,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -93,6 +94,7 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
 
 /** Fault input/invalid for anything but http and https URLs separated by commas. */
 export function openEndpoints(list: string): Rpc[] {
+  if (isEdgeUrls(list)) return createRpcs(list)
   const urls = list.split(',').map(url => url.trim())
   if (list === '') {
     throw new Fault('input/invalid', 'the profile of the network names no Ethereum endpoint', {

@@ -12,19 +12,23 @@ import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { BuiltIn } from './built-in-chain.ts'
 
 export interface ChainPart {
   readonly follower: Follower
   readonly endpoints: readonly Rpc[]
   readonly addresses: Addresses
   readonly changeBlocks: ChangeBlocks
+  /** Only a private network has it. It is the one endpoint there. */
+  readonly builtIn?: BuiltIn | undefined
 }
 
 /** Throws Fault config/unreadable or state/broken without the contracts' addresses; a silent chain is no Fault here. */
 export async function openChain(
-  { settings, folder, log, meter, stack }: EdgeContext,
+  context: EdgeContext,
   onChanges: (changes: Changes) => void,
 ): Promise<ChainPart> {
+  const { settings, folder, log, meter, stack } = context
   const addresses = await readAddresses(settings['chain.addresses'])
   if (addresses === undefined) {
     const what = `chain.addresses: ${settings['chain.addresses']}: there is no such file`
@@ -36,9 +40,15 @@ export async function openChain(
     const what = `edge.suffix is ${settings['edge.suffix']}, and the contracts are for ${addresses.suffix}`
     throw new Fault('config/invalid', what, { hint: `Set edge.suffix to ${addresses.suffix}.` })
   }
-  const endpoints = createRpcs(settings['chain.rpc'], {
-    onRequest: method => meter.count(`chain.requests.${method}`),
-  })
+  let wake = (): void => {}
+  const builtIn =
+    addresses.builtIn &&
+    (await (
+      await import('./built-in-chain.ts')
+    ).BuiltIn.open(context, addresses, addresses.builtIn, () => wake()))
+  const endpoints = builtIn
+    ? [builtIn]
+    : createRpcs(settings['chain.rpc'], { onRequest: method => meter.count(`chain.requests.${method}`) })
   const close = async (): Promise<void> => {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
@@ -63,13 +73,14 @@ export async function openChain(
     await close()
     throw error
   })
+  wake = () => follower.wake()
   stack.defer(async () => {
     // A request may wait for the rate limit of an endpoint: closing it ends the wait.
     const stopped = follower.stop()
     await close()
     await stopped
   })
-  return { follower, endpoints, addresses, changeBlocks }
+  return { follower, endpoints, addresses, changeBlocks, builtIn }
 }
 
 const progressLogMs = 5_000

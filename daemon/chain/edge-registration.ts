@@ -34,7 +34,13 @@ const startMs = 30_000
 const retryMsMin = 15_000
 const retryMsMax = 600_000
 /** None of these keeps the edge from serving, and somebody else can change most of them while it runs. */
-const retried = ['chain/unreachable', 'chain/reverted', 'wallet/empty', 'wallet/refused'] as const
+const retried = [
+  'chain/unreachable',
+  'chain/reverted',
+  'wallet/empty',
+  'wallet/refused',
+  'access/denied',
+] as const
 
 /** Registers this edge, or updates its entry, if there is a wallet. Throws Faults of the wallet's file. */
 export async function registerEdge(
@@ -150,7 +156,8 @@ async function register(
   const { url } = healthyEndpoint(chain)
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()
-  const sentFolder = join(folder, 'transactions')
+  // The built-in chain refuses a transaction or confirms it, and keeps none waiting.
+  const sentFolder = chain.builtIn ? undefined : join(folder, 'transactions')
   const registration = {
     url,
     chainId: addresses.chainId,

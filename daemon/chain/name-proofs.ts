@@ -13,7 +13,7 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { ProofResult } from '../../overlay/records/validate-record.ts'
-import { knownChain } from '../../registry-contract/deployment/known-chains.ts'
+import { isPrivateNetwork, knownChain } from '../../registry-contract/deployment/known-chains.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny } from '../../registry-contract/io/request-proof.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
@@ -74,8 +74,9 @@ export function createProofs(
   const aheadMax = aheadMsMax[isRollup ? 'rollup' : 'ethereum'] / blockMs
   const cited = createCitedHeaders(headers, {
     slotMs: pollsPerSlot * settings['chain.pollMs'],
-    // A development chain, where every block is final, can mine any number of blocks at once.
-    aheadMax: settings['chain.finalBlocks'] > 0 ? aheadMax : Number.POSITIVE_INFINITY,
+    // A development chain and the built-in one, where every block is final, can add any number of blocks at once.
+    aheadMax:
+      settings['chain.finalBlocks'] > 0 && !isPrivateNetwork(addresses) ? aheadMax : Number.POSITIVE_INFINITY,
   })
   const { address: registry, codeHash } = addresses.contracts.NameRegistry
   const targetOf = (label: string): ProofTarget => {

@@ -12,7 +12,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { chainSettings } from '../../config/chain-settings.ts'
 import type { BeaconNetwork, NetworkName } from '../../registry-contract/beacon/beacon-networks.ts'
-import { knownChain } from '../../registry-contract/deployment/known-chains.ts'
+import { isPrivateNetwork, knownChain } from '../../registry-contract/deployment/known-chains.ts'
 import { createHeaderChain } from '../../registry-contract/sync/header-chain.ts'
 import { createQuorumHeaders, type HeaderSource } from '../../registry-contract/sync/header-sources.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -30,7 +30,7 @@ export async function openHeaders(
   const { settings, folder, log, stack } = edgeContext
   const urls = [...new Set(settings['chain.beacon'].split(',').filter(Boolean))]
   if (urls.length === 0) {
-    const depth = settings['chain.finalBlocks']
+    const depth = isPrivateNetwork(addresses) ? 0 : settings['chain.finalBlocks']
     const usesTag =
       knownChain(addresses.chainId).hasFinality && depth === chainSettings['chain.finalBlocks'].default
     return createQuorumHeaders(usesTag ? { endpoints, tag: 'finalized', depth: 0 } : { endpoints, depth })

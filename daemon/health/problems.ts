@@ -20,6 +20,11 @@ const texts: Record<ProblemKind, { readonly effect: string; readonly hint: strin
     hint: 'Stop one of the two. If this one remains, it restores its entry within a minute.',
     end: 'the registry names this edge again',
   },
+  changes: {
+    effect: 'all sites are served, but changes wait',
+    hint: '`inxt network members` shows the sequencer and the other edges.',
+    end: 'changes can be made again',
+  },
   stale: {
     effect: 'this edge serves an earlier version, or DNS does not name it for the site',
     hint: 'Check that this machine can open connections to other edges.',
@@ -36,8 +41,8 @@ export class Problems {
   }
 
   /** Undefined ends the problem. */
-  set(kind: ProblemKind, cause: string | undefined): void {
-    const { effect, hint, end } = texts[kind]
+  set(kind: ProblemKind, cause: string | undefined, hint = texts[kind].hint): void {
+    const { effect, end } = texts[kind]
     if (cause === undefined) {
       if (this.#present.delete(kind)) this.#log.info({ problem: kind }, end)
       return

@@ -20,6 +20,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { commandsIn } from '../manual/commands-in.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { projectRoot, type Ran, ran, until } from './devnet.ts'
@@ -31,15 +32,6 @@ const operators = [1, 2, 3]
 const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
 const entryPoint = join(projectRoot, 'cli', 'inxt.mjs')
 const missing = testbedMissing() || toolsMissing('pebble', 'openssl', 'curl', 'dig')
-
-/** The commands of a section of a page. */
-async function commandsIn(page: string, section: string): Promise<string[]> {
-  const text = await readFile(join(projectRoot, 'docs', page), 'utf8')
-  const part = text.split(/^#+ /m).find(one => one.startsWith(`${section}\n`)) ?? ''
-  const blocks = [...part.matchAll(/^```sh\n(.*?)^```/gms)].map(([, lines]) => lines!)
-  assert.ok(blocks.length > 0, `${page} has no commands in "${section}"`)
-  return blocks.join('').trim().split('\n')
-}
 
 describe('from the documentation alone', { skip: missing }, () => {
   const stack = new AsyncDisposableStack()

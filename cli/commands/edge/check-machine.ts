@@ -218,6 +218,10 @@ function portsOf(settings: Settings): PortNumbers {
 
 const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
 
+const resolvedHint =
+  '`ss -lnptu sport = :53` names the program. For systemd-resolved, set DNSStubListener=no in ' +
+  '/etc/systemd/resolved.conf, link /etc/resolv.conf to /run/systemd/resolve/resolv.conf, and restart it.'
+
 const askedMax = 5
 const answerMs = 10_000
 
@@ -244,13 +248,19 @@ async function askForPorts(
 }
 
 /** Listens at the ports of the edge, and has another edge connect to them. */
-async function checkPorts({ settings, others }: CheckContext): Promise<CheckResult[]> {
+export async function checkPorts({
+  settings,
+  others,
+}: Pick<CheckContext, 'settings' | 'others'>): Promise<CheckResult[]> {
   const { tcp, dns } = portsOf(settings)
   const trial = await openTrialListeners(listenAddresses(settings), tcp, dns).catch(error => {
     if (isFault(error)) return error
     throw error
   })
-  if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
+  if (isFault(trial)) {
+    const isDns = trial.code === 'net/port-taken' && trial.message.includes(':53: ')
+    return [failed('ports', trial.message, isDns ? resolvedHint : trial.hint)]
+  }
   await using _ = trial
   const all = [dns, ...tcp].join(', ')
   const local = ok('ports', `${all} are free`)

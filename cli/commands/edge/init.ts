@@ -26,7 +26,7 @@ import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { checkSettings, printChecks } from '../doctor.ts'
-import { writeSettings } from './settings-file.ts'
+import { usualAuthority, writeSettings } from './settings-file.ts'
 
 export interface InitOptions extends NetworkOptions {
   folder: string
@@ -42,9 +42,6 @@ export interface InitOptions extends NetworkOptions {
   json: boolean
 }
 
-/** An operator who uses this authority accepts its terms. */
-const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
-
 export async function edgeInit(options: InitOptions): Promise<void> {
   const folder = resolve(options.folder)
   const file = resolve(options.config ?? join(folder, 'edge.json'))
@@ -54,6 +51,15 @@ export async function edgeInit(options: InitOptions): Promise<void> {
     options.network === undefined && options.data === undefined && existsSync(old['chain.addresses'])
   const network = keepsNetwork ? undefined : await findNetwork(options)
   const addresses = network && (await addressesOf(network))
+  if (addresses?.builtIn !== undefined) {
+    throw new Fault(
+      'input/invalid',
+      `${addresses.suffix} is a private network, which takes edges by invitation`,
+      {
+        hint: 'Run `inxt edge join INVITATION` instead.',
+      },
+    )
+  }
   const text = withSettings(before, await changesFor(options, network, old, valueSpans(before)))
   // Every error is named before anything is written.
   const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])

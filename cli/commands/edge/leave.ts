@@ -25,6 +25,7 @@ import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { withUsualPaths } from './settings-file.ts'
 
 interface LeaveOptions extends EdgeOptions {
   undo: boolean
@@ -39,12 +40,18 @@ const titles = {
 } as const
 
 export async function edgeLeave(options: LeaveOptions): Promise<void> {
-  const { data, settings } = await edgeSettings(options)
+  const { data, settings } = await edgeSettings(withUsualPaths(options))
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
   await using chain = await openChainFor(edgeAccount(data, settings))
   const { addresses } = chain
   await confirmContracts(chain.rpc, addresses, ['EdgeRegistry'])
   const wallet = await chain.openWallet()
+  if (addresses.builtIn !== undefined) {
+    if (options.undo)
+      throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
+    const { leaveNetwork } = await import('../network/members.ts')
+    return await leaveNetwork({ settings, chain, wallet }, options)
+  }
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))

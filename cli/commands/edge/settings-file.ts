@@ -14,6 +14,9 @@ import { createTerminal } from '../../terminal.ts'
 /** deploy/systemd/inxt-edge.service runs the edge as this user and group, with these paths. */
 export const service = { user: 'inxt', data: '/var/lib/inxt', config: '/etc/inxt/edge.json' } as const
 
+/** An operator who uses this authority accepts its terms. */
+export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
+
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
   const data = options.data ?? (existsSync(service.config) ? service.data : undefined)

@@ -1,6 +1,7 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
 import { Fault, isFault } from '../../../base/fault.ts'
+import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
@@ -16,7 +17,7 @@ import { createExternalWallet } from '../../../registry-contract/io/wallet/exter
 import { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
 import type { Attempt, Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
-import { confirmExpenses } from '../../cost-confirmation.ts'
+import { confirmExpenses, requireConsent } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
@@ -91,7 +92,9 @@ async function withSession(
     printJson({ ...done, unconfirmedEdges })
     return
   }
-  terminal.line(`\n  ${name.label}: ${owner}, until ${dayText(expiresAt)}, change ${sequence}`)
+  terminal.line(
+    `\n  ${name.label}: ${owner}${neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`}, change ${sequence}`,
+  )
   terminal.line(`  transaction ${transaction}\n`)
 }
 
@@ -131,11 +134,12 @@ export async function nameRegister(
       },
       ...(premium === 0n ? [] : [{ what: 'premium for a recently released name', gas: 0, inxt: premium }]),
     ])
-    return terminal.step(`${name.label} is registered for ${yearsText(years)}`, report => {
+    const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${yearsText(years)}`}`
+    return terminal.step(done, report => {
       const words = {
         committing: () => `committing to ${name.label}`,
         waiting: (ms: number) => `waiting ${durationText(ms)} until the commitment can be used`,
-        registering: () => `${name.label} is registered for ${yearsText(years)}`,
+        registering: () => done,
       }
       const progress = (step: keyof typeof words, waitMs: number): void => report(words[step](waitMs))
       return registrar.register(name.label, { years, contenthash, progress })
@@ -172,6 +176,10 @@ export async function nameRenew(typed: string, options: NameOptions & { years: n
   const { years } = options
   await withSession(typed, options, async session => {
     const { registrar, name } = session
+    if (session.chain.addresses.builtIn !== undefined)
+      throw new Fault('input/invalid', 'The names of a private network do not expire.', {
+        hint: 'Nothing to do.',
+      })
     const owner = await requireHolder(session)
     if (session.isPrinted) return registrar.calls.approveAndRenew(name.label, years)
     const { rent } = await registrar.price(name.label, years)
@@ -210,6 +218,8 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
         `\n  deleted later, unless you have run: inxt name hand-over ${label} ${to}`,
     )
+    // A private network has no cost to confirm.
+    if (session.chain.addresses.builtIn !== undefined && !session.isPrinted) await requireConsent(options.yes)
     const transfer = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }
     return carryOut(session, [transfer]).catch(error => {
       throw receiverOr(error, to)

@@ -5,6 +5,7 @@
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import { changeBlocksOf } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -130,7 +131,8 @@ function print(
   else if (owner === zeroAddress) line('owner', 'none: the name was never registered')
   else {
     line('owner', now < expiresAt ? owner : `${owner}(expired)`)
-    line('expires', `${dayText(expiresAt)}${now < expiresAt ? '' : terminal.paint('yellow', ' (expired)')}`)
+    if (!neverExpires(expiresAt))
+      line('expires', `${dayText(expiresAt)}${now < expiresAt ? '' : terminal.paint('yellow', ' (expired)')}`)
     if (delegate !== zeroAddress) line('delegate', delegate)
     if (zoneDelegate !== zeroAddress) line('zone delegate', zoneDelegate)
     line('content', contentText(contenthash))
@@ -163,6 +165,7 @@ function changeText(change: NameChange): string {
   switch (change.event) {
     case 'NameAssigned':
     case 'NameRegistered':
+      if (neverExpires(change.expiresAt * 1000)) return `registered by ${change.owner}`
       return `registered by ${change.owner} until ${dayText(change.expiresAt * 1000)}`
     case 'NameExtended':
       return `renewed until ${dayText(change.expiresAt * 1000)}`

@@ -12,10 +12,11 @@ import {
 } from '../../../client/io/network-list.ts'
 import { addressesOf, profileOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
-import { serverName } from '../../../resolver/zone/edge-name-servers.ts'
+import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { endpointsForOthers } from '../../endpoints-for-others.ts'
 import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { delegationRecords, nameServersOf } from './delegation.ts'
 
 export async function networkAdd(
   source: string,
@@ -26,10 +27,13 @@ export async function networkAdd(
   const rpc = withoutKeys(network.rpc)
   if (options.json) return printJson({ name, suffix, rpc, edges, token })
   const { line } = createTerminal()
-  line(`\n  added ${name}: its contracts are on the chain of ${rpc}`)
-  line(
-    `  Names and stakes are paid with the token ${token.name}, ${token.address}, on chain ${token.chainId}.`,
-  )
+  if (isEdgeUrls(rpc)) line(`\n  added ${name}: a private network, where members and deploy keys can publish`)
+  else {
+    line(`\n  added ${name}: its contracts are on the chain of ${rpc}`)
+    line(
+      `  Names and stakes are paid with the token ${token.name}, ${token.address}, on chain ${token.chainId}.`,
+    )
+  }
   line(`  \`inxt network use ${name}\` makes it the default of all commands.\n`)
 }
 
@@ -47,9 +51,14 @@ export async function networkList(options: { json: boolean }): Promise<void> {
   const terminal = createTerminal()
   terminal.line()
   terminal.table(
-    ['', 'network', 'suffix', 'Ethereum endpoint'],
+    ['', 'network', 'suffix', 'chain'],
     [
-      ...rows.map(({ name, suffix, rpc, isCurrent }) => [isCurrent ? '*' : '', name, suffix, rpc]),
+      ...rows.map(({ name, suffix, rpc, isCurrent }) => [
+        isCurrent ? '*' : '',
+        name,
+        suffix,
+        isEdgeUrls(rpc) ? 'built in' : rpc,
+      ]),
       [current === undefined ? '*' : '', devnetName, 'inxt', 'the devnet in the folder .inxt'],
     ],
   )
@@ -75,24 +84,13 @@ export async function networkShow(options: NetworkOptions & { publicRpc?: string
   printJson(profileOf({ ...network, rpc, edges, addresses: await addressesOf(network) }))
 }
 
-/** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
-const serversMax = 6
-
-/** Lists only edges at port 53, because resolvers look for name servers nowhere else. */
 export async function networkDelegation(options: NetworkOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
   const { suffix } = chain.addresses
-  const edges = await listEdges(chain)
-  const servers = edges
-    .filter(({ dnsPort }) => dnsPort === 53)
-    .slice(0, serversMax)
-    .map(({ peerKey, addresses }) => ({ host: `${serverName(peerKey)}.ns.${suffix}`, addresses }))
+  const servers = nameServersOf(suffix, await listEdges(chain))
   if (options.json) return printJson({ suffix, servers })
   const { line } = createTerminal()
   if (servers.length === 0) return line(`\n  No edge of ${suffix} answers DNS at port 53 yet.\n`)
   line(`; Delegates ${suffix} to its edges. Add this to the zone above it.`)
-  for (const { host } of servers) line(`${suffix}. 86400 IN NS ${host}.`)
-  for (const { host, addresses } of servers)
-    for (const address of addresses)
-      line(`${host}. 86400 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`)
+  for (const record of delegationRecords(suffix, servers)) line(record)
 }

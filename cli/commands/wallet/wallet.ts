@@ -72,7 +72,7 @@ export async function walletShow(options: ShowOptions): Promise<void> {
   const terminal = createTerminal()
   terminal.line(`\n  address  ${terminal.paint('cyan', address)}`)
   terminal.line(`  file     ${file}`)
-  if (balances !== undefined) {
+  if (balances !== undefined && chain?.addresses.builtIn === undefined) {
     terminal.line(`  chain    ${chainId}`)
     terminal.line(
       `  holds    ${amountText(balances.eth, 'down')} ETH, ${amountText(balances.inxt, 'down')} INXT`,

@@ -5,6 +5,9 @@ inxt_archive: ""
 inxt_settings: {}
 # Further files of the configuration folder: name on the host, path on the control machine.
 inxt_files: {}
+# With a domain, the hosts of the group `edges` form a private network. The address is for the certificate authority.
+inxt_domain: ""
+inxt_email: ""
 inxt_state: present
 inxt_remove_data: false
 inxt_releases_kept: 2

@@ -60,6 +60,7 @@
     group: "{{ inxt_user }}"
     mode: "0640"
   register: inxt_settings_file
+  when: inxt_domain == ''
 
 - name: Copy further files of the configuration
   ansible.builtin.copy:
@@ -72,6 +73,10 @@
   loop_control:
     label: "{{ item.key }}"
   register: inxt_other_files
+
+- name: Set up the private network
+  ansible.builtin.include_tasks: private.yml
+  when: inxt_domain != ''
 
 - name: Read which release runs
   ansible.builtin.stat:
@@ -88,7 +93,9 @@
     inxt_action: install
 
 - name: Switch to the release and restart
-  when: inxt_previous != inxt_release or inxt_settings_file.changed or inxt_other_files.changed or inxt_unit.changed
+  when: >-
+    inxt_previous != inxt_release or inxt_settings_file.changed or inxt_other_files.changed or inxt_unit.changed
+    or inxt_setup.changed | default(false)
   block:
     - name: Select the release
       ansible.builtin.file:

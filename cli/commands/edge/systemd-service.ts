@@ -1,0 +1,112 @@
+// Installs and starts the edge as a service of systemd, with the unit of deploy/systemd.
+
+import { spawnSync } from 'node:child_process'
+import { existsSync, realpathSync } from 'node:fs'
+import { chmod, mkdir } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Fault } from '../../../base/fault.ts'
+import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import { service } from './settings-file.ts'
+
+const unit = 'inxt-edge'
+const unitFile = `/etc/systemd/system/${unit}.service`
+/** The first path is that of a checkout, and the second that of the built program. */
+const shippedUnits = [
+  '../../../deploy/systemd/inxt-edge.service',
+  '../../../../deploy/systemd/inxt-edge.service',
+]
+/** An upgrade of the release archive switches this link. */
+const releaseLink = '/opt/inxt/current'
+/** ProtectHome and PrivateTmp hide these folders from the service. */
+const hiddenPath = /^\/(root|home|tmp|var\/tmp|run\/user)(\/|$)/
+
+export const logHint = `\`journalctl -u ${unit}\` shows its log.`
+
+export interface ServicePaths {
+  readonly data: string
+  readonly config: string
+}
+
+/** Returns the words that start this program. */
+function programWords(): string[] {
+  const script = realpathSync(process.argv[1]!)
+  const isRelease = existsSync(releaseLink) && script.startsWith(`${realpathSync(releaseLink)}/`)
+  return isRelease ? [`${releaseLink}/bin/inxt`] : [process.execPath, script]
+}
+
+/** Throws Fault config/invalid if this machine cannot run the service. */
+export function requireSystemd({ data, config }: ServicePaths): void {
+  const without = 'With --foreground, the edge runs in this terminal instead.'
+  const refuse = (what: string, hint: string): never => {
+    throw new Fault('config/invalid', what, { meaning: 'The edge runs as a service of systemd.', hint })
+  }
+  if (!existsSync('/run/systemd/system')) refuse('systemd does not run on this machine', without)
+  if (process.getuid?.() !== 0)
+    refuse('only root can install the service', `Run the command with sudo. ${without}`)
+  const hidden = [...programWords(), data, config].find(path => hiddenPath.test(path))
+  if (hidden !== undefined) {
+    const hint = 'Keep Node.js and inxt in /usr or /opt (`sudo npm install -g`), and the data in /var/lib.'
+    refuse(`the service cannot read ${hidden}, which is in a home or temporary folder`, hint)
+  }
+}
+
+function run(program: string, ...words: string[]): void {
+  const { status, stderr, error } = spawnSync(program, words, { encoding: 'utf8' })
+  if (error !== undefined) throw new Fault('tool/missing', `${program} did not run: ${error.message}`)
+  if (status === 0) return
+  throw new Fault('config/invalid', `\`${program} ${words.join(' ')}\` failed: ${stderr.trim()}`, {
+    meaning: 'The service of the edge does not run.',
+    hint: `${logHint} Run the same command again when the cause is gone.`,
+  })
+}
+
+const succeeds = (program: string, ...words: string[]): boolean =>
+  spawnSync(program, words, { stdio: 'ignore' }).status === 0
+
+/** Creates the user of the service and its folders, unless they exist. */
+export async function prepareService({ data, config }: ServicePaths): Promise<void> {
+  const { user } = service
+  if (!succeeds('id', user))
+    run('useradd', '--system', '--user-group', '--home-dir', data, '--shell', '/usr/sbin/nologin', user)
+  // The umask of the caller must not lock the service out.
+  if ((await mkdir(dirname(config), { recursive: true })) !== undefined) await chmod(dirname(config), 0o755)
+  await mkdir(data, { recursive: true, mode: 0o700 })
+  run('chown', `${user}:`, data)
+}
+
+/** systemd.syntax(7) and systemd.service(5) define the quoting. */
+function quoted(word: string): string {
+  return /^[\w@+./-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
+}
+
+export function unitText(
+  shipped: string,
+  program: readonly string[],
+  { data, config }: ServicePaths,
+): string {
+  const words = [...program, 'edge', '--data', data, '--config', config]
+  const lines = [
+    `ExecStart=${words
+      .map(quoted)
+      .join(' ')
+      .replaceAll('$', () => '$$')}`,
+  ]
+  if (data !== service.data) lines.push(`ReadWritePaths=${quoted(data)}`)
+  return shipped.replace(/^ExecStart=.*$/m, () => lines.join('\n'))
+}
+
+/** Resolves when the edge listens. Returns false if it ran already, and with the same unit and settings. */
+export async function startService(paths: ServicePaths, hasNewSettings: boolean): Promise<boolean> {
+  const shipped = shippedUnits.map(path => fileURLToPath(new URL(path, import.meta.url))).find(existsSync)!
+  const text = unitText(await readTextFile(shipped), programWords(), paths)
+  const isNewUnit = text !== (await readOptionalText(unitFile))
+  if (isNewUnit) {
+    await writeWhole(unitFile, text, { file: 0o644 })
+    run('systemctl', 'daemon-reload')
+  }
+  if (!succeeds('systemctl', 'is-enabled', unit)) run('systemctl', 'enable', unit)
+  if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false
+  run('systemctl', 'restart', unit)
+  return true
+}

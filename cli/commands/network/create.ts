@@ -1,0 +1,76 @@
+// `inxt network create`: founds a private network, with this machine as its first edge and its sequencer.
+
+import { existsSync } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { settingDefinitions } from '../../../config/all-settings.ts'
+import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
+import { foundChain } from '../../../registry-contract/built-in/io/found-chain.ts'
+import { openKeyFile } from '../../../registry-contract/built-in/io/key-file.ts'
+import { newInvitation } from '../../../registry-contract/built-in/io/members.ts'
+import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { ServerSetup, type SetupOptions } from '../edge/server-setup.ts'
+import { invitationText } from './invitations.ts'
+import { usualInvitation } from './usual-invitation.ts'
+
+export interface CreateOptions extends SetupOptions {
+  domain: string
+  as?: string
+}
+
+export async function networkCreate(options: CreateOptions): Promise<void> {
+  const suffix = requireSuffix(options.domain)
+  if (options.email !== undefined && !/^[^\s@]+@[^\s@]+\.[^\s@]+$/.test(options.email))
+    throw new Fault('input/invalid', `--email: ${JSON.stringify(options.email)} is not an e-mail address`)
+  const server = await ServerSetup.open(options)
+  const { joined } = server
+  if (joined !== undefined && (joined.suffix !== suffix || joined.builtIn === undefined))
+    throw server.foreignFolder()
+  const folder = join(server.data, 'chain')
+  if (joined === undefined && existsSync(folder)) {
+    throw new Fault('state/broken', `${server.data} has the chain of a network, but not its contracts.json`, {
+      hint: `Restore that file from a backup or from another edge. To found a new network, move ${folder} away.`,
+    })
+  }
+  const { settings, key } = await server.prepare({ suffix, edges: [] })
+  if (joined !== undefined) {
+    return server.finish(joined, settings, false, {
+      print: ({ line }) =>
+        line('\n  `inxt network invite edge` and `inxt network invite publisher` make invitations.'),
+    })
+  }
+  const { hours, uses } = usualInvitation
+  const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses)]
+  const place = edgePlaceOf(settings, peerKeyOf(key))
+  const addresses = await server.terminal.step(`${suffix} is founded`, async () => {
+    const { privateKey } = await openKeyFile(server.keyFile)
+    const name = options.as ?? hostname().slice(0, 64)
+    const draft = `${folder}.new`
+    await rm(draft, { recursive: true, force: true })
+    const founded = await foundChain({ folder: draft, suffix, key, privateKey, name, place, invitations })
+    await rename(draft, folder)
+    return founded
+  })
+  const [edge, publisher] = invitations.map(one => invitationText(one, addresses, [place], settings))
+  await server.finish(addresses, settings, true, {
+    fields: { invitations: { edge, publisher } },
+    print({ line, paint }) {
+      line(`\n  On each other server, run:\n\n    ${paint('cyan', `sudo inxt edge join ${edge}`)}`)
+      line(
+        `\n  On each machine that publishes, run:\n\n    ${paint('cyan', `inxt network join ${publisher}`)}`,
+      )
+      line(`\n  Keep both invitations secret. Each is valid for ${hours} hours and ${uses} uses.`)
+    },
+  })
+}
+
+function requireSuffix(typed: string): string {
+  const suffix = requireDomain(typed)
+  if (suffix.includes('.') && settingDefinitions['edge.suffix'].pattern.test(suffix)) return suffix
+  throw new Fault('input/invalid', `--domain: ${suffix} cannot be the suffix of a network`, {
+    hint: 'Name a domain of yours with at most 180 characters, such as cdn.example.org.',
+  })
+}

@@ -1,0 +1,188 @@
+// `inxt network members`, `remove` and `assign`: who takes part in a private network.
+
+import { Fault } from '../../../base/fault.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { type Member, Members } from '../../../registry-contract/built-in/io/members.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
+import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { namesHeldBy } from '../../../registry-contract/io/wallet/held-names.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { type NetworkOptions, openChainFor } from '../../open-chain.ts'
+import { siteLabel } from '../../project.ts'
+import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { counted, listed, timeText } from '../publication-options.ts'
+import { checkDelegation, printDelegation } from './delegation.ts'
+import { invitationId } from './invitations.ts'
+import { asSequencer, type OwnEdge, type OwnEdgeOptions } from './own-edge.ts'
+
+/** `address` is that of the member's edge. */
+type Listed = Member & { readonly address: string | undefined }
+
+async function listMembers({ rpc, addresses }: OpenChain, members: Members): Promise<Listed[]> {
+  const [list, edges] = await Promise.all([members.list(), edgesOn(rpc, addresses)])
+  return list.map(member => ({
+    ...member,
+    address: edges.find(edge => edge.peerKey === member.peerKey)?.addresses[0],
+  }))
+}
+
+export async function networkMembers(options: NetworkOptions & { json: boolean }): Promise<void> {
+  await using chain = await openChainFor(options)
+  const contract = new Members(chain.reader, chain.addresses)
+  const [members, open, sequencer] = await Promise.all([
+    listMembers(chain, contract),
+    contract.invitations(),
+    chain.rpc.call('eth_coinbase', []),
+  ])
+  const invitations = open.map(({ key, ...terms }) => ({ id: invitationId({ key }), ...terms }))
+  if (options.json) return printJson({ sequencer, members, invitations })
+  const terminal = createTerminal()
+  terminal.line()
+  terminal.table(
+    ['member', 'role', 'address', 'key'],
+    members.map(({ name, role, address, account }) => [
+      name,
+      account === sequencer ? 'edge, sequencer' : role,
+      address ?? (role === 'edge' ? 'not started' : ''),
+      account,
+    ]),
+  )
+  terminal.line()
+  if (invitations.length === 0) return
+  terminal.table(
+    ['invitation', 'role', 'valid until', 'uses left'],
+    invitations.map(({ id, role, expiresAt, usesLeft }) => [id, role, timeText(expiresAt), `${usesLeft}`]),
+  )
+  terminal.line()
+}
+
+function findMember(members: readonly Listed[], typed: string): Listed {
+  const found = members.filter(
+    ({ name, address, account }) => [name, address].includes(typed) || account === typed.toLowerCase(),
+  )
+  if (found.length === 1) return found[0]!
+  if (found.length === 0) {
+    throw new Fault('input/invalid', `there is no member ${JSON.stringify(typed.slice(0, 80))}`, {
+      meaning: 'A member is named by its name, the address of its edge, or its key.',
+      hint: '`inxt network members` lists them.',
+    })
+  }
+  throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
+    meaning: 'Names and addresses need not be unique.',
+    hint: `Name one of their keys instead: ${found.map(({ account }) => account).join(', ')}`,
+  })
+}
+
+interface ChangeOptions extends OwnEdgeOptions {
+  yes: boolean
+}
+
+/** Standard error has the question, so that it also appears with --json. */
+function confirmNewOwner(names: readonly string[], heir: Listed, yes: boolean): Promise<void> {
+  createTerminal(process.stderr).line(
+    `\n  ${heir.name} becomes the owner of ${listed(names)}. The content and the zone stay.` +
+      '\n  Secrets, stored values, volumes and deploy keys start empty, and custom domains must be claimed again.' +
+      '\n  The present owner can keep the data with `inxt name hand-over` and `inxt name transfer` instead.\n',
+  )
+  return requireConsent(yes)
+}
+
+export async function networkAssign(typedName: string, typed: string, options: ChangeOptions): Promise<void> {
+  const name = await siteLabel(typedName)
+  await asSequencer(options, async ({ chain, wallet, members }) => {
+    const heir = findMember(await listMembers(chain, members), typed)
+    const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name)
+    if (expiresAt === 0) throw new Fault('input/invalid', `${name} is not registered`)
+    if (owner !== heir.account) {
+      await confirmNewOwner([name], heir, options.yes)
+      await members.assign(wallet, name, heir.account)
+    }
+    if (options.json) return printJson({ name, owner: heir.account })
+    createTerminal().line(`\n  ${name} belongs to ${heir.name}.\n`)
+  })
+}
+
+/** Edges accept the signature of a name's owner, whether or not it is a member. So the names must move. */
+async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
+  return (await namesHeldBy(chain, account))
+    .filter(({ owner }) => owner === account)
+    .map(({ label }) => label)
+}
+
+export async function networkRemove(
+  typed: string,
+  options: ChangeOptions & { namesTo?: string },
+): Promise<void> {
+  await asSequencer(options, async edge => {
+    const { chain, wallet, members } = edge
+    const all = await listMembers(chain, members)
+    const gone = findMember(all, typed)
+    const heir =
+      options.namesTo === undefined
+        ? undefined
+        : findMember(
+            all.filter(one => one !== gone),
+            options.namesTo,
+          )
+    const names = await ownedNames(chain, gone.account)
+    if (names.length > 0) {
+      if (heir === undefined)
+        throw ownsNames(gone.name, names, 'Add --names-to MEMBER, or let the owner transfer them.')
+      await confirmNewOwner(names, heir, options.yes)
+    }
+    const terminal = options.json ? quiet : createTerminal()
+    terminal.line()
+    await terminal.step(`${gone.name} is removed`, () => members.remove(wallet, gone.account))
+    // The member could register names until now.
+    const left = await ownedNames(chain, gone.account)
+    if (heir === undefined && left.length > 0)
+      throw ownsNames(gone.name, left, 'Move each with `inxt network assign`.')
+    for (const name of left)
+      await terminal.step(`${name} belongs to ${heir!.name}`, () =>
+        members.assign(wallet, name, heir!.account),
+      )
+    await reportRemoval(edge, gone, left, options)
+  })
+}
+
+/** `inxt edge leave` on a private network. */
+export async function leaveNetwork(edge: Omit<OwnEdge, 'members'>, options: OwnEdgeOptions): Promise<void> {
+  const { chain, wallet } = edge
+  const members = new Members(chain.reader, chain.addresses)
+  const own = findMember(await listMembers(chain, members), wallet.address)
+  const names = await ownedNames(chain, own.account)
+  if (names.length > 0)
+    throw ownsNames('this server', names, 'Transfer them first, with `inxt name transfer`.')
+  await members.remove(wallet, own.account)
+  if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
+  await reportRemoval({ ...edge, members }, own, [], options)
+}
+
+function ownsNames(who: string, names: readonly string[], hint: string): Fault {
+  const meaning = 'The owner of a name can read its secrets and logs even without being a member.'
+  return new Fault('input/invalid', `${who} owns ${counted(names.length, 'name')}: ${listed(names)}`, {
+    meaning,
+    hint,
+  })
+}
+
+async function reportRemoval(
+  { chain, settings, members }: OwnEdge,
+  gone: Listed,
+  names: readonly string[],
+  { json }: OwnEdgeOptions,
+): Promise<void> {
+  const { suffix } = chain.addresses
+  const roots = settings['domains.roots'].split(',')
+  const delegation =
+    gone.address === undefined
+      ? undefined
+      : await checkDelegation(suffix, await edgesOn(chain.rpc, chain.addresses), roots)
+  const invitations = (await members.invitations()).map(invitationId)
+  if (json) return printJson({ removed: gone.account, names, delegation, invitations })
+  const terminal = createTerminal()
+  if (delegation !== undefined) printDelegation(terminal, suffix, delegation)
+  if (invitations.length > 0)
+    terminal.line(`\n  Open invitations: ${invitations.join(', ')}. Revoke those that ${gone.name} may know.`)
+  terminal.line()
+}

@@ -1,0 +1,10 @@
+// Reads the invitation that a command is given: the word itself, or a file that contains it.
+
+import { existsSync } from 'node:fs'
+import { fileLimits, readTextFile } from '../../../base/io/file.ts'
+import { type Invitation, parseInvitation } from '../../../registry-contract/built-in/invitation.ts'
+
+/** Faults: input/invalid, config/unreadable. */
+export async function readInvitation(typed: string): Promise<Invitation> {
+  return parseInvitation(existsSync(typed) ? await readTextFile(typed, fileLimits.secret) : typed)
+}

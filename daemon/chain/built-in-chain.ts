@@ -1,0 +1,210 @@
+// The built-in chain in an edge of a private network: its copy, the exchange with other edges, and its routes.
+
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { chainApi, type Envelope, takeOverRequest } from '../../base/api/chain.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { networkOf } from '../../base/ip-address.ts'
+import { FairShare } from '../../base/limits/fair-share.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { openIdentity } from '../../overlay/io/identity.ts'
+import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
+import { askEdge, resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
+import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
+import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
+import { Replica, type Transport, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
+import {
+  openEnvelope,
+  peerKeyOf,
+  type RpcRequest,
+  rpcText,
+  signText,
+} from '../../registry-contract/built-in/signatures.ts'
+import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
+import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import type { Problems } from '../health/problems.ts'
+
+const transport: Transport = {
+  sync: (to, body, limits) => callEdge(to, chainApi.sync, { body, ...limits }),
+  forward: async (to, transaction, limits) =>
+    (await askEdge(to, 'eth_sendRawTransaction', [transaction, 'forwarded'], limits)).answer,
+}
+
+const sendParams = v.tuple([
+  v.pipe(
+    v.string(),
+    v.regex(/^0x[0-9a-f]+$/i),
+    v.check(text => text.length % 2 === 0),
+    v.toLowerCase(),
+  ),
+  v.optional(v.literal('forwarded')),
+])
+/** Clients learn of this many edges. */
+const listedMax = 16
+/** This many requests of clients may wait for the ledger. */
+const waitingMax = 512
+/** The request for a take-over comes from this machine, so the clocks agree. */
+const takeOverAgeMsMax = 60_000
+
+interface Parts {
+  readonly context: EdgeContext
+  readonly addresses: Addresses
+  readonly key: Parameters<typeof peerKeyOf>[0]
+  readonly ledger: LedgerCalls
+  readonly copy: ChainCopy
+  readonly replica: Replica
+}
+
+/** The edge reads its own copy through this endpoint. */
+export class BuiltIn implements Rpc {
+  readonly host = 'the built-in chain'
+  readonly #parts: Parts
+  readonly #self: string
+  readonly #waiting = new FairShare(waitingMax)
+  readonly #turns = createKeyedMutex()
+
+  private constructor(parts: Parts) {
+    this.#parts = parts
+    this.#self = peerKeyOf(parts.key)
+  }
+
+  /** A first start downloads the chain. Faults: chain/unreachable, state/*, config/unreadable, input/invalid. */
+  static async open(
+    context: EdgeContext,
+    addresses: Addresses,
+    { genesis, members }: BuiltInChain,
+    onBlocks: () => void,
+  ): Promise<BuiltIn> {
+    const { settings, log, stack } = context
+    const folder = join(context.folder, 'chain')
+    const bootstrap = parseEdgeUrls(settings['chain.rpc'])
+    const { key } = await openIdentity(join(context.folder, 'identity.pem'))
+    const edgeRegistry = addresses.contracts.EdgeRegistry.address
+    const ledger = openLedger({ folder, chainId: addresses.chainId, members, edgeRegistry, genesis, key })
+    stack.defer(() => ledger.close())
+    const self = peerKeyOf(key)
+    const copy = await ChainCopy.open({
+      ledger,
+      roleFile: join(folder, 'role.json'),
+      self,
+      bootstrap,
+      log,
+      onBlocks,
+    })
+    const replica = new Replica({ copy, ledger, key, transport, log })
+    stack.defer(() => replica.stop())
+    if (!copy.isEdge(self)) {
+      log.info({ block: copy.tip.number }, 'fetching the chain from another edge')
+      await replica.download()
+    }
+    replica.start()
+    return new BuiltIn({ context, addresses, key, ledger, copy, replica })
+  }
+
+  /** Another process of this machine reaches the chain at these URLs. */
+  get url(): string {
+    const { settings } = this.#parts.context
+    const own = {
+      peerKey: this.#self,
+      address: overlayListenAddress(settings),
+      httpPort: settings['http.port'],
+    }
+    return edgeUrls(distinctPeers([own, ...this.#parts.copy.confirmed.edges]))
+  }
+
+  /** Clients reach the chain at these URLs. */
+  get publicUrls(): string {
+    const { edges } = this.#parts.copy.confirmed
+    const own = edges.filter(({ peerKey }) => peerKey === this.#self)
+    return edgeUrls(distinctPeers([...own, ...edges]).slice(0, listedMax))
+  }
+
+  request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
+    const { ledger, copy } = this.#parts
+    return ledger.query(method, params, copy.confirmed.number)
+  }
+
+  async call(method: string, params: readonly unknown[]): Promise<unknown> {
+    return resultOf(await this.request(method, params), method)
+  }
+
+  /** The stack of the edge closes the copy. */
+  async close(): Promise<void> {}
+
+  get routes(): Routes {
+    const { key, replica } = this.#parts
+    return {
+      ...serve(chainApi.rpc, async ({ body, client }) => {
+        const answer = await this.#answer(body, client)
+        const edges = this.publicUrls
+        const signature = signText(key, 'rpc', rpcText(body, answer, edges))
+        const outcome = 'result' in answer ? answer : { error: answer.refusal }
+        return { jsonrpc: '2.0', id: body.id, ...outcome, edges, signature }
+      }),
+      ...serve(chainApi.sync, ({ body, client, signal }) =>
+        replica.answerSync(body, signal, read => this.#inTurn(client, read)),
+      ),
+      ...serve(chainApi.takeOver, ({ body }) => this.#takeOver(body)),
+    }
+  }
+
+  /** Reports an obstacle to changes once it has lasted longer than a restart of another edge would hide it. */
+  watch(problems: Problems): void {
+    const { context, copy, replica } = this.#parts
+    let clearAt = realClock.now()
+    const check = async (): Promise<void> => {
+      const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered
+      if (obstacle === undefined) clearAt = realClock.now()
+      const hasLasted = realClock.now() - clearAt > usualTimes.answerMs
+      problems.set('changes', hasLasted ? obstacle?.message : undefined, obstacle?.hint)
+    }
+    const onError = (err: unknown): void =>
+      context.log.error({ err }, 'checking the chain failed because of a bug')
+    context.stack.defer(startInterval(usualTimes.retryMs, check, onError))
+  }
+
+  async #answer({ method, params }: RpcRequest, client: string): Promise<RpcAnswer> {
+    const { addresses, ledger, replica } = this.#parts
+    if (method === 'inxt_addresses') return { result: addresses }
+    if (method !== 'eth_sendRawTransaction') return this.#inTurn(client, () => this.request(method, params))
+    const { success, output } = v.safeParse(sendParams, params)
+    if (!success)
+      return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
+    const [transaction, forwarded] = output
+    const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
+    return replica.send(transaction, trial, forwarded === undefined)
+  }
+
+  /** Client networks take turns, with one request at a time, so that a flood delays others little. */
+  async #inTurn<T>(client: string, work: () => Promise<T>): Promise<T> {
+    const network = networkOf(client, 32)
+    if (!this.#waiting.acquire(network))
+      throw new Fault('net/limited', 'too many requests wait for the chain')
+    try {
+      return await this.#turns(network, () => this.#turns('', work))
+    } finally {
+      this.#waiting.release(network)
+    }
+  }
+
+  #takeOver(envelope: Envelope) {
+    if (envelope.key !== this.#self)
+      throw new Fault('access/denied', 'the request lacks the key of this edge')
+    const { at, without } = openEnvelope(envelope, 'take-over', takeOverRequest)
+    if (Math.abs(Date.now() - at) > takeOverAgeMsMax)
+      throw new Fault('access/denied', 'the request is too old')
+    return this.#parts.replica.takeOver(without)
+  }
+}
+
+const notRegistered = {
+  message: 'this edge was removed from the network, or is not registered yet',
+  hint: 'A removed edge returns with `inxt edge join` and a new invitation.',
+}

@@ -1,0 +1,102 @@
+// Empty servers on a test bed, with the installed package. Each has its own /etc, /var and /run, so commands can create
+// users, folders and units as they do on a real one.
+//
+// systemd does not run there. A script in place of systemctl starts the unit's command as the unit's user.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmod, copyFile, link, mkdir, readdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { projectRoot, type Ran, ran } from '../e2e/devnet.ts'
+import { withRegistries } from '../private-network.ts'
+import type { Testbed } from './testbed.ts'
+
+const systemctl = `#!/bin/sh
+unit=/etc/systemd/system/inxt-edge.service
+value() { sed -n "s/^$1=//p" $unit; }
+case $1 in
+enable) touch $unit.enabled ;;
+is-enabled) test -e $unit.enabled ;;
+is-active) kill -0 "$(cat /run/edge.pid)" ;;
+restart)
+  ! test -e /run/edge.pid || { echo 'the edge was started before' >&2; exit 1; }
+  umask "$(value UMask)"
+  setpriv --reuid "$(value User)" --regid "$(value Group)" --clear-groups --no-new-privs \\
+    --inh-caps +net_bind_service --ambient-caps +net_bind_service $(value ExecStart) >/var/log/edge 2>&1 &
+  echo $! >/run/edge.pid ;;
+esac
+`
+
+/** $0 is the folder of the installation. */
+const boot = `set -e
+mount -n --bind "$0" /usr/local
+for folder in /run /var/lib /var/log; do mount -n -t tmpfs -o mode=755 tmpfs $folder; done
+mkdir -p /run/systemd/system /run/etc /run/work /var/lib/home
+mount -n -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work overlay /etc
+rm -f /etc/resolv.conf
+echo "nameserver $1" >/etc/resolv.conf
+hostname "$2"
+echo
+exec sleep infinity`
+
+/** Packs the built program, and installs it with Node.js in a folder that stands for /usr/local. */
+export async function installPackage(folder: string): Promise<string> {
+  const prefix = join(folder, 'local')
+  const unset = Object.keys(process.env).flatMap(name => (/^npm_/i.test(name) ? ['-u', name] : []))
+  const npm = async (...words: string[]): Promise<void> => {
+    const { code, stderr } = await ran(...withRegistries('env', [...unset, 'npm', ...words]), {
+      cwd: projectRoot,
+    })
+    assert.equal(code, 0, stderr)
+  }
+  await npm('pack', '--ignore-scripts', '--pack-destination', folder)
+  const tarball = (await readdir(folder)).find(name => name.endsWith('.tgz'))!
+  // The optional packages are large, and only functions and the devnet need them.
+  const quick = ['--omit=optional', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
+  await npm('install', '--prefix', prefix, ...quick, join(folder, tarball))
+  const bin = join(prefix, 'bin')
+  await mkdir(bin)
+  await link(process.execPath, join(bin, 'node')).catch(() => copyFile(process.execPath, join(bin, 'node')))
+  const scripts = {
+    systemctl,
+    sudo: '#!/bin/sh\nexec "$@"\n',
+    inxt: '#!/bin/sh\nexec /usr/local/node_modules/.bin/inxt "$@"\n',
+  }
+  for (const [name, text] of Object.entries(scripts)) await writeFile(join(bin, name), text, { mode: 0o755 })
+  await mkdir(join(prefix, 'cache'))
+  await chmod(join(prefix, 'cache'), 0o1777)
+  return prefix
+}
+
+export interface Server {
+  readonly address: string
+  /** Runs a line of the shell as root, in the home folder. */
+  run(line: string): Promise<Ran>
+}
+
+/** The server ends with the test bed. `resolver` is the address of its name server. */
+export async function bootServer(
+  bed: Testbed,
+  machine: number,
+  prefix: string,
+  resolver: string,
+): Promise<Server> {
+  const [program, ...inside] = bed.inside(machine)
+  const words = [...inside, 'unshare', '--uts', 'sh', '-c', boot, prefix, resolver, `host${machine}`]
+  const first = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })
+  const [outcome] = await Promise.race([once(first.stdout, 'data'), once(first, 'exit')])
+  assert.ok(Buffer.isBuffer(outcome), `machine ${machine} did not start`)
+  const enter = ['--target', `${first.pid}`, '--net', '--mount', '--uts', 'env', '-i']
+  const environment = [
+    'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    'HOME=/var/lib/home',
+    'USER=ada',
+    'NODE_COMPILE_CACHE=/usr/local/cache',
+  ]
+  return {
+    address: bed.address(machine),
+    run: line =>
+      ran('nsenter', [...enter, ...environment, 'sh', '-c', `cd; ${line}`], { timeoutMs: 300_000 }),
+  }
+}

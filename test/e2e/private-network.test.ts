@@ -1,0 +1,178 @@
+// docs/operating/private-network.md, command by command, on three empty servers and a laptop. The commands that set up
+// a server get three more options, which name the root server and the authority of the test bed.
+
+import assert from 'node:assert/strict'
+import { chmod, copyFile, mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { delay } from '../../base/io/clock.ts'
+import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
+import { bootServer, installPackage, type Server } from '../bed/servers.ts'
+import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { commandsIn } from '../manual/commands-in.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { toolsMissing } from '../tools.ts'
+import { until } from './devnet.ts'
+
+const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
+const missing = testbedMissing() || toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig')
+const guide = (section: string): Promise<string[]> => commandsIn('operating/private-network.md', section)
+const money = /\b(ETH|INXT|Ethereum)\b|\b(ether|token|stake|rent|gas|provider|pass ?phrase)\b/
+
+describe('a private network, from its guide alone', { skip: missing }, () => {
+  const stack = new AsyncDisposableStack()
+  const records = new Set<string>()
+  let bed: Testbed
+  let world: OutsideWorld
+  let [first, second, third, laptop] = [] as unknown as [Server, Server, Server, Server]
+  let invitations: string[]
+
+  before(async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-private-'))
+    stack.defer(() => removeFolder(folder))
+    bed = await openTestbed(rtts)
+    stack.defer(() => bed.close())
+    const [prefix, opened] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 4, folder)])
+    world = opened
+    await copyFile(world.authorityFile, join(prefix, 'pebble.crt'))
+    await chmod(join(prefix, 'pebble.crt'), 0o644)
+    const boot = (machine: number): Promise<Server> => bootServer(bed, machine, prefix, world.resolver)
+    ;[first, second, third, laptop] = await Promise.all([boot(1), boot(2), boot(3), boot(4)])
+    // Browsers know the authority, and try the next address of a host if one is silent.
+    const curlrc = 'silent\nshow-error\nfail\ncacert = issuer.pem\nconnect-timeout = 20\n'
+    await run(
+      laptop,
+      `echo '${world.issuer}' >issuer.pem; echo '${curlrc}' >.curlrc; mkdir site; echo one >site/index.html`,
+    )
+  })
+  after(() => stack.disposeAsync())
+
+  /** Returns the output of a command of the guide. The parent zone gets the records that it asks for. */
+  async function run(server: Server, command: string, { invitation = '', code = 0 } = {}): Promise<string> {
+    const bedOptions = `--set domains.roots=${world.root} --set certificates.trustFile=/usr/local/pebble.crt`
+    const line = command
+      .replace('INVITATION', invitation)
+      .replace('203.0.113.1', first.address)
+      .replace(/^sudo inxt (network create|edge join) .*/, `$& ${bedOptions}`)
+      .replace(/^sudo inxt network create .*/, `$& --authority ${world.directoryUrl}`)
+    const result = await server.run(line)
+    const text = result.stdout + result.stderr
+    if (result.code !== code) assert.fail(`${server.address}: ${line}\n${text}\n${await logs()}`)
+    assert.doesNotMatch(text.replace(/inxt1_\S+/g, ''), money)
+    const [added = '', removed = ''] = text.split('Remove these records')
+    const recordsIn = (part: string): string[] => part.match(/\S+ 86400 IN .*/g) ?? []
+    for (const record of recordsIn(added)) records.add(record)
+    for (const record of recordsIn(removed)) records.delete(record)
+    if (recordsIn(text).length > 0) await world.setRecords(records)
+    return text
+  }
+
+  async function logs(): Promise<string> {
+    const all = await Promise.all(
+      [first, second, third].map(server => server.run('tail -n 30 /var/log/edge')),
+    )
+    return all.map(({ stdout }) => stdout).join('\n')
+  }
+
+  test('six commands lead from empty hosts to a page over HTTPS', async t => {
+    const [[create], [add], publishing] = await Promise.all([
+      guide('Found the network'),
+      guide('Add servers'),
+      guide('Publish'),
+    ])
+    assert.equal([create, add, add, ...publishing].length, 6)
+    const founded = await run(first, create!)
+    invitations = founded.match(/inxt1_\S+/g)!
+    const joined = await run(second, add!, { invitation: invitations[0]! })
+    await run(third, add!, { invitation: invitations[0]! })
+    assert.equal(records.size, 6)
+    const [enter, publish, read] = publishing
+    const entered = await run(laptop, enter!, { invitation: invitations[1]! })
+    const published = await run(laptop, publish!)
+    assert.match(published, /https:\/\/mysite\.cdn\.example\.org\//)
+    t.diagnostic(founded + joined + entered + published)
+    const page = await until(
+      'the page is served',
+      180_000,
+      async () => (await laptop.run(read!)).stdout || undefined,
+    ).catch(async cause => assert.fail(`${cause}\n${(await laptop.run(read!)).stderr}\n${await logs()}`))
+    assert.equal(page, 'one\n')
+    assert.equal(
+      await run(second, 'stat -c %U /proc/$(cat /run/edge.pid) /var/lib/inxt/operator.json'),
+      'inxt\ninxt\n',
+    )
+  })
+
+  test('a second run changes nothing', async () => {
+    const files =
+      '/etc/inxt/* /etc/systemd/system/inxt* /var/lib/inxt/*.pem /var/lib/inxt/operator.json /var/lib/inxt/chain/blocks'
+    for (const [server, section] of [
+      [first, 'Found the network'],
+      [second, 'Add servers'],
+    ] as const) {
+      const state = () => run(server, `stat -c '%n %y' ${files}`)
+      const before = await state()
+      const text = await run(server, (await guide(section))[0]!, { invitation: invitations[0]! })
+      assert.match(text, /Nothing was changed[\s\S]*lacks no record/)
+      assert.equal(await state(), before)
+    }
+  })
+
+  test('the sequencer makes and revokes an invitation', async () => {
+    const [invite, members, revoke] = await guide('Invite and remove')
+    const made = await run(first, invite!)
+    const id = /revoke (\w+)/.exec(made)![1]!
+    assert.match(
+      await run(first, members!),
+      new RegExp(`host1 +edge, sequencer[^]*ada@host4 +publisher[^]*${id}`),
+    )
+    await run(first, revoke!.replace('ID', id))
+    const guest = 'XDG_CONFIG_HOME=guest inxt network join INVITATION'
+    assert.match(
+      await run(laptop, guest, { invitation: /inxt1_\S+/.exec(made)![0], code: 1 }),
+      /or was revoked/,
+    )
+  })
+
+  test('a build server publishes with a deploy key and the profile at the suffix', async () => {
+    await run(laptop, 'inxt deploy-key new mysite')
+    const builder = 'XDG_CONFIG_HOME=builder NODE_EXTRA_CA_CERTS=issuer.pem inxt'
+    await until(
+      'the suffix has a certificate',
+      180_000,
+      async () => (await laptop.run('curl https://cdn.example.org/')).stdout || undefined,
+    )
+    await run(laptop, `${builder} network add cdn.example.org`)
+    const options = '--network cdn.example.org --wallet mysite.deploy-key.json'
+    await run(laptop, `echo two >site/index.html; ${builder} publish site mysite ${options}`)
+  })
+
+  test('without the first server no page fails, and after a take-over the next publication works', async t => {
+    const [, publish, read] = await guide('Publish')
+    const reading = new AbortController()
+    const pages: string[] = []
+    const reader = (async () => {
+      while (!reading.signal.aborted) {
+        const { stdout, stderr } = await laptop.run(read!)
+        pages.push(stdout + stderr)
+        await delay(1000, reading.signal)
+      }
+    })()
+    t.after(() => reading.abort())
+    await bed.partition([[1]])
+    await run(first, 'kill -9 $(cat /run/edge.pid); rm -rf /var/lib/inxt /etc/inxt')
+    await run(laptop, 'echo three >site/index.html')
+    const refusal = await run(laptop, 'inxt name register other', { code: 2 })
+    assert.match(refusal, /the sequencer 198\.18\.0\.1 does not answer[\s\S]*inxt network take-over/)
+    let text = refusal
+    for (const command of await guide('Replace the sequencer')) text += await run(third, command)
+    t.diagnostic(text)
+    assert.equal(records.size, 4)
+    await run(laptop, publish!)
+    await until('the new version is read', 120_000, async () => pages.at(-1) === 'three\n' || undefined)
+    reading.abort()
+    await reader
+    assert.deepEqual([...new Set(pages)], ['two\n', 'three\n'])
+  })
+})
