@@ -47,7 +47,7 @@ export const hostingSettings = {
     min: mib,
     max: 1024 * gib,
     description:
-      'Maximum disk space for the volumes of one application. Snapshots of them need the same space again.',
+      'Maximum disk space for the volumes of one application. Their copies and its other files each get the same.',
     advice: 'Raise it for large databases.',
   },
   'hosting.bytesPerSMax': {

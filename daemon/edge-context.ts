@@ -24,6 +24,7 @@ export interface EdgeContext {
 /** The parts that work for the visitors or the owners of sites also report usage. */
 export interface ServiceContext extends EdgeContext {
   readonly usage: UsageStore
+  readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
 }
 
 /** Returns the addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */

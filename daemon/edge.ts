@@ -71,8 +71,8 @@ export interface Edge {
   /** `reload` changes this object. */
   readonly settings: Settings
   /**
-   * Leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`, finishes running requests, and writes
-   * its state.
+   * Hands the data of services over, leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`,
+   * finishes running requests, and writes its state.
    */
   stop(hurry?: AbortSignal): Promise<void>
   /** Applies the reloadable settings. Returns the names of all that changed. */
@@ -84,11 +84,14 @@ export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 
   readonly dashboard?: Handler
 }
 
+export const handoverMsMax = 60_000
+
 /** Throws the Faults of every part; nothing is left open then. */
 export async function startEdge({ dashboard, ...options }: StartOptions): Promise<Edge> {
   const stack = new AsyncDisposableStack()
   const settings = { ...options.settings }
   const reloaded: (() => void)[] = []
+  const handovers: Parameters<ServiceContext['beforeLeaving']>[0][] = []
   const lifecycle: Lifecycle = { phase: 'starting', status: undefined }
   try {
     await mkdir(options.folder, { recursive: true })
@@ -100,7 +103,8 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
     const meter = createMeter()
     const usage = await openUsageStore({ ...options, meter })
     stack.defer(() => usage.close())
-    const context = { ...options, settings, onReload, meter, usage, stack }
+    const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
+    const context = { ...options, settings, onReload, beforeLeaving, meter, usage, stack }
     await openAdmin(context, lifecycle, dashboard)
     const { peer, leave } = await start(context, lifecycle)
     lifecycle.phase = 'serving'
@@ -109,6 +113,8 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
       settings,
       async stop(hurry) {
         lifecycle.phase = 'stopping'
+        const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
+        await Promise.allSettled(handovers.map(action => action(signal)))
         leave()
         await delay(settings['edge.shutdownDelayMs'], hurry)
         await stack.disposeAsync()

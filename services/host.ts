@@ -54,6 +54,8 @@ export interface Host {
   isClockRight(): boolean
   /** The edge unwinds this stack when it stops. */
   readonly stack: AsyncDisposableStack
+  /** An edge that shuts down waits for `action` before it tells the others. It gives up when the signal aborts. */
+  beforeLeaving(action: (signal: AbortSignal) => Promise<void>): void
   /** Repeats `task` until the edge stops. Runs never overlap. An error is logged as "`what` failed". */
   every(intervalMs: number, what: string, task: () => Promise<void>): void
   /** Opens the file `name` in the data folder. */

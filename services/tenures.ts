@@ -60,6 +60,11 @@ export class Tenures {
     return this.keyOf(labelOfTenure(key)) === key
   }
 
+  /** Whether `account` owns the name, or has handed its data over to the present owner. */
+  mayUseDataOf(label: string, account: string): boolean {
+    return this.ownerOf(label) === account || this.keyOf(label) === usualKey(label, account)
+  }
+
   /** Returns the owner, also after the term. */
   ownerOf(label: string): string | undefined {
     return this.#options.lastOwnerOf(label)

@@ -72,6 +72,7 @@ export class TestNetwork {
     return only<Host>({
       settings: { ...settingsFrom([]), ...options.settings },
       onReload() {},
+      beforeLeaving() {},
       networkId: 'test',
       log: Object.assign(Object.create(silentLog), { error: onBug }),
       meter: createMeter(),

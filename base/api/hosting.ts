@@ -53,7 +53,12 @@ const instance = v.object({
     '`none`: the machine is not chosen. `refused`: it has no room, or runs no applications.',
   ),
   root: about(v.string(), 'The CID of the version that runs. It is empty if none runs.'),
-  why: about(v.string(), 'The reason for `refused` or `failing`.'),
+  why: about(v.string(), 'It says why a version or a service does not run.'),
+  failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),
+  volumes: about(
+    v.optional(knownWord(['writing', 'unsaved', 'none'], 'writing')),
+    '`writing`: no other machine may use the volumes. `unsaved`: the machine has data that no copy has.',
+  ),
   load: about(
     v.optional(nonNegative),
     'It is 1 if the instance is fully loaded. Only autoscaling reports it.',
@@ -67,6 +72,16 @@ const instance = v.object({
 
 const amount = v.optional(numberParameter(0, 1e15))
 const word = v.pipe(v.string(), v.excludes('\0'))
+
+const command = v.pipe(v.array(word), v.minLength(1), v.maxLength(200))
+
+const sessionRequest = v.object({
+  machine: about(word, 'The peer id of this machine.'),
+  task: v.variant('kind', [
+    v.object({ kind: v.literal('command'), service: word, command, hasTerminal: v.boolean() }),
+    v.object({ kind: v.picklist(['export', 'import']), volume: word }),
+  ]),
+})
 
 export const hostingApi = defineRoutes({
   machines: {
@@ -143,7 +158,7 @@ export const hostingApi = defineRoutes({
     body: v.object({
       machine: about(word, 'The peer id of this machine.'),
       service: about(word, 'The empty string selects the first service.'),
-      command: v.pipe(v.array(word), v.minLength(1), v.maxLength(200)),
+      command,
     }),
     response: v.object({
       code: about(v.pipe(v.number(), v.integer()), 'The exit code. It is 124 if the command took too long.'),
@@ -151,8 +166,21 @@ export const hostingApi = defineRoutes({
       stderr: v.string(),
     }),
   },
+  session: {
+    method: 'POST',
+    path: '/inxt/apps/<name>/sessions',
+    summary:
+      'Returns a ticket for one stream on the channel. The grant names its holder and the SHA-256 of the body.',
+    caller: 'publisher',
+    grant: 'command',
+    rate: { perS: 2, burst: 20 },
+    bytesMax: 64 * 1024,
+    body: sessionRequest,
+    response: v.object({ ticket: v.string() }),
+  },
 })
 
+export type SessionRequest = Infer<typeof sessionRequest>
 export type MeasuredMachine = Infer<typeof measuredMachine>
 export type VolumeSnapshot = Infer<typeof volumeSnapshot>
 export type AppResponse = Infer<typeof instance>

@@ -27,17 +27,29 @@ const pauseMs = 1000
 export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
   if (options.fullAddresses && !options.requests)
     throw new Fault('input/invalid', '--full-addresses is only for --requests')
-  const name = await siteLabel(typed)
+  const show = options.requests ? followRequests : showOutput
+  await withLogRequest(await siteLabel(typed), options, request => show(request, options))
+}
+
+export function readLastLines(
+  name: string,
+  options: AccountOptions,
+): Promise<{ edge: string; text: string }[]> {
+  return withLogRequest(name, options, request => openFunctionLog(request)())
+}
+
+async function withLogRequest<T>(
+  name: string,
+  options: AccountOptions,
+  use: (request: LogRequest) => Promise<T>,
+): Promise<T> {
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
   await using channel = await PrivateEdges.open(chain)
   const way = await channel.wayTo(edges, printWarning)
   const onMissing = ({ message }: Error): void => printWarning(`the lines of an edge are missing: ${message}`)
-  await (options.requests ? followRequests : showOutput)(
-    { ...way, wallet, name, now: Date.now, onMissing },
-    options,
-  )
+  return await use({ ...way, wallet, name, now: Date.now, onMissing })
 }
 
 async function showOutput(request: LogRequest, options: LogOptions): Promise<void> {

@@ -1,7 +1,7 @@
 // `inxt machines` and `inxt app`: applications in containers on machines of the network.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import { sizeBytes } from '../../services/hosting/compose-values.ts'
+import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
 import {
   collect,
   copiesOption,
@@ -58,6 +58,7 @@ export function addHosting(program: Command): void {
     .argument('<file>', 'Compose file; docs/publishing/hosting.md says what it may contain')
     .argument(...nameWords)
     .option(...nearOption)
+    .option('--drop-volumes', 'deploy although the file lacks volumes of the running version', false)
     .option(...makePublicOption)
     .action(async (file, name, options) => (await load()).appDeploy(file, name, options))
 
@@ -77,10 +78,32 @@ export function addHosting(program: Command): void {
     .argument(...nameWords)
     .argument('<command...>', 'the command, after --')
     .option('--service <name>', 'service of the Compose file (default: the first one)', '')
+    .option('-i, --interactive', 'pass standard input on, without limits of time and output', false)
+    .option('-t, --tty', 'as --interactive, with a terminal', false)
     .option('--machine <address>', 'machine of `inxt app status` (default: the nearest that runs it)')
     .action(async (name, command, options) =>
       (await import('../commands/app/exec.ts')).appExec(name, command, options),
     )
+
+  const volume = app
+    .command('volume')
+    .description('copy the data of an application to this machine, and back')
+  const loadVolume = () => import('../commands/app/volume.ts')
+
+  example(withWallet(onChain(volume.command('export'))), 'inxt app volume export myapp data data.tar')
+    .description('write a volume to a tar archive; the application pauses while its machine packs it')
+    .argument(...nameWords)
+    .argument('<volume>', 'name of the volume')
+    .argument('<file>', 'tar archive to write')
+    .action(async (name, one, file, options) => (await loadVolume()).exportVolume(name, one, file, options))
+
+  example(withWallet(onChain(volume.command('import'))), 'inxt app volume import myapp data data.tar --yes')
+    .description('replace a volume by a tar archive, and restart the application')
+    .argument(...nameWords)
+    .argument('<volume>', 'name of the volume')
+    .argument('<file>', 'tar archive without compression')
+    .option('--yes', 'confirm that the present data is replaced', false)
+    .action(async (name, one, file, options) => (await loadVolume()).importVolume(name, one, file, options))
 
   example(changing(app.command('scale')), 'inxt app scale myapp 3')
     .description('change the number of machines that run an application')

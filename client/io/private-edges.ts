@@ -104,6 +104,11 @@ export class PrivateEdges implements AsyncDisposable {
     return { ...edge, connect: () => this.#tryKeys(edge.address, peer => this.#channel.connect(peer, 'api')) }
   }
 
+  /** Opens a stream to a public service of an edge. Throws the Fault with which the edge refuses. */
+  connect(peer: PeerId, service: string, subject: string): Promise<Duplex> {
+    return this.#channel.connect(peer, service, subject)
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#close()
   }

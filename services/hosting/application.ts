@@ -22,6 +22,8 @@ export interface Application {
   readonly services: readonly Service[]
   /** Holds the key of the volumes' copies, encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
+  /** Holds the key of the private part (sealed-services.ts) in the same form. */
+  readonly serviceKeys?: Readonly<Record<string, string>>
 }
 
 export interface Service {
@@ -38,7 +40,7 @@ export interface Service {
   /** Counts CPU cores, and may be a fraction. */
   readonly processors: number
   readonly memoryBytes: number
-  /** Folders for temporary files, beside /tmp, /run and /var/tmp. They count as memory. */
+  /** The files in these folders are in memory, and count as such. */
   readonly temporary: readonly string[]
   /** The content of these folders outlives containers and machines. */
   readonly volumes?: readonly Volume[]
@@ -47,6 +49,7 @@ export interface Service {
 export interface Volume {
   readonly name: string
   readonly path: string
+  readonly isReadOnly?: boolean
 }
 
 export const applicationFile = '_app.json'
@@ -58,6 +61,7 @@ const machinesMax = countMax + sparesMax
 const servicesMax = 8
 const volumesMax = 8
 const textsMax = 100
+const variablesMax = 500
 const mib = 1024 * 1024
 export const memoryBytesMin = 8 * mib
 export const processorsMin = 0.05
@@ -65,7 +69,7 @@ export const processorsMin = 0.05
 const label = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/
 export const serviceNamePattern = /^[a-z0-9][a-z0-9_.-]{0,39}$/
 const imagePattern = /^(oci|oci-archive|docker-archive):images\/[a-z0-9_-][a-z0-9_.-]{0,60}$/
-const folderPattern = /^(?!.*\/\.\.(\/|$))\/[\w./-]{1,200}$/
+export const folderPattern = /^(?!.*\/\.\.(\/|$))\/[\w./-]{1,200}$/
 export const volumePattern = /^[a-z0-9][a-z0-9_-]{0,39}$/
 export const healthPattern = /^(\/[!-~]{0,200})?$/
 
@@ -113,9 +117,11 @@ function problemOf(value: Application): string | undefined {
   if (new Set(services.map(({ name }) => name)).size < services.length) return 'two services have one name'
   if (volumes.length > volumesMax) return `there can be at most ${volumesMax} volumes`
   if (volumes.length > 0 && count > 1) return 'an application with volumes runs on one machine at a time'
-  const keys = Object.values(value.volumeKeys ?? {})
-  if (keys.length > machinesMax || !keys.every(key => /^[\w-]{1,400}$/.test(key)))
-    return '"volumeKeys" is not valid'
+  for (const field of ['volumeKeys', 'serviceKeys'] as const) {
+    const keys = Object.values(value[field] ?? {})
+    if (keys.length > machinesMax || !keys.every(key => /^[\w-]{1,400}$/.test(key)))
+      return `"${field}" is not valid`
+  }
   for (const service of services) {
     const found = serviceProblem(service)
     if (found !== undefined) return `service ${JSON.stringify(`${service.name}`.slice(0, 40))}: ${found}`
@@ -123,7 +129,7 @@ function problemOf(value: Application): string | undefined {
   return undefined
 }
 
-function serviceProblem(service: Service): string | undefined {
+export function serviceProblem(service: Service): string | undefined {
   const { name, image, entrypoint, command, environment, user, workingFolder, temporary } = service
   const { volumes = [] } = service
   if (!volumes.every(volume => volumePattern.test(volume.name) && folderPattern.test(volume.path)))
@@ -133,8 +139,8 @@ function serviceProblem(service: Service): string | undefined {
   if (!isList(entrypoint, textsMax) || !isList(command, textsMax))
     return `its command must be a list of at most ${textsMax} words`
   const values = Object.entries(environment)
-  if (values.length > textsMax) return `its environment has more than ${textsMax} variables`
-  const [invalid] = values.find(([key, text]) => !/^\w{1,100}$/.test(key) || !isText(text)) ?? []
+  if (values.length > variablesMax) return `its environment has more than ${variablesMax} variables`
+  const [invalid] = values.find(([key, text]) => !/^\w[\w.[\]-]{0,199}$/.test(key) || !isText(text)) ?? []
   if (invalid !== undefined) return `its variable ${JSON.stringify(invalid.slice(0, 100))} is not valid`
   if (!/^[\w.-]{0,40}(:[\w.-]{1,40})?$/.test(user)) return 'its user is not valid'
   if (workingFolder !== '' && !folderPattern.test(workingFolder)) return 'its working folder is not valid'

@@ -18,6 +18,7 @@ import { acceptApplicationStreams, connectToApplication } from './io/application
 import type { Internet } from './io/internet-proxy.ts'
 import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
+import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 
@@ -39,6 +40,10 @@ export async function openHosting(host: Host): Promise<Service> {
       ...appRoutes(() => runner),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
+      ...sessionRoutes(host, (name, task) => {
+        if (runner !== undefined) return runner.prepareSession(name, task)
+        throw new Fault('app/failed', notHere.why)
+      }),
       ...commandRoute({
         self: peers.self,
         publishers: host.publishers,

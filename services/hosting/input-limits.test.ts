@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { readTextFile } from '../../base/io/file.ts'
 import { parseApplication } from './application.ts'
-import { readCompose } from './compose-file.ts'
-import { composeBytesMax } from './compose-yaml.ts'
+import { readCompose } from './compose/compose-file.ts'
+import { composeBytesMax } from './compose/compose-yaml.ts'
 
 const web = 'services:\n  web:\n    image: a\n    ports: [80]\n'
 const times = (count: number, part: (i: number) => string): string =>
@@ -23,7 +23,11 @@ const composeFiles: Record<string, readonly [text: string, outcome: RegExp]> = {
     /^ok$/,
   ],
   'many ports': [`${web}    expose: [${times(10_000, i => `${i + 100},`)}]`, /^ok$/],
-  'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /^ok$/],
+  'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /begins no valid variable/],
+  'variables in variables': [
+    `${web}    command: ${'${a:-'.repeat(20_000)}${'}'.repeat(20_000)}`,
+    /no valid variable/,
+  ],
   'unclosed quotes': [`${web}    command: x ${'\\"'.repeat(120_000)}`, /^ok$/],
   'too large': [`#${'x'.repeat(composeBytesMax)}`, /larger than 262144 bytes/],
   'too many values': [`a:\n${'- 1\n'.repeat(60_000)}`, /more than 30000 keys.* at line 15001$/],
@@ -80,8 +84,8 @@ else {
     }
     const variables = (count: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, i) => [`V${i}`, '']))
-    assert.equal(parseApplication(textOf(variables(100))).services.length, 1)
-    assert.throws(() => parseApplication(textOf(variables(101))), /"web": its environment has more than 100/)
+    assert.equal(parseApplication(textOf(variables(500))).services.length, 1)
+    assert.throws(() => parseApplication(textOf(variables(501))), /"web": its environment has more than 500/)
     assert.throws(() => parseApplication(textOf({ 'A B': '' })), /its variable "A B" is not valid/)
     assert.throws(() => parseApplication(textOf({ A: 'x'.repeat(70_000) })), /at most 65536 are allowed/)
   })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readCompose } from './compose-file.ts'
+import { readCompose } from './compose/compose-file.ts'
 import { manifestsOf } from './kubernetes-manifests.ts'
 
 test('a Compose file becomes a Deployment without privileges, and a Service', () => {

@@ -3,8 +3,10 @@
 // They satisfy the "restricted" level of the Pod Security Standards. No user is named, because OpenShift assigns its
 // own; an image that needs root does not start there.
 
+import { Fault } from '../../base/fault.ts'
 import { volumesOf } from './application.ts'
-import type { ComposeApplication } from './compose-file.ts'
+import type { ComposeApplication } from './compose/compose-file.ts'
+import { volumeNameFor } from './compose/compose-mounts.ts'
 
 type Service = ComposeApplication['services'][number]
 
@@ -17,17 +19,36 @@ export function manifestsOf(
   application: ComposeApplication,
   registry: string,
 ): readonly object[] {
-  const { count, entrance, services } = application
+  const { count, entrance } = application
+  const services = application.services.map(service => ({
+    ...service,
+    volumes: [
+      ...service.volumes,
+      ...service.unnamed.map(path => ({ name: volumeNameFor(`${service.name} ${path}`), path })),
+    ],
+  }))
+  const copied = services.flatMap(({ name, copies }) => copies.map(({ path }) => `${path} of ${name}`))
+  if (copied.length > 0)
+    throw new Fault('config/invalid', `files, secrets and configs are not exported: ${copied.join(', ')}`, {
+      hint: 'Remove them from a copy of the Compose file, and mount a ConfigMap or a Secret in the manifests.',
+    })
+  const ports = services.flatMap(service => [...new Set(service.ports.map(({ port }) => port))])
+  const double = ports.find((port, i) => ports.indexOf(port) < i)
+  if (double !== undefined)
+    throw new Fault(
+      'config/invalid',
+      `port ${double} is used twice, and the services of a pod share one address`,
+    )
   const labels = { 'app.kubernetes.io/name': name }
   const folders = [...new Set([...temporary, ...services.flatMap(service => service.temporary)])]
   const volumes = folders.map((_, i) => ({ name: `temporary-${i}`, emptyDir: { medium: 'Memory' } }))
   const volumeMounts = folders.map((mountPath, i) => ({ name: `temporary-${i}`, mountPath }))
-  const kept = volumesOf(application)
+  const kept = volumesOf({ services })
   const containers = services.map(service => ({
     ...containerOf(service, imageOf(name, service, registry)),
     volumeMounts: [
       ...volumeMounts,
-      ...(service.volumes ?? []).map(volume => ({
+      ...service.volumes.map(volume => ({
         name: `data-${idOf(volume.name)}`,
         mountPath: volume.path,
       })),
@@ -42,7 +63,9 @@ export function manifestsOf(
   const spec = {
     automountServiceAccountToken: false,
     // Services find each other by their names, as in a Compose file.
-    hostAliases: [{ ip: '127.0.0.1', hostnames: services.map(service => service.name) }],
+    hostAliases: [
+      { ip: '127.0.0.1', hostnames: services.flatMap(({ name, aliases }) => [name, ...aliases]) },
+    ],
     securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
     containers,
     volumes: [
@@ -59,7 +82,13 @@ export function manifestsOf(
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata: { name, labels },
-      spec: { replicas: count, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+      spec: {
+        replicas: count,
+        // Two pods must not write one volume.
+        ...(kept.length > 0 && { strategy: { type: 'Recreate' } }),
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec },
+      },
     },
     {
       apiVersion: 'v1',
@@ -89,6 +118,7 @@ function containerOf(service: Service, image: string): object {
     ...(command.length > 0 && { args: command }),
     ...(workingFolder !== '' && { workingDir: workingFolder }),
     env: Object.entries(environment).map(([key, value]) => ({ name: key, value })),
+    ...(service.health.command?.length && { readinessProbe: { exec: { command: service.health.command } } }),
     resources: { limits: amounts, requests: amounts },
     securityContext: {
       allowPrivilegeEscalation: false,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type InstanceState, isChosen, misfit } from './placement.ts'
+import type { AppResponse } from '../../base/api/hosting.ts'
+import { type InstanceState, isChosen, isChosenWriter, isWriting, misfit } from './placement.ts'
 
 const machines = ['a', 'b', 'c', 'd']
 
@@ -48,28 +49,21 @@ test('a machine that runs it waits until an earlier one does', () => {
   assert.equal(isChosen('x', { machines, count: 4 }, starting, false), false)
 })
 
-test('an application with volumes stays where it runs', () => {
-  const onlyC = (peer: string): InstanceState => (peer === 'c' ? 'running' : 'none')
-  assert.equal(isChosen('a', { machines, count: 1 }, onlyC, false, true), false)
-  assert.equal(isChosen('c', { machines, count: 1 }, onlyC, true, true), true)
-  assert.equal(
-    isChosen('a', { machines, count: 1 }, () => 'none', false, true),
-    true,
-  )
-})
-
-test('the first machine that can do so takes over volumes, and the later ones wait for it', () => {
-  const isNext = (self: string, states: Readonly<Record<string, InstanceState>>): boolean =>
-    isChosen(self, { machines, count: 1 }, peer => states[peer], false, true)
-  const spares = { b: 'none', c: 'none', d: 'none' } as const
-  assert.deepEqual(
-    ['b', 'c', 'd'].map(self => isNext(self, spares)),
-    [true, false, false],
-  )
-  assert.deepEqual(
-    ['c', 'd'].map(self => isNext(self, { ...spares, b: 'refused' })),
-    [true, false],
-  )
+test('volumes stay with their writer, and else go to a machine with unsaved data or to the first one', () => {
+  const writersAmong = (answers: Readonly<Record<string, Partial<AppResponse>>>): string => {
+    const answerOf = (peer: string): AppResponse | undefined =>
+      answers[peer] && { state: 'none', root: '', why: '', ...answers[peer] }
+    const writes = (peer: string): boolean => peer in answers && isWriting(answerOf(peer)!)
+    const asked = Object.keys(answers).filter(peer => answers[peer]!.state !== 'refused')
+    return asked.filter(self => isChosenWriter(self, machines, answerOf, writes)).join()
+  }
+  assert.equal(writersAmong({ b: {}, c: {}, d: {} }), 'b')
+  assert.equal(writersAmong({ b: { state: 'refused' }, c: {}, d: {} }), 'c')
+  assert.equal(writersAmong({ a: {}, c: { state: 'starting', volumes: 'writing' } }), 'c')
+  assert.equal(writersAmong({ a: {}, c: { state: 'failing' } }), 'c', 'a machine of an earlier release')
+  assert.equal(writersAmong({ a: {}, c: { volumes: 'unsaved' } }), 'c')
+  assert.equal(writersAmong({ a: { volumes: 'unsaved' }, c: { volumes: 'writing' } }), 'c')
+  assert.equal(writersAmong({ a: { volumes: 'writing' }, c: { volumes: 'writing' } }), 'a')
 })
 
 test('a machine that does not fit says why', () => {

@@ -88,18 +88,34 @@ export function isChosen(
   { machines, count }: { readonly machines: readonly string[]; readonly count: number },
   stateOf: (peer: string) => InstanceState | undefined,
   isRunning: boolean,
-  hasVolumes = false,
 ): boolean {
   const place = machines.indexOf(self)
   if (place === -1) return false
-  // The data is where the application runs, so it does not return to an earlier machine.
-  if (hasVolumes && !isRunning && machines.some(peer => peer !== self && stateOf(peer) === 'running'))
-    return false
   const taken = machines.slice(0, place).filter(peer => {
     const state = stateOf(peer)
-    // A spare machine is about to take over. Two programs with a copy each would lose what one of them writes.
-    const isNext = state === 'starting' || (hasVolumes && state === 'none')
-    return state === 'running' || (isNext && !isRunning)
+    return state === 'running' || (state === 'starting' && !isRunning)
   })
   return taken.length < count
+}
+
+/** A machine of release 42b76520 does not say whether it writes. */
+export function isWriting({ volumes, state }: AppResponse): boolean {
+  return volumes === 'writing' || (volumes === undefined && (state === 'running' || state === 'failing'))
+}
+
+/**
+ * Whether the machine `self` is to write the volumes of an application. The writer keeps them, since the data is there.
+ * Without a writer, a machine with data that no copy has goes first, and otherwise the first one that is able to.
+ */
+export function isChosenWriter(
+  self: string,
+  machines: readonly string[],
+  answerOf: (peer: string) => AppResponse | undefined,
+  writes: (peer: string) => boolean,
+): boolean {
+  // There are two writers only after a partition, or if two have just claimed the volumes.
+  const writer = machines.find(writes)
+  if (writer !== undefined) return writer === self
+  const able = machines.filter(peer => peer === self || (answerOf(peer)?.state ?? 'refused') !== 'refused')
+  return (able.find(peer => answerOf(peer)?.volumes === 'unsaved') ?? able[0]) === self
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AppResponse, VolumeSnapshot } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
+import { seededRandom, shuffle } from '../../base/random.ts'
 import type { Host } from '../host.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
 import type { Application, Service } from './application.ts'
@@ -18,16 +19,27 @@ const withVolume = { volumes: [{ name: 'data', path: '/data' }] }
 interface Container {
   readonly machine: number
   readonly build: string
-  /** The content of its volume. */
-  data: string
+  readonly disk: Disk
   state: ReturnType<Instance['state']>
   changedAt: number
+}
+
+/** A machine keeps this over a restart. */
+interface Disk {
+  data: string
+  copy: VolumeSnapshot | undefined
+  isUnsaved: boolean
 }
 
 class Machines extends TestNetwork {
   readonly containers = new Set<Container>()
   readonly hosts = new Map<number, Host>()
   readonly cannotStart = new Set<number>()
+  /** These machines are alive, but answer no question about applications. */
+  readonly silent = new Set<number>()
+  /** No machine can fetch a copy. */
+  isFetchBroken = false
+  readonly #disks = new Map<number, Map<string, Disk>>(numbers.map(number => [number, new Map()]))
   /** The most containers that ran at once. */
   peak = 0
   readonly #reconcilers = new Map<string, Reconciler>()
@@ -48,14 +60,32 @@ class Machines extends TestNetwork {
 
   open(number: number): void {
     const host = this.start(number, { settings: { 'hosting.processors': 1, 'hosting.memoryBytesMax': 1e9 } })
-    const copies = new Map<string, VolumeSnapshot>()
-    const own = (): Container | undefined => [...this.containers].find(({ machine }) => machine === number)
+    const disks = this.#disks.get(number)!
+    const diskOf = (tenure: string): Disk =>
+      disks.get(tenure) ?? disks.set(tenure, { data: '', copy: undefined, isUnsaved: false }).get(tenure)!
+    const save = (disk: Disk): void => {
+      if (disk.copy?.hashes['data'] !== disk.data)
+        disk.copy = { at: host.date(), hashes: { data: disk.data } }
+    }
+    let savedAt = 0
     const volumes: ReconcilerOptions['volumes'] = {
-      snapshotOf: tenure => copies.get(tenure),
-      save: async ({ tenure }) => void copies.set(tenure, { at: host.date(), hashes: { data: own()!.data } }),
-      async fetch(tenure, holders) {
-        for (const { snapshot } of holders)
-          if (snapshot.at > (copies.get(tenure)?.at ?? 0)) copies.set(tenure, snapshot)
+      snapshotOf: tenure => diskOf(tenure).copy,
+      isUnsaved: tenure => diskOf(tenure).isUnsaved,
+      async save({ tenure }) {
+        if (host.date() < savedAt + 5000) return
+        savedAt = host.date()
+        save(diskOf(tenure))
+      },
+      async saveLast({ tenure }) {
+        save(diskOf(tenure))
+        diskOf(tenure).isUnsaved = false
+      },
+      fetch: async (tenure, holders) => {
+        for (const { snapshot: copy } of holders) {
+          if (copy.at <= (diskOf(tenure).copy?.at ?? 0)) continue
+          if (this.isFetchBroken) throw new Fault('net/unreachable', 'the copy does not arrive')
+          disks.set(tenure, { data: copy.hashes['data']!, copy, isUnsaved: false })
+        }
       },
     }
     const reconciler: Reconciler = new Reconciler(host, {
@@ -63,13 +93,20 @@ class Machines extends TestNetwork {
       states: createInstanceStates(
         host,
         name => reconciler.answer(name),
-        async ({ peer }, name) => this.#reconcilers.get(peer)!.answer(name),
+        async ({ peer }, name) => {
+          if ([...this.silent].map(TestNetwork.peerOf).includes(peer))
+            throw new Fault('net/unreachable', 'no answer')
+          return this.#reconcilers.get(peer)!.answer(name)
+        },
       ),
       volumes,
       containers: {
-        start: async deployment => {
-          const data = copies.get(deployment.tenure)?.hashes['data'] ?? ''
-          return { ...deployment, pod: '', instance: this.#run(number, deployment.application.build, data) }
+        start: async (deployment, makeRoom) => {
+          if (this.cannotStart.has(number)) throw new Fault('app/failed', 'the image is broken')
+          await makeRoom()
+          const disk = diskOf(deployment.tenure)
+          disk.isUnsaved = deployment.application.services[0]!.volumes !== undefined
+          return { ...deployment, pod: '', instance: this.#run(number, deployment.application.build, disk) }
         },
         async prune() {},
       },
@@ -79,6 +116,18 @@ class Machines extends TestNetwork {
     this.#reconcilers.set(host.peers.self, reconciler)
     host.stack.defer(() => reconciler.close())
     reconciler.learn('app')
+  }
+
+  /** Shuts an edge down in the orderly way. */
+  async leave(number: number): Promise<void> {
+    let isDone = false
+    const reconciler = this.#reconcilers.get(TestNetwork.peerOf(number))!
+    void reconciler.handOver(new AbortController().signal).then(() => (isDone = true))
+    for (let turns = 0; !isDone; turns++) {
+      assert.ok(turns < 100, 'the handover ends')
+      await this.pass(200)
+    }
+    await this.stop(number)
   }
 
   answerOf(number: number): AppResponse {
@@ -97,12 +146,11 @@ class Machines extends TestNetwork {
     return [...this.containers][0]!
   }
 
-  #run(machine: number, build: string, data: string): Instance {
-    if (this.cannotStart.has(machine)) throw new Fault('app/failed', 'the image is broken')
-    const container: Container = { machine, build, data, state: 'starting', changedAt: this.clock.now() }
+  #run(machine: number, build: string, disk: Disk): Instance {
+    const container: Container = { machine, build, disk, state: 'starting', changedAt: this.clock.now() }
     this.peak = Math.max(this.peak, this.containers.add(container).size)
     this.clock.after(2000, () => {
-      container.state = 'running'
+      if (build !== 'broken') container.state = 'running'
     })
     const end = (): void => void this.containers.delete(container)
     return {
@@ -112,7 +160,13 @@ class Machines extends TestNetwork {
       stateMs: () => this.clock.now() - container.changedAt,
       load: () => 0,
       detach: end,
-      stop: async () => end(),
+      problem: () => '',
+      failure: () =>
+        build === 'broken' && this.clock.now() > container.changedAt + 2000 ? 'web has ended' : '',
+      async stop(whenStill) {
+        end()
+        await whenStill?.()
+      },
     }
   }
 }
@@ -181,34 +235,122 @@ test('a new version starts beside the old one if there is room, and else after i
 
 test('a volume moves with its application, which never runs twice and does not return', async () => {
   const machines = await started(withVolume)
-  machines.container.data = 'orders'
+  machines.container.disk.data = 'orders'
   await machines.pass(10_000)
   await machines.stop(1)
   await machines.pass(10_000)
-  assert.partialDeepStrictEqual(machines.container, { machine: 2, data: 'orders' })
-  machines.container.data = 'more orders'
+  assert.partialDeepStrictEqual(machines.container, { machine: 2, disk: { data: 'orders' } })
+  machines.container.disk.data = 'more orders'
   machines.open(1)
   await machines.pass(30_000)
   assert.equal(machines.container.machine, 2)
   await machines.stop(2)
   await machines.pass(10_000)
-  assert.partialDeepStrictEqual(machines.container, { machine: 1, data: 'more orders' })
+  assert.partialDeepStrictEqual(machines.container, { machine: 1, disk: { data: 'more orders' } })
   assert.equal(machines.peak, 1)
+})
+
+for (const service of [{}, withVolume])
+  test(`the previous version outlasts a broken one, with ${Object.keys(service).length} volumes`, async () => {
+    const machines = await started(service)
+    machines.publish('broken', service)
+    await machines.pass(10_000)
+    const { container } = machines
+    assert.deepEqual(machines.running(), ['first at 1'])
+    assert.partialDeepStrictEqual(machines.answerOf(1), {
+      root: 'first',
+      failedRoot: 'broken',
+      why: 'web has ended',
+    })
+    await machines.pass(200_000)
+    assert.equal(machines.container, container, 'the broken version is not tried again')
+    machines.publish('mended', service)
+    await machines.pass(10_000)
+    assert.deepEqual([machines.running(), machines.answerOf(1).why], [['mended at 1'], ''])
+  })
+
+/** Each event follows a write directly, so no regular copy has it. */
+const events: Readonly<Record<string, (machines: Machines, writer: number) => Promise<void>>> = {
+  'an update': async machines => machines.publish(`build ${machines.clock.now()}`, withVolume),
+  async 'a broken update'(machines) {
+    const { build } = machines.container
+    machines.publish('broken', withVolume)
+    await machines.pass(15_000)
+    machines.publish(build, withVolume)
+  },
+  async 'a failing health check'(machines, writer) {
+    Object.assign(machines.container, { state: 'failing', changedAt: machines.clock.now() })
+    await machines.pass(40_000)
+    assert.deepEqual([machines.container.machine, machines.container.state], [writer, 'running'])
+  },
+  async 'a writer that answers nobody for a minute'(machines, writer) {
+    machines.silent.add(writer)
+    await machines.pass(60_000)
+    machines.silent.clear()
+  },
+  async 'an orderly stop'(machines, writer) {
+    await machines.leave(writer)
+    await machines.pass(10_000)
+    assert.notEqual(machines.container.machine, writer)
+    machines.open(writer)
+  },
+  async 'an orderly stop of all edges, of which the writer returns last'(machines, writer) {
+    const others = numbers.filter(number => number !== writer)
+    for (const number of [...others, writer]) await machines.leave(number)
+    for (const number of others) machines.open(number)
+    await machines.pass(40_000)
+    machines.open(writer)
+  },
+  async 'a crash of the edge with a quick restart'(machines, writer) {
+    await machines.stop(writer)
+    machines.open(writer)
+  },
+}
+
+for (const seed of [1, 2, 3])
+  test(`no write is lost while its machine lives, and one machine writes at a time (seed ${seed})`, async () => {
+    const machines = await started(withVolume)
+    const names = Object.keys(events)
+    for (const [i, name] of shuffle(seededRandom(seed), [...names, ...names]).entries()) {
+      const { disk, machine } = machines.container
+      disk.data = `row ${i}`
+      await events[name]!(machines, machine)
+      await machines.pass(15_000)
+      assert.deepEqual([machines.container.disk.data, machines.peak], [`row ${i}`, 1], name)
+    }
+  })
+
+test('a machine does not start with an old copy while another one has a newer', async () => {
+  const machines = await started(withVolume)
+  await machines.stop(2)
+  machines.container.disk.data = 'orders'
+  await machines.pass(10_000)
+  await machines.stop(1)
+  machines.isFetchBroken = true
+  machines.open(2)
+  await machines.pass(100_000)
+  assert.deepEqual(
+    machines.running().filter(text => text.endsWith('at 2')),
+    [],
+  )
+  machines.isFetchBroken = false
+  await machines.pass(10_000)
+  assert.equal(machines.container.disk.data, 'orders')
 })
 
 for (const isHandedOver of [false, true]) {
   test(`after a sale, the volume is ${isHandedOver ? 'kept if it was handed over' : 'empty'}`, async () => {
     const machines = await started(withVolume)
-    machines.container.data = 'orders'
+    machines.container.disk.data = 'orders'
     await machines.pass(10_000)
     for (const { tenures, date } of isHandedOver ? machines.hosts.values() : [])
       await tenures.offer('app', { from: ann, to: bob, at: date() })
     machines.owners.set('app', bob)
     assert.equal(machines.answerOf(1).state, isHandedOver ? 'running' : 'starting')
     await machines.pass(10_000)
-    assert.equal(machines.container.data, isHandedOver ? 'orders' : '')
+    assert.equal(machines.container.disk.data, isHandedOver ? 'orders' : '')
     await machines.stop(machines.container.machine)
     await machines.pass(10_000)
-    assert.equal(machines.container.data, isHandedOver ? 'orders' : '')
+    assert.equal(machines.container.disk.data, isHandedOver ? 'orders' : '')
   })
 }

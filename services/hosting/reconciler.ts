@@ -15,7 +15,7 @@ import type { Deployment, Running } from './deployment.ts'
 import type { InstanceStates } from './instance-states.ts'
 import type { Holder, Volumes } from './io/replicate-volumes.ts'
 import type { Instance } from './io/run-application.ts'
-import { isChosen } from './placement.ts'
+import { isChosen, isChosenWriter } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
 
 export interface Room {
@@ -27,12 +27,12 @@ export interface ReconcilerOptions {
   readonly find: FindApplication
   readonly states: InstanceStates
   readonly containers: {
-    /** Faults: app/failed, bytes/too-large, content/*. */
-    start(deployment: Deployment): Promise<Running>
+    /** Calls `makeRoom` once the images are here. Faults: app/failed, bytes/*, content/*. */
+    start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running>
     /** Removes the images that no container uses. */
     prune(): Promise<void>
   }
-  readonly volumes: Pick<Volumes, 'snapshotOf' | 'fetch' | 'save'>
+  readonly volumes: Pick<Volumes, 'snapshotOf' | 'isUnsaved' | 'fetch' | 'save' | 'saveLast'>
   /** Called with the names that this machine must learn again after a restart, and with its free room. */
   readonly onChange: (names: readonly string[], free: Room) => Promise<void>
 }
@@ -42,6 +42,18 @@ class Hosted {
   running: Running | undefined
   /** A new version takes room until it has replaced the old one. */
   starting: Deployment | undefined
+  /** This version ran last. It runs again if its successor does not start. */
+  previous: Deployment | undefined
+  /** The programs of this version did not start. */
+  failedRoot = ''
+  /** The previous version is about to run again, so other machines must not take over. */
+  fallsBack = false
+  /** No other machine starts an application with volumes while this one has them, also between two versions. */
+  isWriter = false
+  /** Programs have written to the volumes since this machine took them. */
+  hasWritten = false
+  /** After a restart of all machines, the one with the newest data may be the last to return. */
+  awaitsOthersUntil = 0
   /** This version should run. If it does not, `why` has the reason. */
   root = ''
   why = ''
@@ -68,6 +80,7 @@ const copiesMax = 3
 /** A large program may take this long to pass its first health check. */
 const startMs = 120_000
 const startPollMs = 200
+const othersMs = 60_000
 const namesMax = 1000
 
 export class Reconciler {
@@ -76,6 +89,7 @@ export class Reconciler {
   readonly #hosted = new Map<string, Hosted>()
   readonly #visitors = new Visitors()
   #cancelRound: (() => void) | undefined
+  #isLeaving = false
   #hasEnded = false
 
   constructor(host: Host, options: ReconcilerOptions) {
@@ -86,7 +100,10 @@ export class Reconciler {
   learn(name: string): void {
     if (this.#hosted.has(name) || this.#hosted.size >= namesMax || !isApplicationName(name)) return
     const hosted = new Hosted()
-    hosted.undecidedUntil = this.#host.clock.now() + decisionMs
+    const { clock, tenures } = this.#host
+    hosted.undecidedUntil = clock.now() + decisionMs
+    if (this.#options.volumes.snapshotOf(tenures.keyOf(name)))
+      hosted.awaitsOthersUntil = clock.now() + othersMs
     this.#hosted.set(name, hosted)
     this.#scheduleRound()
   }
@@ -95,9 +112,15 @@ export class Reconciler {
   answer(name: string): AppResponse {
     const { tenures } = this.#host
     this.learn(name)
-    const snapshot = this.#options.volumes.snapshotOf(tenures.keyOf(name))
-    const copy = snapshot && { snapshot: { ...snapshot, owner: tenures.ownerOf(name) } }
-    return { ...this.#stateOf(name), ...copy }
+    const { volumes } = this.#options
+    const { isWriter, failedRoot } = this.#hosted.get(name) ?? new Hosted()
+    const snapshot = volumes.snapshotOf(tenures.keyOf(name))
+    return {
+      ...this.#stateOf(name),
+      ...(snapshot && { snapshot: { ...snapshot, owner: tenures.ownerOf(name) } }),
+      ...(failedRoot !== '' && { failedRoot }),
+      volumes: isWriter ? 'writing' : volumes.isUnsaved(tenures.keyOf(name)) ? 'unsaved' : 'none',
+    }
   }
 
   /** An instance that still has the data of a former owner counts as stopped. */
@@ -131,6 +154,37 @@ export class Reconciler {
     }
   }
 
+  /** Makes a last copy, and starts the application again. Fault app/failed if it does not run afterwards. */
+  async restart(name: string): Promise<void> {
+    const one = this.#hosted.get(name) ?? new Hosted()
+    while (one.isBusy) await this.#pause()
+    if (one.running === undefined) throw new Fault('app/failed', `${name} does not run here`)
+    const deployment = one.running
+    one.isBusy = true
+    try {
+      await this.#end(one, true)
+      await this.#start(one, deployment)
+    } finally {
+      one.isBusy = false
+    }
+    if (this.running(name) === undefined)
+      throw new Fault('app/failed', `${name} did not start again: ${one.why}`)
+  }
+
+  /** Stops the applications with volumes, and waits until another machine has the last copy of each. */
+  async handOver(signal: AbortSignal): Promise<void> {
+    const { log } = this.#host
+    this.#isLeaving = true
+    let left = [...this.#hosted].filter(([, { isWriter }]) => isWriter)
+    for (; left.length > 0 && !signal.aborted; await this.#pause())
+      left = left.filter(([name, one]) => one.isWriter || this.#isAwaited(name, one))
+    for (const [application] of left)
+      log.error(
+        { application },
+        'no other machine has the newest data of an application: start this edge again',
+      )
+  }
+
   /** Leaves the containers to the caller. */
   close(): void {
     this.#hasEnded = true
@@ -138,18 +192,37 @@ export class Reconciler {
     for (const { instance } of this.allRunning()) instance.detach()
   }
 
+  /** Whether a machine could take over, and none has fetched the copy of this one yet. */
+  #isAwaited(name: string, { previous, tenure }: Hosted): boolean {
+    const { states, volumes } = this.#options
+    const others = previous?.application.machines.filter(peer => peer !== this.#host.peers.self) ?? []
+    const answers = others.flatMap(peer => states.answerOf(name, peer) ?? [])
+    const at = volumes.snapshotOf(tenure)?.at ?? 0
+    return (
+      answers.some(({ state }) => state !== 'refused') && answers.every(one => (one.snapshot?.at ?? 0) < at)
+    )
+  }
+
+  #pause(): Promise<void> {
+    return new Promise(resolve => this.#host.clock.after(startPollMs, resolve))
+  }
+
   #stateOf(name: string): AppResponse {
     const now = this.#host.clock.now()
-    const { running, starting, root, why, undecidedUntil } = this.#hosted.get(name) ?? new Hosted()
+    const { running, starting, root, why, undecidedUntil, isWriter, fallsBack } =
+      this.#hosted.get(name) ?? new Hosted()
     if (running !== undefined) {
       const { instance, application } = running
       const isScaled = application.countMax !== undefined
       const load = isScaled && { load: instance.load(), visitors: this.#visitors.of(name, now) }
-      return { why, ...load, state: this.running(name) ? instance.state() : 'starting', root: running.root }
+      const state = this.running(name) ? instance.state() : 'starting'
+      return { why: instance.problem() || why, ...load, state, root: running.root }
     }
-    if (starting !== undefined) return { state: 'starting', root: starting.root, why: '' }
-    if (why !== '') return { state: 'refused', root, why }
-    if (now < undecidedUntil) return { state: 'starting', root, why }
+    if (starting !== undefined)
+      return { state: 'starting', root: starting.root, why: starting.root === root ? '' : why }
+    if (why !== '') return { state: fallsBack ? 'starting' : 'refused', root, why }
+    if (this.#isLeaving && !isWriter) return { state: 'refused', root, why: 'the machine is shutting down' }
+    if (isWriter || now < undecidedUntil) return { state: 'starting', root, why }
     // The next machines then do not wait for this one.
     if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
     return { state: 'none', root, why }
@@ -182,7 +255,11 @@ export class Reconciler {
     const { peers, tenures, clock } = this.#host
     const { find, states } = this.#options
     const tenure = tenures.keyOf(name)
-    if (one.running !== undefined && one.running.tenure !== tenure) await this.#stop(one)
+    if (one.tenure !== tenure) {
+      await this.#stop(one)
+      one.previous = undefined
+      this.#release(one)
+    }
     const found = await find(name, new AbortController().signal).catch(error => {
       if (isFault(error)) return 'unreadable' as const
       throw error
@@ -192,7 +269,7 @@ export class Reconciler {
       return
     }
     if (found === undefined || !found.application.machines.includes(peers.self)) {
-      await this.#stop(one)
+      await this.#stop(one, { isLast: true })
       this.#hosted.delete(name)
       return
     }
@@ -200,6 +277,7 @@ export class Reconciler {
       one.root = found.root
       one.tenure = tenure
       one.why = ''
+      one.failedRoot = ''
       one.retryAt = 0
     }
     if (!one.isListed) {
@@ -213,20 +291,57 @@ export class Reconciler {
     // The question also tells the next machine about the application.
     const asked = hasVolumes || countMax > 1 ? machines : machines.slice(0, machines.indexOf(peers.self) + 2)
     await states.refresh(name, asked)
+    if (hasVolumes) return this.#reconcileWriter(one, deployment)
     const stateOf = (peer: string) => states.stateOf(name, peer)
     const isRunning = one.running?.instance.state() === 'running'
-    const isOurs =
-      isChosen(peers.self, application, stateOf, isRunning, hasVolumes) ||
-      this.#isNeeded(name, one, application)
-    if (hasVolumes && one.running === undefined) {
-      const next = machines.filter(peer => stateOf(peer) !== 'running').slice(0, copiesMax)
-      if (isOurs || next.includes(peers.self)) await this.#fetchVolumes(deployment)
+    if (isChosen(peers.self, application, stateOf, isRunning) || this.#isNeeded(name, one, application))
+      return this.#run(one, deployment)
+    one.undecidedUntil = 0
+    one.lookAt = clock.now() + spareIntervalMs
+    await this.#stop(one, { isLast: true })
+    this.#release(one)
+  }
+
+  async #reconcileWriter(one: Hosted, deployment: Deployment): Promise<void> {
+    const { peers, clock, log } = this.#host
+    const { states, volumes } = this.#options
+    const { name, tenure } = deployment
+    const { machines } = deployment.application
+    const answerOf = (peer: string) => states.answerOf(name, peer)
+    const writes = (peer: string) => states.writes(name, peer)
+    const isOurs = isChosenWriter(peers.self, machines, answerOf, writes)
+    if (machines.some(writes) || machines.every(answerOf) || volumes.isUnsaved(tenure))
+      one.awaitsOthersUntil = 0
+    if (one.isWriter) {
+      if (isOurs && !this.#isLeaving) return this.#run(one, deployment)
+      if (!isOurs && one.hasWritten)
+        log.error({ application: name }, 'another machine ran an application too: what it wrote here is lost')
+      await this.#stop(one, { isLast: isOurs })
+      return this.#release(one)
     }
-    if (!isOurs) {
+    const isStandby = machines.filter(peer => !writes(peer)).indexOf(peers.self) < copiesMax
+    const hasNewest = (isOurs || isStandby) && (await this.#fetchVolumes(deployment))
+    if (
+      isOurs &&
+      hasNewest &&
+      !this.#isLeaving &&
+      clock.now() >= Math.max(one.retryAt, one.awaitsOthersUntil)
+    ) {
+      // The start follows in the next round, when a machine that claims them at the same time has seen this claim.
+      one.isWriter = true
+      one.hasWritten = volumes.isUnsaved(tenure)
+      one.why = ''
+    } else if (!isOurs) {
       one.undecidedUntil = 0
-      one.lookAt = clock.now() + spareIntervalMs
-      await this.#stop(one)
-    } else if (clock.now() >= one.retryAt) await this.#run(one, deployment)
+      // The writer may be waiting until its last copy is here.
+      if (machines.some(peer => answerOf(peer)?.state === 'running'))
+        one.lookAt = clock.now() + spareIntervalMs
+    }
+  }
+
+  #release(one: Hosted): void {
+    one.isWriter = false
+    one.hasWritten = false
   }
 
   /** Whether this machine has to help the machines that run an application, because their load is high. */
@@ -243,52 +358,88 @@ export class Reconciler {
   }
 
   async #run(one: Hosted, deployment: Deployment): Promise<void> {
+    const { running, previous } = one
     if (this.#host.sites.isUnpaid(deployment.name)) {
       one.why = 'its owner has no funds'
-      return this.#stop(one)
+      return this.#stop(one, { isLast: true })
     }
-    if (one.running?.application.build === deployment.application.build) {
-      one.running = { ...one.running, ...deployment }
+    if (running?.application.build === deployment.application.build) {
+      one.why = ''
+      one.running = { ...running, ...deployment }
       return this.#watch(one, one.running)
     }
-    const needs = needsOf(deployment.application)
-    const fits = (): boolean => {
-      const { processors, memoryBytes } = this.free()
-      return processors >= needs.processors && memoryBytes >= needs.memoryBytes
-    }
-    // With room for both, the old version answers until the new one does. Two programs cannot share volumes.
-    if (!fits() || volumesOf(deployment.application).length > 0) await this.#stop(one)
-    if (fits()) await this.#start(one, deployment)
-    else one.why = 'the machine has no room for it'
+    const hasFailed = one.failedRoot === deployment.root
+    const isDue = this.#host.clock.now() >= one.retryAt
+    if (running !== undefined && (hasFailed || !isDue)) return this.#watch(one, running)
+    if (!isDue) return
+    const fallback = previous?.application.build === deployment.application.build ? undefined : previous
+    one.fallsBack = fallback !== undefined
+    if (!hasFailed || fallback === undefined) await this.#start(one, deployment)
+    if (one.running === undefined && one.failedRoot === deployment.root && fallback !== undefined)
+      await this.#start(one, fallback)
+    one.fallsBack = false
+    // Another machine may be able to run it, but would lack what was written here.
+    if (one.running === undefined && !one.hasWritten) this.#release(one)
   }
 
   async #watch(one: Hosted, running: Running): Promise<void> {
+    const { clock, log } = this.#host
     const { instance } = running
-    const state = instance.state()
-    if (state === 'running') one.why = await this.#saveVolumes(running)
-    if (one.why !== '') return this.#stop(one)
-    if (state === 'running' || instance.stateMs() < (state === 'starting' ? startMs : retryMs)) return
-    one.why = 'it does not answer its health check'
-    one.retryAt = this.#host.clock.now() + retryMs
+    const isSilent = instance.state() === 'failing' && instance.stateMs() >= retryMs
+    const failure =
+      instance.failure() ||
+      (isSilent ? 'it does not answer its health check' : await this.#saveVolumes(running))
+    if (failure === '') return
+    log.warn({ application: running.name, what: failure }, 'an application is stopped, and started again')
+    one.why = failure
+    // No other machine takes over from a writer, so it starts again at once, unless it has done so just now.
+    one.retryAt = clock.now() + (one.isWriter && instance.stateMs() >= retryMs ? 0 : retryMs)
     return this.#stop(one)
   }
 
   async #start(one: Hosted, deployment: Deployment): Promise<void> {
     const { log, clock } = this.#host
     const { name: application, root: version } = deployment
+    const versions = [deployment, one.running ?? deployment]
+    const sharesVolumes = versions.some(({ application }) => volumesOf(application).length > 0)
+    const needs = needsOf(deployment.application)
+    const own = needsOf(one.running?.application ?? { services: [] })
+    const free = this.free()
+    const fits = (more: Room): boolean =>
+      free.processors + more.processors >= needs.processors &&
+      free.memoryBytes + more.memoryBytes >= needs.memoryBytes
+    if (!fits(own)) {
+      one.why = 'the machine has no room for it'
+      // The next machine cannot take the new version while this one has the data.
+      if (one.hasWritten) one.failedRoot = version
+      else await this.#stop(one)
+      return
+    }
+    // With room for both, the old version answers until the new one does.
+    const replacesFirst = sharesVolumes || !fits({ processors: 0, memoryBytes: 0 })
+    let next: Running | undefined
+    let isPrepared = false
     one.starting = deployment
     try {
-      const next = await this.#options.containers.start(deployment)
+      next = await this.#options.containers.start(deployment, async () => {
+        isPrepared = true
+        if (replacesFirst) await this.#end(one, false)
+      })
       await this.#untilHealthy(next.instance)
       const before = one.running
       one.running = next
-      one.why = ''
+      one.previous = deployment
+      one.hasWritten = volumesOf(deployment.application).length > 0
+      one.isWriter = one.hasWritten
+      if (version === one.root) [one.why, one.failedRoot] = ['', '']
       await before?.instance.stop()
       log.info({ application, version }, 'an application was started')
     } catch (error) {
       if (!isFault(error)) throw error
+      if (one.running !== next) await next?.instance.stop()
       one.why = error.message
       one.retryAt = clock.now() + retryMs
+      if (isPrepared && version === one.root) one.failedRoot = version
       log.warn({ application, what: error.message }, 'an application could not be started')
     } finally {
       one.starting = undefined
@@ -297,28 +448,47 @@ export class Reconciler {
     await this.#changed()
   }
 
-  /** Stops the instance and throws Fault app/failed if it passes no health check in time. */
+  /** Fault app/failed if a service fails, or the entrance passes no health check in time. */
   async #untilHealthy(instance: Instance): Promise<void> {
-    while (instance.state() !== 'running') {
-      if (instance.stateMs() > startMs) {
-        await instance.stop()
-        throw new Fault('app/failed', `it has answered no health check for ${startMs / 1000} s`)
-      }
-      await new Promise<void>(resolve => this.#host.clock.after(startPollMs, resolve))
+    for (; instance.state() !== 'running'; await this.#pause()) {
+      if (instance.failure() !== '') throw new Fault('app/failed', instance.failure())
+      if (instance.stateMs() > startMs)
+        throw new Fault(
+          'app/failed',
+          instance.problem() || `it has answered no health check for ${startMs / 1000} s`,
+        )
     }
   }
 
-  async #stop(one: Hosted): Promise<void> {
-    const { running } = one
-    if (running === undefined) return
-    one.running = undefined
-    await running.instance.stop()
+  /** With `isLast`, another machine may continue, so the volumes are copied once more. */
+  async #stop(one: Hosted, { isLast = false } = {}): Promise<void> {
+    if (one.running === undefined) return
+    await this.#end(one, isLast)
     await this.#options.containers.prune()
     await this.#changed()
   }
 
-  /** Ignores the copies of machines that still see another owner. Machines of an earlier version name no owner. */
-  async #fetchVolumes({ name, tenure, application }: Deployment): Promise<void> {
+  async #end(one: Hosted, isLast: boolean): Promise<void> {
+    const { running } = one
+    one.running = undefined
+    await running?.instance.stop(async () => {
+      if (!isLast || volumesOf(running.application).length === 0) return
+      await this.#options.volumes.saveLast(running).catch(error => {
+        if (!isFault(error)) throw error
+        const fields = { application: running.name, what: error.message }
+        this.#host.log.error(
+          fields,
+          'the newest data of an application could not be copied, and is here only',
+        )
+      })
+    })
+  }
+
+  /**
+   * Returns whether this machine has the newest copy. It ignores those of machines that still see another owner.
+   * Machines of an earlier version name no owner.
+   */
+  async #fetchVolumes({ name, tenure, application }: Deployment): Promise<boolean> {
     const { peers, tenures, log } = this.#host
     const { states, volumes } = this.#options
     const owner = tenures.ownerOf(name)
@@ -327,14 +497,18 @@ export class Reconciler {
       const edge = peers.members().find(member => member.peer === peer)
       return edge && snapshot && (snapshot.owner ?? owner) === owner ? [{ ...edge, snapshot }] : []
     })
-    if (!tenures.isCurrent(tenure)) return
-    await volumes.fetch(tenure, holders).catch(error => {
+    if (!tenures.isCurrent(tenure)) return false
+    try {
+      await volumes.fetch(tenure, holders)
+      return true
+    } catch (error) {
       if (!isFault(error)) throw error
       log.warn(
         { application: name, what: error.message },
         'fetching the copy of a volume failed: trying again later',
       )
-    })
+      return false
+    }
   }
 
   /** Returns why the application must stop, or an empty text. */

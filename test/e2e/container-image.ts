@@ -17,8 +17,17 @@ export const containerTools = [
 
 const visits = `#!/bin/sh
 printf 'Content-Type: text/plain\\r\\nCache-Control: no-store\\r\\n\\r\\n'
-redis-cli -h db incr visits
+REDISCLI_AUTH=$(cat /run/secrets/password) redis-cli -h db -p 8000 incr visits
 `
+
+/** It starts as the official images of databases do: as root, which hands its folders to a user and becomes that. */
+const startRedis = `#!/bin/sh
+set -e
+mkdir -p /var/log/redis && chown redis /data /var/log/redis
+exec su redis -c 'exec redis-server /etc/redis/redis.conf --requirepass "$PASSWORD"'
+`
+
+export const password = 'quince-3381'
 
 /** Some 40 ms of CPU time. */
 const work = `#!/bin/sh
@@ -48,10 +57,14 @@ export async function writeImage(folder: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true })
   await mkdir(join(root, 'www', 'api'), { recursive: true })
   await copyFile('/bin/busybox', join(root, 'bin', 'busybox'))
-  for (const name of ['httpd', 'sh']) await symlink('busybox', join(root, 'bin', name))
+  for (const name of ['httpd', 'sh', 'su', 'cat', 'mkdir', 'chown'])
+    await symlink('busybox', join(root, 'bin', name))
   await copyProgram('/usr/bin/redis-check-rdb', 'redis-server', root)
   await copyProgram('/usr/bin/redis-cli', 'redis-cli', root)
-  await mkdir(join(root, 'data'))
+  for (const name of ['data', 'etc']) await mkdir(join(root, name))
+  await writeFile(join(root, 'etc', 'passwd'), 'root:x:0:0::/:/bin/sh\nredis:x:999:999::/:/bin/sh\n')
+  await writeFile(join(root, 'etc', 'group'), 'root:x:0:\nredis:x:999:\n')
+  await writeFile(join(root, 'bin', 'start-redis'), startRedis, { mode: 0o755 })
   await mkdir(join(root, 'www', 'cgi-bin'))
   await writeFile(join(root, 'www', 'cgi-bin', 'visits'), visits, { mode: 0o755 })
   await writeFile(join(root, 'www', 'cgi-bin', 'work'), work, { mode: 0o755 })
@@ -66,7 +79,7 @@ export async function writeImage(folder: string): Promise<void> {
   const config = {
     architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
     os: 'linux',
-    config: { Cmd: ['/bin/httpd', '-f', '-p', '8000', '-h', '/www'] },
+    config: { Cmd: ['/bin/httpd', '-f', '-p', '8000', '-h', '/www'], Volumes: { '/data': {} } },
     rootfs: { type: 'layers', diff_ids: [`sha256:${layer.digest('hex')}`] },
   }
   await writeFile(join(image, 'config.json'), JSON.stringify(config))
@@ -74,10 +87,39 @@ export async function writeImage(folder: string): Promise<void> {
   await writeFile(join(image, 'manifest.json'), JSON.stringify(manifest))
   pack(image, 'web.tar')
   await writeFile(join(image, 'Containerfile'), 'FROM scratch\nADD layer.tar /\n')
+  await mkdir(join(folder, 'settings'))
+  await writeFile(
+    join(folder, 'settings', 'redis.conf'),
+    'port 8000\ndir /data\nappendonly yes\nlogfile /var/log/redis/log\n',
+  )
+  await writeFile(join(folder, '.env'), `PASSWORD=${password}\n`)
 }
 
-/** Redis keeps its data in a volume. */
+/** Both services use port 8000. Redis has the volume that the image declares. Busybox's server ignores SIGTERM. */
 export const compose = `
+services:
+  web:
+    image: docker-archive:./web.tar
+    ports: ["8000"]
+    tmpfs: /data
+    secrets: [password]
+    depends_on: { db: { condition: service_healthy } }
+    stop_signal: SIGKILL
+    mem_limit: 32m
+    cpus: 0.1
+  db:
+    image: docker-archive:./web.tar
+    command: \${START:-/bin/start-redis}
+    environment: [PASSWORD]
+    volumes: ["./settings:/etc/redis:ro"]
+    healthcheck: { test: "redis-cli -p 8000 -a \${PASSWORD} get visits" }
+    mem_limit: 64m
+    cpus: 0.1
+secrets: { password: { environment: PASSWORD } }
+x-inxt: { health: /api/hello, private-images: true }`
+
+/** `inxt app export` packs no files. */
+export const plainCompose = `
 services:
   web: { image: "docker-archive:./web.tar", ports: ["8000"], mem_limit: 32m, cpus: 0.1 }
   db:
@@ -86,8 +128,7 @@ services:
     volumes: ["data:/data"]
     mem_limit: 64m
     cpus: 0.1
-volumes: { data: }
-x-inxt: { health: /api/hello }`
+volumes: { data: }`
 
 /** Podman's settings for images that a test builds. */
 export async function writeStorage(folder: string): Promise<string> {

@@ -12,15 +12,24 @@ import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
 import { openPaymentOverviews } from '../../client/dashboard/open-payment-overviews.ts'
+import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { compose, containerTools, writeImage, writeStorage } from './container-image.ts'
+import {
+  compose,
+  containerTools,
+  password,
+  plainCompose,
+  writeImage,
+  writeStorage,
+} from './container-image.ts'
 import {
   type Devnet,
   inxt,
   type Place,
   processesNaming,
+  projectRoot,
   ran,
   reservePlace,
   startDevnet,
@@ -38,13 +47,14 @@ services:
     build: ./image
     command: [/bin/httpd, -f, -vv, -p, "8000", -h, /www]
     ports: ["8000"]
+    stop_signal: SIGKILL
     mem_limit: 32m
     cpus: 0.05
 x-inxt: { health: /api/hello, count-max: 3 }`
 
 // They run at once, since they mostly wait.
 describe('applications', { skip, concurrency: true }, () => {
-  const [deployed, grown, paid] = Array.from({ length: 3 }, () => Promise.withResolvers<void>())
+  const [deployed, grown, removed, paid] = Array.from({ length: 4 }, () => Promise.withResolvers<void>())
   let place: Place
   let devnet: Devnet
   let data: string
@@ -74,6 +84,7 @@ describe('applications', { skip, concurrency: true }, () => {
     process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(place.folder)
     await writeFile(join(place.folder, 'compose.yaml'), compose)
     await writeFile(join(place.folder, 'growing.yaml'), growing)
+    await writeFile(join(place.folder, 'plain.yaml'), plainCompose)
   })
   after(async () => {
     await devnet?.stop()
@@ -89,6 +100,7 @@ describe('applications', { skip, concurrency: true }, () => {
     t.after(() => {
       deployed!.resolve()
       grown!.resolve()
+      removed!.resolve()
     })
     const { edges } = await devnet.network()
     let isBusy = true
@@ -160,10 +172,21 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.match(first.body.toString(), /^[0-9a-f-]{36}$/)
     const second = await fetchSite(edges[1]!, 'web.inxt', '/cgi-bin/cached')
     assert.deepEqual(second.body, first.body, 'the cache of the edge answers')
-    const database = ['--service', 'db', '--', '/bin/redis-cli', 'get', 'visits']
+    const database = [
+      '--service',
+      'db',
+      '--',
+      '/bin/redis-cli',
+      '-p',
+      '8000',
+      '-a',
+      password,
+      'get',
+      'visits',
+    ]
     const { stdout: before } = await command<{ stdout: string }>('app', 'exec', 'web', ...database)
     const probe =
-      'b=/bin/busybox; $b grep CapBnd /proc/self/status; $b grep -c : /proc/net/dev; $b touch /probe 2>&1; true'
+      'b=/bin/busybox; $b grep CapBnd /proc/self/status; $b grep -c : /proc/net/dev; $b touch /probe; echo $?'
     const inside = await command<{ stdout: string }>(
       'app',
       'exec',
@@ -177,8 +200,65 @@ describe('applications', { skip, concurrency: true }, () => {
     )
     assert.match(
       inside.stdout,
-      /CapBnd:\s+0+\n1\n.*Read-only/,
-      'no capability, only loopback, and no writing',
+      /CapBnd:\s+0+405fb\n2\n0\n/,
+      'the usual capabilities, one interface beside loopback, and a writable layer',
+    )
+    const { root } = await command<ApplicationResponse>('app', 'status', 'web')
+    const { body: blocks } = await fetchSite(edges[0]!, edges[0]!.address, `/ipfs/${root}?format=car`)
+    assert.deepEqual(
+      ['_app.json', password, 'appendonly', 'hello from'].map(text => blocks.includes(text)),
+      [true, false, false, false],
+    )
+    /** The next number follows the last one, so no write was lost. */
+    const keepsWrites = async (edge: (typeof edges)[number], event: () => Promise<void>): Promise<void> => {
+      const last = await visit(edge)
+      await event()
+      assert.equal(
+        await until('it counts again', 120_000, async () => (await visit(edge)) || undefined),
+        last + 1,
+      )
+    }
+    await keepsWrites(edges[0]!, async () => {
+      const words = ['app', 'deploy', file, 'web', '--data', data]
+      const start = `START=/bin/sh -c 'printf "cannot open "; printf "my files\\n"; exit 3'`
+      const broken = await ran('env', [
+        start,
+        process.execPath,
+        join(projectRoot, 'cli', 'inxt.mjs'),
+        ...words,
+      ])
+      assert.match(
+        broken.stderr,
+        /the service db ended with exit code 3.*db: cannot open my files.*previous version/s,
+      )
+      assert.notEqual(broken.code, 0)
+    })
+    await keepsWrites(edges[0]!, async () => void (await command('app', 'deploy', file, 'web')))
+    const cli = [process.execPath, join(projectRoot, 'cli', 'inxt.mjs')]
+    const counting = [
+      'app',
+      'exec',
+      'web',
+      '--data',
+      data,
+      '-i',
+      '--',
+      '/bin/sh',
+      '-c',
+      'busybox wc -c; exit 7',
+    ]
+    const counted = await ran('sh', ['-c', 'head -c 3000000 /dev/zero | "$@"', 'sh', ...cli, ...counting])
+    assert.deepEqual([counted.stdout, counted.code], ['3000000\n', 7], counted.stderr)
+    const archive = join(place.folder, 'data.tar')
+    const volume = (kind: string, file: string, ...more: string[]) =>
+      inxt(['app', 'volume', kind, 'web', volumeNameFor('db /data'), file, '--data', data, ...more])
+    await keepsWrites(edges[0]!, async () => {
+      assert.equal((await volume('export', archive)).stderr, '')
+      await visit(edges[0]!)
+      assert.equal((await volume('import', archive, '--yes')).stderr, '')
+    })
+    await keepsWrites(edges[0]!, async () =>
+      assert.match((await volume('import', file, '--yes')).stderr, /is unchanged/),
     )
     const visitedAt = Date.now()
     await until('another machine has the data', 120_000, async () => {
@@ -204,12 +284,22 @@ describe('applications', { skip, concurrency: true }, () => {
     const folder = runningFolder(join(data, `edge-${host.number}`, 'hosting'))
     await until('nothing is left of its containers', 60_000, async () => !existsSync(folder) || undefined)
     await paid!.promise
+    await removed!.promise
+    const [writer] = await runningOf('web')
+    const last = left.find(({ address }) => address !== writer)!
+    await keepsWrites(last, async () => {
+      process.kill(left.find(edge => edge !== last)!.pid, 'SIGTERM')
+      await until(
+        'the last machine runs it',
+        120_000,
+        async () => (await runningOf('web'))[0] === last.address || undefined,
+      )
+    })
     await command('name', 'transfer', 'web', `0x${'11'.repeat(20)}`, '--yes')
-    await until(
-      'the buyer has an empty volume',
-      120_000,
-      async () => (await visit(left[0]!)) === 1 || undefined,
-    )
+    await until('the buyer does not get the password', 120_000, async () => {
+      const { machines: now } = await command<ApplicationResponse>('app', 'status', 'web')
+      return now.find(({ why }) => why.includes('former owner'))
+    })
   })
 
   test('are paid for, and their machines measured', async t => {
@@ -248,7 +338,7 @@ describe('applications', { skip, concurrency: true }, () => {
     try {
       podman('load', '--quiet', '--input', join(place.folder, 'web.tar'))
       for (const service of ['web', 'db']) podman('tag', 'localhost/web', `localhost/web-${service}`)
-      const { stdout } = await inxt(['app', 'export', join(place.folder, 'compose.yaml'), 'web'])
+      const { stdout } = await inxt(['app', 'export', join(place.folder, 'plain.yaml'), 'web'])
       await writeFile(join(folder, 'web.yaml'), stdout)
       podman('play', 'kube', '--network', 'none', join(folder, 'web.yaml'))
       const pid = podman('inspect', '--format', '{{.State.Pid}}', 'web-pod-0-web')

@@ -3,7 +3,7 @@
 // The description and the images are published under the name as a site is, so the name's owner decides about them, and
 // they travel by hash. The chosen machines read them from there.
 
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { type ApplicationResponse, hostingApi } from '../../../base/api/hosting.
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { readTextFile } from '../../../base/io/file.ts'
+import { printableLines } from '../../../base/text/printable-text.ts'
 import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../../client/network-profile.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
@@ -19,6 +19,8 @@ import { replaceFile } from '../../../client/publish/replace-file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { readFile as readFileContent } from '../../../content/dag/read-file.ts'
 import { resolvePath } from '../../../content/dag/resolve-path.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
+import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import {
   type Application,
   applicationFile,
@@ -28,63 +30,75 @@ import {
   sparesMax,
   volumesOf,
 } from '../../../services/hosting/application.ts'
-import { readCompose } from '../../../services/hosting/compose-file.ts'
-import { composeBytesMax } from '../../../services/hosting/compose-yaml.ts'
+import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
+import { sealFiles } from '../../../services/hosting/io/sealed-files.ts'
 import type { Needs } from '../../../services/hosting/placement.ts'
 import { imageArchitecture, type Machine, misfit } from '../../../services/hosting/placement.ts'
-import { findEdges, type NetworkOptions } from '../../open-chain.ts'
+import {
+  type FullService,
+  parseSealedServices,
+  publicPartOf,
+  type SealedServices,
+  sealingPurpose,
+  servicesFile,
+} from '../../../services/hosting/sealed-services.ts'
+import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import { readLastLines } from '../logs.ts'
 import { counted, type PublishingOptions, sessionOptions } from '../publication-options.ts'
-import { baseOf, writeImage } from './images.ts'
 import { readMachines } from './machines.ts'
-import { sealVolumeKeys } from './volume-keys.ts'
+import { packServices, unpackedService } from './pack-services.ts'
+import { readProject } from './project.ts'
+import { sealKey, sealVolumeKeys } from './volume-keys.ts'
 
 interface DeployOptions extends PublishingOptions {
   near?: string
+  dropVolumes: boolean
 }
+
+type Published = Application & { readonly states: ApplicationResponse['machines'] }
 
 const pollMs = 300
 const askMs = 3000
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
-  const text = await readTextFile(file, composeBytesMax)
-  const { priceMaxInxt, countries, bytesPerS, architecture, ...compose } = readCompose(text, process.env)
+  const compose = await readProject(file)
+  const { priceMaxInxt, countries, bytesPerS, hasPrivateImages } = compose
   // Building the images takes long, so an application that edges would refuse is refused first.
-  const unbuilt = compose.services.map(({ source: _, ...service }) => ({ ...service, image: 'oci:images/x' }))
-  parseApplication(JSON.stringify({ ...compose, build: 'x', machines: [], services: unbuilt }))
+  const unbuilt = describe(compose, compose.services.map(unpackedService))
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
   // Images of this machine run on machines of its kind.
-  const attributes = { bytesPerS, architecture: architecture ?? imageArchitecture(process.arch) }
-  const needs = {
-    ...needsOf({ services: unbuilt }),
-    priceMaxInxt,
-    countries,
-    ...attributes,
-  }
+  const architecture = compose.architecture ?? imageArchitecture(process.arch)
+  const needs = { ...needsOf(unbuilt), priceMaxInxt, countries, bytesPerS, architecture }
   const all = await readMachines(network, needs, options.near)
-  const before = compose.version === 1 ? undefined : await readBefore(network, name)
-  const machines = withData(before, all, chooseMachines(all, needs, compose))
+  const before = await readBefore(network, name)
+  const machines = withData(before, chooseMachines(withOwnRoom(all, before), needs, compose))
   const folder = await mkdtemp(join(tmpdir(), 'inxt-app-'))
   try {
-    const services = []
-    for (const { source, ...service } of compose.services) {
-      const image = await terminal.step(`image of ${service.name} is packed`, () =>
-        writeImage(service.name, source, baseOf(file), folder),
+    const services = await packServices({ file, compose, architecture, before, folder, terminal })
+    const described = describe(compose, services)
+    const kept = before === undefined ? [] : volumesOf(before)
+    const dropped = kept.filter(volume => !volumesOf(described).includes(volume))
+    if (dropped.length > 0 && !options.dropVolumes)
+      throw new Fault(
+        'input/invalid',
+        `the new version lacks the volumes ${dropped.join(', ')}, and would lose their data`,
+        {
+          hint: 'Keep their names, services and paths in the Compose file, or add --drop-volumes.',
+        },
       )
-      services.push({ ...service, image })
-    }
-    const build = randomUUID()
-    const peers = machines.map(({ peer }) => peer)
-    const isNew = before === undefined || volumesOf(before).length === 0
+    const key = randomBytes(32)
+    const sealed: SealedServices = { owner: await ownerOf(name, options), hasPrivateImages, services }
+    await writeFile(join(folder, servicesFile), JSON.stringify(sealed))
+    await sealFiles(folder, key, hasPrivateImages)
     const application = {
-      ...compose,
-      build,
-      services,
-      machines: peers,
-      ...(compose.version === 2 && {
-        volumeKeys: await sealVolumeKeys(name, network.suffix, peers, isNew),
+      ...described,
+      machines,
+      serviceKeys: sealKey(key, machines, sealingPurpose(name)),
+      ...(described.version === 2 && {
+        volumeKeys: await sealVolumeKeys(name, network.suffix, machines, kept.length === 0),
       }),
     }
     await publish(folder, name, application, options, network, terminal)
@@ -92,6 +106,34 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     await rm(folder, { recursive: true, force: true })
   }
   await finish(network, name, options, terminal)
+}
+
+/** Returns the public part, without machines. Fault bytes/malformed if machines would refuse the application. */
+function describe(
+  { count, countMax: most, entrance }: ComposeApplication,
+  services: readonly FullService[],
+): Application {
+  const application = parseApplication(
+    JSON.stringify({
+      version: volumesOf({ services }).length > 0 ? 2 : 1,
+      build: randomUUID(),
+      machines: [],
+      count,
+      countMax: most,
+      entrance,
+      services: services.map(publicPartOf),
+    }),
+  )
+  parseSealedServices(JSON.stringify({ services }), application)
+  return application
+}
+
+/** Returns who owns the name once it is published. A deploy key publishes for somebody else. */
+async function ownerOf(name: string, options: PublishingOptions): Promise<string> {
+  await using chain = await openChainFor(options)
+  const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name)
+  if (expiresAt > Date.now()) return owner
+  return ((await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address).toLowerCase()
 }
 
 /** The machines that fit, nearest first. Spare ones replace machines that vanish. Fault input/invalid. */
@@ -113,22 +155,34 @@ function chooseMachines(
 }
 
 /** The version that is published now; undefined if there is none. */
-async function readBefore(network: Network, name: string): Promise<Application | undefined> {
+async function readBefore(network: Network, name: string): Promise<Published | undefined> {
   try {
-    const { root } = await readApplication(network, name)
-    return parseApplication(await readPublished(network, root))
+    const { root, machines } = await readApplication(network, name)
+    return { ...parseApplication(await readPublished(network, root)), states: machines }
   } catch (error) {
     if (isFault(error, 'name/invalid')) return undefined
     throw error
   }
 }
 
-/** The machines of the version before have the volumes, so they come first. */
-function withData(before: Application | undefined, all: readonly Machine[], chosen: Machine[]): Machine[] {
-  if (before === undefined || volumesOf(before).length === 0) return chosen
-  const known = all.filter(({ peer }) => before.machines.includes(peer))
-  const order = known.sort((a, b) => before.machines.indexOf(a.peer) - before.machines.indexOf(b.peer))
-  return [...new Set([...order, ...chosen])].slice(0, 1 + sparesMax)
+/** A machine that runs the application has that room for its next version. */
+function withOwnRoom(all: readonly Machine[], before: Published | undefined): Machine[] {
+  return all.map(machine => {
+    if (!before?.states.some(({ peer, state }) => peer === machine.peer && state === 'running'))
+      return machine
+    const { processors, memoryBytes } = needsOf(before)
+    return { ...machine, cpu: machine.cpu + processors, memoryBytes: machine.memoryBytes + memoryBytes }
+  })
+}
+
+/** Returns the peers. Those that have the volumes or a copy come first, also if they offer no room now. */
+function withData(before: Published | undefined, chosen: readonly Machine[]): string[] {
+  const peers = chosen.map(({ peer }) => peer)
+  if (before === undefined || volumesOf(before).length === 0) return peers
+  const holders = before.states.filter(
+    one => one.state === 'running' || one.state === 'silent' || one.snapshot,
+  )
+  return [...new Set([...holders.map(({ peer }) => peer), ...peers])].slice(0, 1 + sparesMax)
 }
 
 async function publish(
@@ -162,6 +216,8 @@ async function finish(
       const { count, root, machines } = await readApplication(network, name)
       const ready = machines.filter(one => one.state === 'running' && one.root === root)
       if (ready.length >= count) return ready.map(({ edge }) => edge)
+      const failed = machines.find(({ failedRoot }) => failedRoot === root)
+      if (failed !== undefined) throw await failureOf(name, failed, options)
       const refusals = machines.filter(one => one.state === 'refused' && one.root === root)
       const isLost = machines.length - refusals.length < count
       if (isLost || performance.now() > endsAt) {
@@ -179,6 +235,23 @@ async function finish(
   terminal.line(`\n  ${name} runs on ${running.join(', ')}`)
   terminal.line(`  ${terminal.paint('cyan', url)}`)
   terminal.line(`  A site forwards requests to it with a line in _redirects: /api/* app:${name}\n`)
+}
+
+/** Only the owner may read what the programs printed, so the machine does not put it into its public state. */
+async function failureOf(
+  name: string,
+  { edge, why, state }: ApplicationResponse['machines'][number],
+  options: PublishingOptions,
+): Promise<Fault> {
+  const lines = await readLastLines(name, options).then(
+    all => all.flatMap(line => (line.edge === edge ? `  ${printableLines(line.text)}` : [])).slice(-20),
+    (error: Error) => [`Its last lines cannot be read: ${error.message}`],
+  )
+  const hint =
+    state === 'refused'
+      ? 'Correct the cause, and deploy again.'
+      : `This machine goes on with the previous version. So that standby machines would too: inxt rollback ${name}`
+  return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
 }
 
 function urlOf({ suffix, edges }: Network, name: string): string {

@@ -4,101 +4,200 @@
 // files of their own, so those that did not change are not uploaded again.
 
 import { execFile } from 'node:child_process'
-import { cp, mkdir, stat } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, readFile, stat } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { Fault } from '../../../base/fault.ts'
-import type { ComposeApplication } from '../../../services/hosting/compose-file.ts'
+import ignorePackage from 'ignore'
+import { Fault, isFault } from '../../../base/fault.ts'
+import type { ComposeService, Recipe } from '../../../services/hosting/compose/compose-service.ts'
+import { printWarning } from '../../terminal.ts'
+import { pathBeside } from './project.ts'
 
-const run = promisify(execFile)
+/** The fields have the names of an image's configuration. */
+export interface ImageSettings {
+  readonly Volumes?: Readonly<Record<string, unknown>> | null
+  readonly Healthcheck?:
+    | ({ readonly Test?: readonly string[] } & Partial<
+        Record<'Interval' | 'Timeout' | 'StartPeriod' | 'Retries', number>
+      >)
+    | undefined
+}
 
-type Source = ComposeApplication['services'][number]['source']
-type Recipe = Extract<Source, { folder: string }>
+export interface ImageOptions {
+  /** Paths are relative to this Compose file. */
+  readonly file: string
+  readonly folder: string
+  readonly architecture: string
+  readonly isPrivate: boolean
+}
+
+interface PackedImage {
+  /** The published service names its image by this. */
+  readonly image: string
+  readonly architecture: string
+  readonly settings: ImageSettings
+}
 
 const archives = /^(oci|oci-archive|docker-archive):(.+)$/
 const outputBytesMax = 64 * 1024 * 1024
 
-/**
- * Returns what `image` of the published service says. Paths are relative to `base`. Faults tool/missing, input/invalid.
- */
+/** Faults: tool/missing, input/invalid, build/failed. */
 export async function writeImage(
   name: string,
-  source: Source,
-  base: string,
-  folder: string,
-): Promise<string> {
-  await mkdir(join(folder, 'images'), { recursive: true })
+  source: ComposeService['source'],
+  options: ImageOptions,
+): Promise<PackedImage> {
+  await mkdir(join(options.folder, 'images'), { recursive: true })
   const [, transport, path] = ('image' in source && archives.exec(source.image)) || []
-  if (transport !== undefined) return copyArchive(name, transport, resolve(base, path!), folder)
-  const tool = await findTool()
-  const image = 'image' in source ? await findImage(tool, source.image) : await build(tool, source, base)
-  if (tool === 'podman') {
-    await exec(tool, [
-      'save',
-      '--quiet',
-      '--format',
-      'oci-dir',
-      '--output',
-      join(folder, 'images', name),
-      image,
-    ])
-    return `oci:images/${name}`
-  }
-  await exec(tool, ['save', '--output', join(folder, 'images', `${name}.tar`), image])
-  return `docker-archive:images/${name}.tar`
+  const packed = await (transport === undefined
+    ? saveImage(name, source, options)
+    : copyArchive(name, transport, pathBeside(options.file, path!), options.folder))
+  if (packed.architecture === options.architecture) return packed
+  const what = `services.${name}: the image is for ${packed.architecture}, and the machines for ${options.architecture}`
+  throw new Fault('input/invalid', what, {
+    hint: `Write "platform: linux/${packed.architecture}", or use another image.`,
+  })
 }
 
-async function copyArchive(name: string, transport: string, path: string, folder: string): Promise<string> {
+/** In a Compose file, a name without a registry means Docker Hub. Podman would ask which one is meant. */
+export function fullImageName(image: string): string {
+  const [first, second] = image.split('/')
+  if (second === undefined) return `docker.io/library/${image}`
+  return /[.:]|^localhost$/.test(first!) ? image : `docker.io/${image}`
+}
+
+async function saveImage(
+  name: string,
+  source: ComposeService['source'],
+  options: ImageOptions,
+): Promise<PackedImage> {
+  const tool = await findTool()
+  const id =
+    'image' in source ? await findImage(tool, source.image, options) : await build(tool, source, options)
+  const found = (await inspect(tool, id))!
+  const [image, words] =
+    tool === 'podman'
+      ? [`oci:images/${name}`, ['--quiet', '--format', 'oci-dir']]
+      : [`docker-archive:images/${name}.tar`, []]
+  await runTool(tool, ['save', ...words, '--output', join(options.folder, image.split(':')[1]!), id])
+  // Podman has the health check beside the configuration.
+  const settings = {
+    ...found.Config,
+    Healthcheck: found.Config?.Healthcheck ?? found.Healthcheck ?? undefined,
+  }
+  return { image, architecture: found.Architecture, settings }
+}
+
+async function copyArchive(
+  name: string,
+  transport: string,
+  path: string,
+  folder: string,
+): Promise<PackedImage> {
   const found = await stat(path).catch(() => undefined)
   if (found === undefined) throw new Fault('input/invalid', `services.${name}.image: there is no ${path}`)
   const file = found.isDirectory() ? name : `${name}.tar`
   await cp(path, join(folder, 'images', file), { recursive: true })
-  return `${transport}:images/${file}`
+  const unpack = (entry: string): Promise<string> => runTool('tar', ['-xOf', path, entry])
+  const read = async (entry: string) =>
+    JSON.parse(
+      await (found.isDirectory()
+        ? readFile(join(path, entry), 'utf8')
+        : unpack(entry).catch(() => unpack(`./${entry}`))),
+    )
+  const readBlob = ({ digest }: { digest: string }) => read(`blobs/${digest.replace(':', '/')}`)
+  try {
+    const { architecture, config } = await (transport === 'docker-archive'
+      ? read((await read('manifest.json'))[0].Config)
+      : readBlob((await readBlob((await read('index.json')).manifests[0])).config))
+    return { image: `${transport}:images/${file}`, architecture, settings: config ?? {} }
+  } catch (cause) {
+    throw new Fault('input/invalid', `services.${name}.image: ${path} is no image of the kind ${transport}`, {
+      cause,
+    })
+  }
 }
 
 /** Podman first, because it needs no service. */
 async function findTool(): Promise<'podman' | 'docker'> {
-  for (const tool of ['podman', 'docker'] as const) {
-    const works = await run(tool, ['version']).then(
-      () => true,
-      () => false,
-    )
-    if (works) return tool
-  }
+  for (const tool of ['podman', 'docker'] as const)
+    if ((await runTool(tool, ['version']).catch(ignoreFault)) !== undefined) return tool
   throw new Fault('tool/missing', 'neither podman nor docker works on this machine', {
     hint: 'Install one of them, or name an archive: image: oci-archive:./app.tar',
   })
 }
 
-/** Images that this machine does not have are fetched from their registry. */
-async function findImage(tool: string, image: string): Promise<string> {
-  const isHere = await run(tool, ['image', 'inspect', image]).then(
-    () => true,
-    () => false,
-  )
-  if (!isHere) await exec(tool, ['pull', '--quiet', image])
-  return image
+/** Images that this machine does not have for the architecture are fetched from their registry. */
+async function findImage(tool: string, image: string, { architecture }: ImageOptions): Promise<string> {
+  if ((await inspect(tool, image))?.Architecture === architecture) return image
+  await runTool(tool, ['pull', '--quiet', `--platform=linux/${architecture}`, fullImageName(image)])
+  return fullImageName(image)
 }
 
-async function build(tool: string, { folder, file }: Recipe, base: string): Promise<string> {
-  const context = resolve(base, folder)
-  const recipe = file === '' ? [] : ['--file', join(context, file)]
-  const output = await exec(tool, ['build', '--quiet', ...recipe, context])
+type Inspected = { Architecture: string; Config?: ImageSettings } & Pick<ImageSettings, 'Healthcheck'>
+
+async function inspect(tool: string, image: string): Promise<Inspected | undefined> {
+  const text = await runTool(tool, ['image', 'inspect', image]).catch(ignoreFault)
+  return text === undefined ? undefined : JSON.parse(text)[0]
+}
+
+async function build(
+  tool: string,
+  { folder, file, target, args }: Recipe,
+  options: ImageOptions,
+): Promise<string> {
+  const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
+  if (!options.isPrivate) await refuseEnvFile(context, file)
+  if (!options.isPrivate && Object.keys(args).length > 0)
+    printWarning(`everybody can read the build arguments ${Object.keys(args).join(', ')} in the image`)
+  const output = await runTool(tool, [
+    'build',
+    '--quiet',
+    `--platform=linux/${options.architecture}`,
+    // OCI's format has no HEALTHCHECK.
+    ...(tool === 'podman' ? ['--format=docker'] : []),
+    ...(file === '' ? [] : [`--file=${resolve(context, file)}`]),
+    ...(target === '' ? [] : [`--target=${target}`]),
+    ...Object.entries(args).map(([key, value]) => `--build-arg=${key}=${value}`),
+    context,
+  ])
   return output.trim().split('\n').at(-1)!
 }
 
-async function exec(tool: string, words: readonly string[]): Promise<string> {
+/** `COPY . .` would publish the passwords of `.env` inside the image. */
+async function refuseEnvFile(context: string, recipe: string): Promise<void> {
+  const textOf = async (...names: string[]): Promise<string> => {
+    const file = names.map(name => resolve(context, name)).find(existsSync)
+    return file === undefined ? '' : readFile(file, 'utf8').catch(() => '')
+  }
+  const copiesAll = /^\s*(COPY|ADD)\s+(?!.*--from=)(--\S+\s+)*\[?\s*"?(\.\/?|\*|\.env\*?)[\s"]/im
+  if ((await textOf('.env')) === '') return
+  if (!copiesAll.test(await textOf(...(recipe === '' ? ['Containerfile', 'Dockerfile'] : [recipe])))) return
+  const ignored = ignorePackage.default().add(await textOf('.containerignore', '.dockerignore'))
+  if (ignored.ignores('.env')) return
+  throw new Fault(
+    'input/invalid',
+    `the image would contain ${join(context, '.env')}, and everybody can read images`,
+    {
+      hint: 'Add the line .env to .dockerignore, or write x-inxt: { private-images: true }.',
+    },
+  )
+}
+
+function ignoreFault(error: unknown): undefined {
+  if (!isFault(error)) throw error
+  return undefined
+}
+
+/** Returns the output. Fault build/failed. */
+export async function runTool(tool: string, words: readonly string[]): Promise<string> {
   try {
-    return (await run(tool, words, { maxBuffer: outputBytesMax })).stdout
+    return (await promisify(execFile)(tool, words, { maxBuffer: outputBytesMax })).stdout
   } catch (error) {
     const text = `${(error as { stderr?: string }).stderr || (error as Error).message}`.trim()
     throw new Fault('build/failed', `${tool} ${words[0]}: ${text.split('\n').slice(-3).join('\n')}`, {
       hint: 'Read the output of the program above.',
     })
   }
-}
-
-/** The folder that paths of a Compose file start from. */
-export function baseOf(file: string): string {
-  return dirname(resolve(file))
 }

@@ -34,7 +34,16 @@ export async function sealVolumeKeys(
     const text = JSON.stringify({ version: 1, key: key.toString('base64url') })
     await writeWhole(file, `${text}\n`, { folder: 0o700, file: 0o600 })
   }
+  return sealKey(key, machines, volumePurpose(name))
+}
+
+/** Returns the key in encrypted form for each machine. */
+export function sealKey(
+  key: Uint8Array,
+  machines: readonly string[],
+  purpose: string,
+): Record<string, string> {
   const seal = (peer: string): string =>
-    Buffer.from(sealBox(key, publicKeyOf(peer), volumePurpose(name))).toString('base64url')
+    Buffer.from(sealBox(key, publicKeyOf(peer), purpose)).toString('base64url')
   return Object.fromEntries(machines.map(peer => [peer, seal(peer)]))
 }

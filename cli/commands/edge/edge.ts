@@ -7,7 +7,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { type Log, openLog } from '../../../base/io/log.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
 import { restoreReserve } from '../../../content/io/disk-space.ts'
-import { type Edge, startEdge } from '../../../daemon/edge.ts'
+import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { lockFolder } from '../../../daemon/io/folder-lock.ts'
 import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
@@ -54,7 +54,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
     const why = await stopped
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']
-    const withinMs = leaveMs + node.settings['http.drainMs'] + closeMs
+    const withinMs = handoverMsMax + leaveMs + node.settings['http.drainMs'] + closeMs
     log.info({ why, leaveMs, withinMs }, 'the edge shuts down; another signal skips the delay')
     realClock.after(withinMs, () => {
       log.error('the edge did not shut down in time: it ends now')

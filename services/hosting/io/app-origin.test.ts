@@ -48,6 +48,7 @@ test('requests go to the nearest machine that runs the application, and to the n
     states: {
       refresh: async () => {},
       answerOf: () => undefined,
+      writes: () => false,
       stateOf: (_, peer) => running.get(peer),
       failed: (_, peer) => failed.push(peer),
     },

@@ -76,6 +76,6 @@ test("there is no way to the operator's network, to this machine, or to other po
 })
 
 test('programs learn of the proxy by the usual variables', () => {
-  const { HTTPS_PROXY, NO_PROXY } = proxyVariables(['web', 'db'])
+  const { HTTPS_PROXY, NO_PROXY } = proxyVariables('127.0.0.1', ['web', 'db'])
   assert.deepEqual([HTTPS_PROXY, NO_PROXY], ['http://127.0.0.1:3128', 'localhost,127.0.0.1,web,db'])
 })

@@ -24,8 +24,11 @@ const idleMs = 600_000
 const ownFields = /^(proxy-.*|connection|keep-alive|te|trailer|transfer-encoding|upgrade)$/i
 
 /** Returns the variables that most programs know. The application's own services are reached directly. */
-export function proxyVariables(services: readonly string[]): Readonly<Record<string, string>> {
-  const url = `http://127.0.0.1:${proxyPort}`
+export function proxyVariables(
+  address: string,
+  services: readonly string[],
+): Readonly<Record<string, string>> {
+  const url = `http://${address}:${proxyPort}`
   const direct = ['localhost', '127.0.0.1', ...services].join()
   const names = ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY']
   const common = { no_proxy: direct, NO_PROXY: direct, NODE_USE_ENV_PROXY: '1' }

@@ -1,16 +1,16 @@
 // Runs containers by Podman, in a store of their own beside the operator's containers.
 //
-// The containers of an application share one network that has a loopback interface only. They have no capabilities, no
-// devices, a read-only file system, an own range of users, and limits for CPU, memory and processes. What they
-// write to temporary folders counts as memory, so they use no disk but for their images and logs.
+// Podman gives the containers no network (see pod-bridge.ts). They have no devices, a range of users that the
+// machine does not use, and limits for CPU, memory and processes. Their capabilities hold within that range only.
 
-import { execFile } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, chown, mkdir, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault, isFault } from '../../../base/fault.ts'
-import type { Service } from '../application.ts'
+import type { FullService } from '../sealed-services.ts'
+import type { Exit } from '../supervisor.ts'
 
 const run = promisify(execFile)
 
@@ -18,14 +18,15 @@ export interface Pod {
   readonly name: string
   /** This file has the names of the services (hosts(5)). */
   readonly hostsFile: string
-  readonly services: readonly (Omit<Service, 'image'> & {
-    readonly imageId: string
-    readonly logFile: string
-  })[]
+  readonly services: readonly (FullService & { readonly imageId: string; readonly logFile: string })[]
+  /** Applications of release 42b76520 may expect each other at `localhost`. */
+  readonly sharesLoopback: boolean
+  /** This folder has the copies of the services, by their entry. */
+  readonly copiesFolder: string
   /** It precedes the names of volumes, so that applications and owners share none. */
   readonly volumePrefix: string
   /** Called before the programs start, with a process in their user namespace. */
-  readonly prepare?: ((pid: number) => Promise<void>) | undefined
+  readonly prepare: (pid: number) => Promise<void>
 }
 
 export interface ContainerUsage {
@@ -38,14 +39,34 @@ export interface ContainerUsage {
 export interface Podman {
   /** `reference` is within `folder`, such as `oci:images/web`. Returns the id of the image. Fault bytes/too-large. */
   importImage(folder: string, reference: string, bytesMax: number): Promise<string>
-  /** Returns the process whose network is that of the application. */
-  start(pod: Pod): Promise<number>
+  /** Starts no program yet. Returns the process whose network is that of the application. */
+  create(pod: Pod): Promise<number>
+  /** Calls `connect` before the program of the service runs. Returns its process. */
+  start(pod: string, service: string, connect: (pid: number) => Promise<void>): Promise<number>
+  /** Waits until the program of a service has ended. */
+  exitOf(pod: string, service: string): Promise<Exit>
+  /** Ends the programs, each with its own signal and time. */
+  stop(pod: string, services: readonly string[]): Promise<void>
+  /** Returns the folders with the files that the containers have written outside their volumes. */
+  layersOf(pod: string, services: readonly string[]): Promise<string[]>
   /** Succeeds also if the pod does not exist. */
   remove(pod: string): Promise<void>
   /** Returns a command that removes the pod after this process has ended, and then Podman's runtime state. */
   removal(pod: string): { readonly words: readonly string[]; readonly env: NodeJS.ProcessEnv }
   /** Runs a command in the container of a service. */
-  execute(pod: string, service: string, command: readonly string[]): Promise<ExecuteResult>
+  execute(
+    pod: string,
+    service: string,
+    command: readonly string[],
+    timeoutMs?: number,
+  ): Promise<ExecuteResult>
+  /** Starts a command with standard input, and without limits of time and output. */
+  attach(
+    pod: string,
+    service: string,
+    command: readonly string[],
+    hasTerminal: boolean,
+  ): ChildProcessWithoutNullStreams
   /** Stops all programs of a pod for the time of `action`. */
   paused<T>(pod: string, action: () => Promise<T>): Promise<T>
   /** Creates a volume if it is missing, and returns its folder. With `isNew`, the volume is emptied first. */
@@ -71,11 +92,12 @@ export interface ExecuteResult {
 
 const commandMs = 120_000
 const outputBytesMax = 4 * 1024 * 1024
-const processesMax = 256
+const processesMax = 1024
+/** An edge that shuts down waits for its containers. */
+const stopMsMax = 25_000
 /** A command that an owner runs in a container may take this long. */
 const executeMs = 60_000
 const executeBytesMax = 1024 * 1024
-const removalWords = ['pod', 'rm', '--force', '--ignore', '--time', '2']
 /**
  * Without pods nobody needs Podman's state beside the store ($0), nor the mount that Podman leaves in the store now and
  * then ($1). Podman cleans up after each container in a process of its own, which would make both again, so this waits
@@ -95,17 +117,17 @@ rm -rf "$0"
  * $2 are the seconds that programs have to end, $3 is the pod or `--all`, and the rest are options. Removing a pod
  * fails now and then while Podman cleans up after it, and succeeds after that.
  */
-const removal = `
+const podRemoval = `
 store=$1 time=$2 pod=$3; shift 3
 tries=0
 until podman "$@" pod rm --force --ignore --time "$time" "$pod"; do
   tries=$((tries + 1)); test $tries -lt 5 || exit; sleep 0.5
 done
-set -- "$store" "$@"
-${tidying}`
+`
+const removal = `${podRemoval}set -- "$store" "$@"${tidying}`
 const usageFormat = '{{.Name}} {{.CPUNano}} {{.ContainerStats.MemUsage}}'
 /** Users in containers are these on the machine, where nobody else has them. */
-const firstUser = 1_000_000_000
+export const firstUser = 1_000_000_000
 const users = `0:${firstUser}:65536`
 /** Without the right to raise limits, Podman's own defaults fail. */
 const settings = `[containers]
@@ -119,7 +141,7 @@ events_logger = "none"
 export async function containerProblem(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'containers need Linux'
   if (process.getuid?.() !== 0) return 'containers need an edge that runs as root'
-  for (const program of ['podman', 'nsenter'])
+  for (const program of ['podman', 'nsenter', 'ip'])
     if ((await pathOf(program)) === undefined) return `${program} is not installed`
   return undefined
 }
@@ -186,31 +208,61 @@ export async function openPodman(folder: string): Promise<Podman> {
       })
       return stdout.trim()
     } catch (error) {
-      const text = `${(error as { stderr?: string }).stderr || (error as Error).message}`.trim()
+      // Everybody can read this text, and the message of the error has the command line with private values.
+      const text = (error as { stderr?: string }).stderr?.trim() || 'it did not finish'
       throw new Fault('app/failed', `podman ${words[0]}: ${text.split('\n').at(-1)!.slice(0, 500)}`)
     }
   }
+  const inspect = (field: string, ...containers: string[]): Promise<string> =>
+    podman(['container', 'inspect', '--format', `{{.${field}}}`, ...containers])
   return {
     importImage: (from, reference, bytesMax) => importImage(podman, folder, from, reference, bytesMax),
-    async start(pod) {
+    async create(pod) {
       const { name, services, prepare } = pod
-      const maps = ['--uidmap', users, '--gidmap', users]
-      await podman(['pod', 'create', '--name', name, '--network', 'none', '--no-hosts', ...maps])
+      const network = ['--share', 'net', '--network', 'none', '--no-hosts']
+      await podman(['pod', 'create', '--name', name, ...network, '--uidmap', users, '--gidmap', users])
       await podman(['pod', 'start', name])
       const infra = await podman(['pod', 'inspect', '--format', '{{.InfraContainerID}}', name])
-      const pid = Number(await podman(['inspect', '--format', '{{.State.Pid}}', infra]))
-      await prepare?.(pid)
-      for (const service of services) await podman(runWords(pod, service))
+      const pid = Number(await inspect('State.Pid', infra))
+      await prepare(pid)
+      for (const service of services) await podman(createWords(pod, service))
       return pid
     },
-    remove: async name => void (await podman([...removalWords, name])),
+    async start(pod, service, connect) {
+      await podman(['init', containerName(pod, service)])
+      const pid = Number(await inspect('State.Pid', containerName(pod, service)))
+      await connect(pid)
+      await podman(['start', containerName(pod, service)])
+      return pid
+    },
+    async exitOf(pod, service) {
+      const code = Number(await podman(['wait', containerName(pod, service)]))
+      return {
+        code,
+        isOutOfMemory: (await inspect('State.OOMKilled', containerName(pod, service))) === 'true',
+      }
+    },
+    async stop(pod, services) {
+      await Promise.all(services.map(service => podman(['stop', '--ignore', containerName(pod, service)])))
+    },
+    async layersOf(pod, services) {
+      const names = services.map(service => containerName(pod, service))
+      return (await inspect('GraphDriver.Data.UpperDir', ...names)).split('\n')
+    },
+    remove: name => commands.run(() => runScript(podRemoval, ['2', name])),
     removal: pod => scriptOf(removal, ['2', pod]),
     async usage() {
       const lines = await podman(['stats', '--no-stream', '--format', usageFormat])
       return lines.split('\n').flatMap(usageOf)
     },
-    execute: (pod, service, command) =>
-      execute(['podman', ...common, 'exec', containerName(pod, service), ...command], env),
+    execute: (pod, service, command, timeoutMs) =>
+      execute(['podman', ...common, 'exec', containerName(pod, service), ...command], env, timeoutMs),
+    attach(pod, service, command, hasTerminal) {
+      const options = ['--interactive', '--detach-keys=', ...(hasTerminal ? ['--tty'] : [])]
+      return spawn('podman', [...common, 'exec', ...options, containerName(pod, service), ...command], {
+        env,
+      })
+    },
     ...volumeCommands(podman),
     async prune() {
       await podman(['image', 'prune', '--all', '--force'])
@@ -244,7 +296,7 @@ function createCommands() {
 
 /** A small archive can unpack to any size, so the import ends when the disk has lost too much. */
 async function importImage(
-  podman: (words: readonly string[], where: { signal: AbortSignal; cwd: string }) => Promise<string>,
+  podman: (words: readonly string[], where?: { signal: AbortSignal; cwd: string }) => Promise<string>,
   folder: string,
   from: string,
   reference: string,
@@ -256,9 +308,11 @@ async function importImage(
     if (before - (await freeBytes(folder)) > bytesMax) over.abort()
   }, 500)
   try {
-    return (await podman(['pull', '--quiet', reference], { signal: over.signal, cwd: from }))
-      .split('\n')
-      .at(-1)!
+    const output = await podman(['pull', '--quiet', reference], { signal: over.signal, cwd: from })
+    const id = output.split('\n').at(-1)!
+    // An archive chooses its names. With that of Podman's pause image, it would run in the pods of others.
+    await podman(['untag', id])
+    return id
   } catch (error) {
     if (!over.signal.aborted) throw error
     throw new Fault('bytes/too-large', `the images take more than ${bytesMax} bytes when they are unpacked`)
@@ -308,8 +362,9 @@ function ignoreMissing(error: unknown): string {
 async function execute(
   [program, ...words]: readonly string[],
   env: NodeJS.ProcessEnv,
+  timeoutMs = executeMs,
 ): Promise<ExecuteResult> {
-  const options = { env, timeout: executeMs, maxBuffer: executeBytesMax }
+  const options = { env, timeout: Math.min(executeMs, timeoutMs || executeMs), maxBuffer: executeBytesMax }
   return run(program!, words, options).then(
     ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
     ({ code, stdout = '', stderr = '', killed }) => {
@@ -322,52 +377,49 @@ async function execute(
   )
 }
 
-function runWords({ name: pod, hostsFile, volumePrefix }: Pod, service: Pod['services'][number]): string[] {
-  const { name, imageId, entrypoint, command, environment, user, workingFolder, temporary } = service
-  const { volumes = [] } = service
-  const memory = `${service.memoryBytes}`
+const switchOptions = { read_only: '--read-only', init: '--init', tty: '--tty', stdin_open: '--interactive' }
+
+function createWords(pod: Pod, service: Pod['services'][number]): string[] {
+  const { entrypoint, user, workingFolder, memoryBytes, stopSignal, volumes = [] } = service
+  const mount = (source: string, path: string, isReadOnly = false): string =>
+    `--volume=${source}:${path}:nodev,nosuid${isReadOnly ? ',ro' : ''}`
   return [
-    'run',
-    '--detach',
-    '--pod',
-    pod,
-    '--name',
-    containerName(pod, name),
-    '--pull',
-    'never',
-    '--cap-drop',
-    'all',
-    '--security-opt',
-    'no-new-privileges',
-    '--read-only',
-    '--image-volume',
-    'tmpfs',
-    '--memory',
-    memory,
-    '--memory-swap',
-    memory,
-    '--cpus',
-    `${service.processors}`,
-    '--pids-limit',
-    `${processesMax}`,
-    '--restart',
-    'on-failure:5',
+    'create',
+    `--pod=${pod.name}`,
+    `--name=${containerName(pod.name, service.name)}`,
+    `--hostname=${service.hostName}`,
+    ...(pod.sharesLoopback ? [] : ['--network=none', '--no-hosts']),
+    '--pull=never',
+    '--cap-drop=all',
+    ...service.capabilities.map(name => `--cap-add=${name}`),
+    '--security-opt=no-new-privileges',
+    ...service.switches.map(name => switchOptions[name]),
+    // The publisher has made volumes of the image's own. Podman's would not be copied.
+    '--image-volume=ignore',
+    '--no-healthcheck',
+    `--memory=${memoryBytes}`,
+    `--memory-swap=${memoryBytes}`,
+    `--shm-size=${service.sharedMemoryBytes}`,
+    `--cpus=${service.processors}`,
+    `--pids-limit=${processesMax}`,
+    `--stop-timeout=${Math.ceil(Math.min(stopMsMax, service.stopMs) / 1000)}`,
+    ...(stopSignal === '' ? [] : [`--stop-signal=${stopSignal}`]),
     '--http-proxy=false',
-    '--log-driver',
-    'k8s-file',
-    '--log-opt',
-    'max-size=1mb',
-    '--log-opt',
-    `path=${service.logFile}`,
-    ...Object.entries(environment).map(([key, value]) => `--env=${key}=${value}`),
-    `--volume=${hostsFile}:/etc/hosts:ro`,
-    ...temporary.map(path => `--tmpfs=${path}`),
-    ...volumes.map(volume => `--volume=${volumePrefix}${volume.name}:${volume.path}:nodev,nosuid`),
+    '--log-driver=k8s-file',
+    '--log-opt=max-size=1mb',
+    `--log-opt=path=${service.logFile}`,
+    ...Object.entries(service.environment).map(([key, value]) => `--env=${key}=${value}`),
+    `--volume=${pod.hostsFile}:/etc/hosts:ro`,
+    ...service.temporary.map(path => `--tmpfs=${path}`),
+    ...volumes.map(({ name, path, isReadOnly }) => mount(pod.volumePrefix + name, path, isReadOnly)),
+    ...service.copies.map(({ entry, path, isReadOnly }) =>
+      mount(join(pod.copiesFolder, `${entry}`), path, isReadOnly),
+    ),
     ...(user === '' ? [] : [`--user=${user}`]),
     ...(workingFolder === '' ? [] : [`--workdir=${workingFolder}`]),
     ...(entrypoint.length === 0 ? [] : [`--entrypoint=${JSON.stringify(entrypoint)}`]),
-    imageId,
-    ...command,
+    service.imageId,
+    ...service.command,
   ]
 }
 

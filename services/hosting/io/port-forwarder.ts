@@ -1,7 +1,7 @@
 // A process of its own in the network of an application: passes connections of a Unix socket on to a port there, and
 // those of a port there on to the socket of a proxy (internet-proxy.ts), if the operator allows that.
 //
-// The network has no interface but its loopback, so there is no other way in or out. If the edge that started it is
+// The network has no link to the machine, so there is no other way in or out. If the edge that started it is
 // killed, the process removes the containers, which nobody else would do, and ends. It also keeps the application
 // within its bandwidth.
 
@@ -10,7 +10,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { Transform } from 'node:stream'
 import { createPacer } from '../limit-byte-rate.ts'
 
-const [bytesPerS, path, port, proxyPath = '', proxyPort, ...removal] = process.argv.slice(2)
+const [bytesPerS, path, addresses, port, proxyPath = '', proxyPort, ...removal] = process.argv.slice(2)
 
 type Pace = ReturnType<typeof createPacer>
 const [incomingPace, outgoingPace] = [createPacer(Number(bytesPerS)), createPacer(Number(bytesPerS))]
@@ -30,7 +30,18 @@ function join(from: Socket, to: Socket, pace: Pace): void {
 }
 
 const server = createServer({ allowHalfOpen: true }, incoming => {
-  const outgoing = connect({ host: '127.0.0.1', port: Number(port), allowHalfOpen: true })
+  // The first address that accepts the connection gets it.
+  const outgoing = connect({
+    host: 'entrance',
+    port: Number(port),
+    allowHalfOpen: true,
+    autoSelectFamily: true,
+    lookup: (_, __, found) =>
+      found(
+        null,
+        addresses!.split(',').map(address => ({ address, family: 4 })),
+      ),
+  })
   join(incoming, outgoing, incomingPace)
   join(outgoing, incoming, outgoingPace)
 })
@@ -40,7 +51,7 @@ const proxy = createServer({ allowHalfOpen: true }, incoming => {
   join(outgoing, incoming, incomingPace)
 })
 proxy.on('error', () => {}) // the application uses the port itself
-if (proxyPath !== '') proxy.listen(Number(proxyPort), '127.0.0.1')
+if (proxyPath !== '') proxy.listen(Number(proxyPort), '0.0.0.0')
 server.listen(path, () => process.send?.('ready'))
 process.on('disconnect', () => {
   server.close()

@@ -5,16 +5,19 @@
 //
 // Copies are made at most every ten seconds, and take at most a fifth of the time.
 
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { hostingApi, type VolumeSnapshot } from '../../../base/api/hosting.ts'
 import { targetOf } from '../../../base/api/route.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { http } from '../../../base/io/node-http.ts'
+import { realRandom } from '../../../base/io/secure-random.ts'
+import { shuffle } from '../../../base/random.ts'
 import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
@@ -38,8 +41,15 @@ interface Kept {
   readonly snapshot: VolumeSnapshot
   /** Whether the volume on this machine is at least as new as the copy. */
   readonly isOwn: boolean
+  /** The copy was made after the programs had ended, so the volume has nothing more. */
+  readonly isLast?: boolean | undefined
   /** No application has used the volume since this time, in ms since the epoch. */
   readonly unusedSince?: number | undefined
+}
+
+interface Import {
+  readonly archive: string
+  outcome: 'waiting' | 'done' | Fault
 }
 
 const intervalMs = 10_000
@@ -48,6 +58,8 @@ const fetchMs = 60_000
 /** A machine that vanishes while it sends a copy does not end the connection. */
 const silentMs = 5000
 const unusedMs = 7 * 86_400_000
+/** No tenure has this key. */
+const draftsFolder = '.drafts'
 const hashPattern = /^[0-9a-f]{64}$/
 
 /** Volumes and their copies are stored under the key of a tenure (services/tenures.ts). */
@@ -59,8 +71,13 @@ export class Volumes {
   /** These record the state of the files at the last copy, and when the next copy is due. */
   readonly #signatures = new Map<string, string>()
   readonly #dueAt = new Map<string, number>()
+  /** The next start fills these volumes from an archive of the owner. */
+  readonly #imports = new Map<string, Import>()
+  /** A pod that is paused cannot be paused again. */
+  #lastPause: Promise<unknown> = Promise.resolve()
 
   static async open(host: Host, podman: Podman, folder: string): Promise<Volumes> {
+    await rm(join(folder, draftsFolder), { recursive: true, force: true })
     const kept = await readKept(folder)
     host.tenures.adopt(() => kept.keys())
     return new Volumes(host, podman, folder, kept)
@@ -77,6 +94,12 @@ export class Volumes {
     return this.#kept.get(tenure)?.snapshot
   }
 
+  /** Whether the volume on this machine may have data that no copy has. */
+  isUnsaved(tenure: string): boolean {
+    const kept = this.#kept.get(tenure)
+    return kept?.isOwn === true && kept.isLast !== true
+  }
+
   /** Returns a copy for another machine. Fault content/missing. */
   read(tenure: string, hash: string): AsyncIterable<Uint8Array> {
     if (Object.values(this.snapshotOf(tenure)?.hashes ?? {}).includes(hash))
@@ -87,7 +110,8 @@ export class Volumes {
   /** Fetches the newest copy if another machine has it. Fault net/unreachable. */
   async fetch(tenure: string, holders: readonly Holder[]): Promise<void> {
     const valid = holders.filter(({ snapshot }) => isSnapshot(snapshot))
-    const [newest] = valid.sort((a, b) => b.snapshot.at - a.snapshot.at)
+    // A machine that does not answer must not be asked every time, if another one has the same copy.
+    const [newest] = shuffle(realRandom, valid).sort((a, b) => b.snapshot.at - a.snapshot.at)
     if (newest === undefined || newest.snapshot.at <= (this.snapshotOf(tenure)?.at ?? 0)) return
     const { at, hashes } = newest.snapshot
     const own = join(this.#folder, tenure)
@@ -107,7 +131,10 @@ export class Volumes {
     this.#signatures.delete(tenure)
     for (const volume of volumesOf(application)) {
       const hash = kept?.snapshot.hashes[volume]
-      const isCopied = hash !== undefined && !(kept!.isOwn && here.includes(`${tenure}.${volume}`))
+      const outcome = await this.#fillFromImport(`${tenure}.${volume}`, pid)
+      if (outcome === 'done') continue
+      const isHere = kept?.isOwn && here.includes(`${tenure}.${volume}`) && outcome === undefined
+      const isCopied = hash !== undefined && !isHere
       const path = await this.#podman.volume(`${tenure}.${volume}`, { isNew: isCopied })
       if (!isCopied) continue
       const archive = join(this.#folder, tenure, `${volume}.tar`)
@@ -125,13 +152,68 @@ export class Volumes {
 
   /** Copies the volumes if they have changed. Fault bytes/too-large. */
   async save(running: Running): Promise<void> {
-    const { clock, date } = this.#host
-    const { tenure } = running
+    const { clock } = this.#host
+    const { tenure, pod } = running
     const startedAt = clock.now()
     if (startedAt < (this.#dueAt.get(tenure) ?? 0)) return
-    await this.#copy(running, Math.max(date(), (this.snapshotOf(tenure)?.at ?? 0) + 1))
+    // The pause makes all files consistent, as after a power failure.
+    await this.#copy(running, this.#nextAt(tenure), action => this.#paused(pod, action))
     const tookMs = clock.now() - startedAt
     this.#dueAt.set(tenure, startedAt + Math.max(intervalMs, pausePerWork * tookMs))
+  }
+
+  /** Copies the volumes of programs that have ended. Faults: bytes/too-large, app/failed. */
+  async saveLast(running: Running): Promise<void> {
+    const { tenure } = running
+    await this.#copy(running, this.#nextAt(tenure), action => action())
+    await this.#writeState(tenure, { ...this.#kept.get(tenure)!, isLast: true })
+  }
+
+  /** Passes a consistent tar archive of a volume to `send`. Fault app/failed. */
+  async export(
+    { tenure, pod, instance }: Running,
+    volume: string,
+    send: (archive: Readable) => Promise<void>,
+  ): Promise<void> {
+    await using draft = await this.#draft()
+    const path = await this.#podman.volume(`${tenure}.${volume}`)
+    await this.#paused(pod, () => archiveVolume(instance.pid, path, draft.file))
+    await send(createReadStream(draft.file))
+  }
+
+  /**
+   * Replaces a volume by a tar archive during `restart`. If the archive is not valid, the volume keeps its data.
+   * Faults: bytes/too-large, bytes/malformed, app/failed.
+   */
+  async import(
+    { tenure }: Running,
+    volume: string,
+    archive: Readable,
+    restart: () => Promise<void>,
+  ): Promise<void> {
+    const name = `${tenure}.${volume}`
+    await using draft = await this.#draft()
+    const bytesMax = this.#bytesMax
+    let bytes = 0
+    const limited = async function* (parts: AsyncIterable<Uint8Array>) {
+      for await (const part of parts) {
+        if ((bytes += part.length) > bytesMax)
+          throw new Fault(
+            'bytes/too-large',
+            `the archive has more than the ${bytesMax} bytes that this machine allows`,
+          )
+        yield part
+      }
+    }
+    await pipeline(archive, limited, createWriteStream(draft.file, { mode: 0o600 }))
+    // tar takes an empty input for an empty archive.
+    if (bytes === 0) throw new Fault('bytes/malformed', 'the archive is empty')
+    if (this.#imports.has(name)) throw new Fault('app/failed', `another import of ${volume} is under way`)
+    const entry: Import = { archive: draft.file, outcome: 'waiting' }
+    this.#imports.set(name, entry)
+    await restart().finally(() => this.#imports.delete(name))
+    if (entry.outcome instanceof Fault)
+      throw new Fault('bytes/malformed', `${volume} is unchanged: ${entry.outcome.message}`)
   }
 
   /** Deletes the volumes that have belonged to none of the tenures in `used` for a week. */
@@ -160,8 +242,47 @@ export class Volumes {
     )
   }
 
-  async #copy(running: Running, at: number): Promise<void> {
-    const { tenure, application, pod, instance } = running
+  /** Returns undefined if no import waits. After a failure, the volume must be filled from the last copy. */
+  async #fillFromImport(name: string, pid: number): Promise<Import['outcome'] | undefined> {
+    const entry = this.#imports.get(name)
+    if (entry?.outcome !== 'waiting') return undefined
+    if (this.#kept.get(name.slice(0, name.lastIndexOf('.')))?.isLast !== true) {
+      entry.outcome = new Fault('app/failed', 'its present data could not be copied first')
+      return undefined
+    }
+    try {
+      await extractVolume(pid, entry.archive, await this.#podman.volume(name, { isNew: true }))
+      entry.outcome = 'done'
+    } catch (error) {
+      if (!isFault(error)) throw error
+      entry.outcome = error
+    }
+    return entry.outcome
+  }
+
+  async #draft(): Promise<{ readonly file: string } & AsyncDisposable> {
+    await mkdir(join(this.#folder, draftsFolder), { recursive: true })
+    const file = join(this.#folder, draftsFolder, randomUUID())
+    return { file, [Symbol.asyncDispose]: () => rm(file, { force: true }) }
+  }
+
+  #paused(pod: string, action: () => Promise<void>): Promise<void> {
+    const next = this.#lastPause.then(() => this.#podman.paused(pod, action))
+    this.#lastPause = next.catch(() => {})
+    return next
+  }
+
+  /** A copy is newer than the one that it began with, whatever the clocks of the machines say. */
+  #nextAt(tenure: string): number {
+    return Math.max(this.#host.date(), (this.snapshotOf(tenure)?.at ?? 0) + 1)
+  }
+
+  async #copy(
+    running: Running,
+    at: number,
+    whileStill: (action: () => Promise<void>) => Promise<void>,
+  ): Promise<void> {
+    const { tenure, application, instance } = running
     const own = join(this.#folder, tenure)
     const volumes = await Promise.all(
       volumesOf(application).map(async volume => {
@@ -175,8 +296,7 @@ export class Volumes {
     const signature = states.map(state => state.signature).join()
     if (this.#signatures.get(tenure) === signature) return
     await mkdir(own, { recursive: true, mode: 0o700 })
-    // The pause makes all files consistent, as after a power failure.
-    await this.#podman.paused(pod, async () => {
+    await whileStill(async () => {
       for (const { path, archive } of volumes) await archiveVolume(instance.pid, path, archive)
     })
     const hashes: Record<string, string> = {}
@@ -208,8 +328,11 @@ async function readKept(folder: string): Promise<Map<string, Kept>> {
       if (!isFault(error)) throw error
       return undefined
     })
-    const { version, snapshot, isOwn, unusedSince } = (json ?? {}) as Partial<Kept> & { version?: number }
-    if (version === 1 && isSnapshot(snapshot)) all.set(name, { snapshot, isOwn: isOwn === true, unusedSince })
+    const { version, snapshot, isOwn, isLast, unusedSince } = (json ?? {}) as Partial<Kept> & {
+      version?: number
+    }
+    if (version === 1 && isSnapshot(snapshot))
+      all.set(name, { snapshot, isOwn: isOwn === true, isLast, unusedSince })
   }
   return all
 }

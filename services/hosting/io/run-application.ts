@@ -1,25 +1,35 @@
 // One application that runs on this machine: its containers, the way in, and steady health checks.
 
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { type Application, needsOf } from '../application.ts'
+import type { FullService } from '../sealed-services.ts'
+import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
 import { readCpuMs } from './cpu-time.ts'
 import { type Internet, proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
-import type { Pod, Podman } from './podman.ts'
+import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
+import type { Podman } from './podman.ts'
+import { extractCopies } from './sealed-files.ts'
 
 export interface Instance {
   /** The application answers HTTP at this Unix socket. */
   readonly socket: string
   /** This process is in the network namespace and the user namespace of the application. */
   readonly pid: number
-  /** `starting` until the first check has passed. */
+  /** It is `starting` until all services are up and the entrance answers. */
   state(): 'starting' | 'running' | 'failing'
+  /** Names the services that are down now. */
+  problem(): string
+  /** Says why the instance cannot go on. It is empty otherwise. */
+  failure(): string
   /**
    * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
    * `slowMs` if that is more. Measured if `countMax` is set.
@@ -29,7 +39,8 @@ export interface Instance {
   stateMs(): number
   /** Ends everything but the containers. */
   detach(): void
-  stop(): Promise<void>
+  /** Ends the programs, calls `whenStill` while the volumes can still be read, and removes the containers. */
+  stop(whenStill?: () => Promise<void>): Promise<void>
 }
 
 export interface InstanceOptions {
@@ -37,10 +48,11 @@ export interface InstanceOptions {
   /** The name is unique among the pods of this machine. */
   readonly pod: string
   readonly application: Application
-  /** This folder has the published images. */
+  readonly services: readonly (FullService & { readonly imageId: string })[]
+  /** This folder has the published files, decrypted. */
   readonly folder: string
-  /** Each image may take this much disk space. */
-  readonly imageBytesMax: number
+  /** The containers may write this much outside their volumes. */
+  readonly writtenBytesMax: number
   /** The socket and the logs go into this folder, which must exist. */
   readonly stateFolder: string
   /** It is undefined if the application may not reach the Internet. */
@@ -48,7 +60,9 @@ export interface InstanceOptions {
   /** The limit applies to each direction. */
   readonly bytesPerSMax: number
   readonly volumePrefix: string
-  readonly prepare: Pod['prepare']
+  /** Fills the volumes. `pid` is a process of the application. */
+  readonly prepare: (pid: number) => Promise<void>
+  readonly onBug: (error: unknown) => void
   readonly onLine: (service: string, stream: string, text: string) => void
   readonly now: () => number
 }
@@ -61,99 +75,196 @@ const checkMs = 3000
 const slowMs = 1000
 /** An instance counts as failing after this many failed checks in a row. */
 const failuresMax = 3
+const diskIntervalMs = 10_000
 
-/** Faults app/failed, bytes/too-large. Nothing is left then. */
+/** Faults app/failed, bytes/malformed. Nothing is left then. */
 export async function startInstance(options: InstanceOptions): Promise<Instance> {
-  const { podman, pod, application, folder, stateFolder, now } = options
-  const names = application.services.map(({ name }) => name)
-  const variables = options.internet === undefined ? {} : proxyVariables(names)
-  const services: Pod['services'][number][] = []
-  for (const { image, ...service } of application.services) {
-    const imageId = await podman.importImage(folder, image, options.imageBytesMax)
-    const logFile = join(stateFolder, `${pod}.${service.name}.log`)
-    const environment = { ...variables, ...service.environment }
-    services.push({ ...service, environment, imageId, logFile })
-  }
-  const socket = join(stateFolder, `${pod}.sock`)
-  const hostsFile = join(stateFolder, `${pod}.hosts`)
-  await writeFile(hostsFile, `127.0.0.1 localhost ${services.map(({ name }) => name).join(' ')}\n`)
-  const logs = services.map(({ name, logFile }) =>
-    followLog(logFile, (stream, text) => options.onLine(name, stream, text)),
-  )
-  const proxySocket = options.internet === undefined ? '' : join(stateFolder, `${pod}.out`)
-  const endInternet = options.internet && (await serveInternet(proxySocket, options.internet))
-  let endForwarder = (): void => {}
-  const removeAll = async (): Promise<void> => {
-    endForwarder()
-    endInternet?.()
-    await podman.remove(pod)
-    for (const end of logs) end()
-    await Promise.all(
-      [socket, hostsFile, ...services.map(({ logFile }) => logFile)].map(file => rm(file, { force: true })),
-    )
-  }
-  let pid: number
+  const instance = new PodInstance(options)
   try {
-    const { volumePrefix, prepare } = options
-    pid = await podman.start({ name: pod, hostsFile, services, volumePrefix, prepare })
-    const ways = [socket, `${application.entrance.port}`, proxySocket, `${proxyPort}`]
-    endForwarder = await forward(pid, [`${options.bytesPerSMax}`, ...ways], podman.removal(pod))
+    await instance.open()
+    return instance
   } catch (error) {
-    await removeAll()
+    await instance.stop()
     throw error
-  }
-  const { end: endWatch, ...status } = watchState(socket, pid, application, now)
-  return {
-    socket,
-    pid,
-    ...status,
-    detach() {
-      endWatch()
-      endForwarder()
-      endInternet?.()
-    },
-    async stop() {
-      endWatch()
-      await removeAll()
-    },
   }
 }
 
-/** Checks the application once a second. */
-function watchState(
-  socket: string,
-  pid: number,
-  application: Application,
-  now: () => number,
-): Pick<Instance, 'state' | 'load' | 'stateMs'> & { end(): void } {
-  const load = application.countMax === undefined ? undefined : measureLoad(pid, application, now)
-  let state: ReturnType<Instance['state']> = 'starting'
-  let since = now()
-  let failures = 0
-  const check = async (): Promise<void> => {
-    const askedAt = now()
-    const isHealthy = await answers(socket, application.entrance.health)
-    await load?.measure(now() - askedAt)
-    failures = isHealthy ? 0 : failures + 1
-    const next = isHealthy ? 'running' : state === 'running' && failures >= failuresMax ? 'failing' : state
-    if (next !== state) since = now()
-    state = next
+class PodInstance implements Instance {
+  readonly socket: string
+  pid = 0
+  readonly #options: InstanceOptions
+  readonly #names: readonly string[]
+  readonly #isSealed: boolean
+  readonly #supervisor: Supervisor
+  /** These end with the process of the edge, while the files and logs end with the containers. */
+  readonly #connections = new DisposableStack()
+  readonly #files = new AsyncDisposableStack()
+  readonly #stopped = new AbortController()
+  #watching: Promise<unknown> = Promise.resolve()
+  #load: ReturnType<typeof measureLoad> | undefined
+  #state: ReturnType<Instance['state']> = 'starting'
+  #stateAt: number
+  #failures = 0
+
+  constructor(options: InstanceOptions) {
+    const { podman, pod, services, application, now } = options
+    this.#options = options
+    this.#names = services.map(({ name }) => name)
+    this.#stateAt = now()
+    this.socket = this.#file('sock')
+    this.#isSealed = application.serviceKeys !== undefined
+    const containers = containersOf(podman, pod, async (service, pid) => {
+      if (this.#isSealed) await connectService(this.pid, pid, this.#names.indexOf(service))
+    })
+    this.#supervisor = new Supervisor(services, containers, now, this.#isSealed)
   }
-  let isStopped = false
-  const watch = async (): Promise<void> => {
-    while (!isStopped) {
-      await check()
-      await new Promise(resolve => setTimeout(resolve, checkIntervalMs).unref())
+
+  async open(): Promise<void> {
+    const { podman, pod, application, internet, volumePrefix, now } = this.#options
+    const sharesLoopback = !this.#isSealed
+    const hosts = this.#options.services.map(({ name, hostName, aliases, isEntrance }, i) => ({
+      address: sharesLoopback ? '127.0.0.1' : serviceAddress(i),
+      names: [...new Set([name, hostName, ...aliases])],
+      isEntrance,
+    }))
+    const proxyAddress = sharesLoopback ? '127.0.0.1' : bridgeAddress
+    const variables =
+      internet &&
+      proxyVariables(
+        proxyAddress,
+        hosts.flatMap(({ names }) => names),
+      )
+    const services = this.#options.services.map(service => {
+      const logFile = this.#file(`${service.name}.log`)
+      this.#files.defer(
+        followLog(logFile, (stream, text) => this.#options.onLine(service.name, stream, text)),
+      )
+      return { ...service, environment: { ...variables, ...service.environment }, logFile }
+    })
+    const [hostsFile, copiesFolder] = [this.#file('hosts'), this.#file('copies')]
+    const lines = hosts.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
+    await writeFile(hostsFile, ['127.0.0.1 localhost\n', ...lines].join(''))
+    const proxySocket = internet === undefined ? '' : this.#file('out')
+    if (internet !== undefined) this.#connections.defer(await serveInternet(proxySocket, internet))
+    const copies = services.flatMap(service => service.copies)
+    const prepare = async (pid: number): Promise<void> => {
+      if (!sharesLoopback) await createBridge(pid)
+      await this.#options.prepare(pid)
+      if (copies.length > 0) await extractCopies(pid, this.#options.folder, copies, copiesFolder)
+    }
+    this.pid = await podman.create({
+      name: pod,
+      hostsFile,
+      sharesLoopback,
+      copiesFolder,
+      services,
+      volumePrefix,
+      prepare,
+    })
+    const entrances = hosts.flatMap(({ address, isEntrance }) => (isEntrance ? address : [])).join()
+    const ways = [this.socket, entrances, `${application.entrance.port}`, proxySocket, `${proxyPort}`]
+    const words = [`${this.#options.bytesPerSMax}`, ...ways]
+    this.#connections.defer(await forward(this.pid, words, podman.removal(pod)))
+    const written = [
+      ...(await podman.layersOf(pod, this.#names)),
+      ...(copies.length > 0 ? [copiesFolder] : []),
+    ]
+    if (application.countMax !== undefined) this.#load = measureLoad(this.pid, application, now)
+    this.#stateAt = now()
+    this.#watching = this.#repeat(checkIntervalMs, () => this.#supervisor.turn())
+    void this.#repeat(checkIntervalMs, () => this.#checkEntrance())
+    void this.#repeat(diskIntervalMs, () => this.#checkDisk(written))
+  }
+
+  state(): ReturnType<Instance['state']> {
+    return this.#state
+  }
+
+  stateMs(): number {
+    return this.#options.now() - this.#stateAt
+  }
+
+  problem(): string {
+    return this.#supervisor.problem()
+  }
+
+  failure(): string {
+    return this.#supervisor.failure
+  }
+
+  load(): number {
+    return this.#load?.value() ?? 0
+  }
+
+  detach(): void {
+    this.#stopped.abort()
+    this.#connections.dispose()
+  }
+
+  async stop(whenStill?: () => Promise<void>): Promise<void> {
+    const { podman, pod } = this.#options
+    this.#stopped.abort()
+    try {
+      // A turn that is under way could start a service again.
+      await this.#watching
+      await podman.stop(pod, this.#names)
+      await whenStill?.()
+    } finally {
+      this.detach()
+      await podman.remove(pod)
+      await this.#files.disposeAsync()
     }
   }
-  void watch()
+
+  /** Returns the path of a file that is deleted with the containers. */
+  #file(ending: string): string {
+    const path = join(this.#options.stateFolder, `${this.#options.pod}.${ending}`)
+    this.#files.defer(() => rm(path, { recursive: true, force: true }))
+    return path
+  }
+
+  async #repeat(intervalMs: number, task: () => Promise<void>): Promise<void> {
+    for (const { signal } = this.#stopped; !signal.aborted; await delay(intervalMs, signal))
+      await task().catch(this.#options.onBug)
+  }
+
+  async #checkEntrance(): Promise<void> {
+    const { application, now } = this.#options
+    const askedAt = now()
+    const isHealthy = this.#supervisor.isReady && (await answers(this.socket, application.entrance.health))
+    await this.#load?.measure(now() - askedAt)
+    this.#failures = isHealthy ? 0 : this.#failures + 1
+    const isFailing = this.#state === 'running' && this.#failures >= failuresMax
+    const next = isHealthy ? 'running' : isFailing ? 'failing' : this.#state
+    if (next !== this.#state) this.#stateAt = now()
+    this.#state = next
+  }
+
+  async #checkDisk(folders: readonly string[]): Promise<void> {
+    const { writtenBytesMax } = this.#options
+    // Files vanish while they are counted, which `du` reports as an error beside its result.
+    const output = await new Promise<string>(resolve =>
+      execFile('du', ['-csxk', ...folders], (_, text) => resolve(text)),
+    )
+    if (1024 * Number(/(\d+)\D*$/.exec(output)?.[1]) > writtenBytesMax)
+      this.#supervisor.failure = `its containers have written more than ${writtenBytesMax} bytes outside volumes`
+  }
+}
+
+/** Podman is asked only when a process is gone, because each question takes 50 ms of CPU time. */
+function containersOf(
+  podman: Podman,
+  pod: string,
+  connect: (service: string, pid: number) => Promise<void>,
+): Containers {
+  const pids = new Map<string, number>()
   return {
-    state: () => state,
-    load: () => load?.value() ?? 0,
-    stateMs: () => now() - since,
-    end() {
-      isStopped = true
-    },
+    start: async service =>
+      void pids.set(service, await podman.start(pod, service, pid => connect(service, pid))),
+    exitOf: async service =>
+      existsSync(`/proc/${pids.get(service)}`) ? undefined : podman.exitOf(pod, service),
+    passes: async (service, { command, timeoutMs }) =>
+      (await podman.execute(pod, service, command, timeoutMs)).code === 0,
   }
 }
 

@@ -1,19 +1,24 @@
 // Connects the reconciler to Podman and to the disk: starts containers, measures them, and remembers their names.
 
+import { once } from 'node:events'
 import { access, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { AppResponse } from '../../../base/api/hosting.ts'
+import type { AppResponse, SessionRequest } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
+import { volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
+import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
 import { exportFolder } from './export-folder.ts'
 import type { Internet } from './internet-proxy.ts'
 import { type ExecuteResult, openPodman, type Podman } from './podman.ts'
 import { Volumes } from './replicate-volumes.ts'
 import { startInstance } from './run-application.ts'
+import { openFiles } from './sealed-files.ts'
+import type { PrepareSession, Session } from './sessions.ts'
 
 export interface RunnerOptions extends Pick<ReconcilerOptions, 'find' | 'states'> {
   readonly folder: string
@@ -54,6 +59,7 @@ export class Runner {
     const volumes = await Volumes.open(host, podman, join(folder, 'volumes'))
     const runner = new Runner(host, options, podman, volumes)
     for (const name of kept?.names ?? []) runner.#reconciler.learn(name)
+    host.beforeLeaving(signal => runner.#reconciler.handOver(signal))
     host.stack.defer(async () => {
       runner.#reconciler.close()
       if (await isUsed()) await podman.close()
@@ -72,7 +78,7 @@ export class Runner {
       ...options,
       volumes,
       containers: {
-        start: deployment => this.#exclusively(() => this.#start(deployment)),
+        start: (deployment, makeRoom) => this.#exclusively(() => this.#start(deployment, makeRoom)),
         prune: () => this.#exclusively(() => podman.prune()),
       },
       async onChange(names, free) {
@@ -108,11 +114,34 @@ export class Runner {
 
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
   execute(name: string, service: string, command: readonly string[]): Promise<ExecuteResult> {
+    const running = this.#running(name)
+    return this.#podman.execute(running.pod, serviceOf(running, service), command)
+  }
+
+  prepareSession(name: string, task: SessionRequest['task']): ReturnType<PrepareSession> {
+    const running = this.#running(name)
+    if (task.kind === 'command') {
+      const service = serviceOf(running, task.service)
+      return session =>
+        runAttached(this.#podman.attach(running.pod, service, task.command, task.hasTerminal), session)
+    }
+    const [{ kind, volume }, all] = [task, volumesOf(running.application)]
+    if (!all.includes(volume))
+      throw new Fault(
+        'input/invalid',
+        `${name} has no volume ${volume}, but ${all.join(', ') || 'none at all'}`,
+      )
+    return async ({ input, send }) => {
+      if (kind === 'export') await this.#volumes.export(running, volume, archive => send('output', archive))
+      else await this.#volumes.import(running, volume, input, () => this.#reconciler.restart(name))
+      return 0
+    }
+  }
+
+  #running(name: string): Running {
     const running = this.#reconciler.running(name)
     if (running === undefined) throw new Fault('app/failed', `${name} does not run here`)
-    const found = running.application.services.find(one => service === '' || one.name === service)
-    if (found === undefined) throw new Fault('input/invalid', `${name} has no service ${service}`)
-    return this.#podman.execute(running.pod, found.name, command)
+    return running
   }
 
   /** Pruning must not remove an image that no container uses yet. */
@@ -122,8 +151,8 @@ export class Runner {
     return next
   }
 
-  async #start(deployment: Deployment): Promise<Running> {
-    const { settings, sites, clock, date } = this.#host
+  async #start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running> {
+    const { settings, sites, clock, date, log } = this.#host
     const { folder, internet } = this.#options
     const { name, tenure, root, application } = deployment
     const pod = `${name}-${root.slice(-8).toLowerCase()}`
@@ -132,12 +161,22 @@ export class Runner {
     try {
       const limits = { bytesMax, filesMax: imageFilesMax }
       await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images, limits)
+      const services = []
+      for (const service of await this.#servicesOf(deployment, images))
+        services.push({
+          ...service,
+          imageId: await this.#podman.importImage(images, service.image, bytesMax),
+        })
+      await makeRoom()
       const instance = await startInstance({
         podman: this.#podman,
         pod,
         application,
+        services,
         folder: images,
-        imageBytesMax: bytesMax,
+        writtenBytesMax: settings['hosting.volumeBytesMax'],
+        onBug: err =>
+          log.error({ err, application: name }, 'watching an application failed because of a bug'),
         stateFolder: join(folder, 'sockets'),
         now: clock.now,
         volumePrefix: `${tenure}.`,
@@ -151,6 +190,17 @@ export class Runner {
     } finally {
       await rm(images, { recursive: true, force: true })
     }
+  }
+
+  /** Decrypts the private part in `folder`. Faults: app/failed, bytes/malformed, bytes/too-large. */
+  async #servicesOf({ name, application }: Deployment, folder: string): Promise<readonly FullService[]> {
+    const { peers, tenures, settings } = this.#host
+    if (application.serviceKeys === undefined) return application.services.map(withDefaults)
+    const box = Buffer.from(application.serviceKeys[peers.self] ?? '', 'base64url')
+    const key = peers.open(box, sealingPurpose(name))
+    const { owner, services } = await openFiles(folder, key, application, settings['hosting.imageBytesMax'])
+    if (tenures.mayUseDataOf(name, owner)) return services
+    throw new Fault('app/failed', 'its private values belong to a former owner of the name: deploy it again')
   }
 
   async #measure(): Promise<void> {
@@ -170,4 +220,25 @@ export class Runner {
     }
     this.#cpuMs = next
   }
+}
+
+/** An empty name selects the first service. Fault input/invalid. */
+function serviceOf({ name, application }: Running, service: string): string {
+  const found = application.services.find(one => service === '' || one.name === service)
+  if (found === undefined) throw new Fault('input/invalid', `${name} has no service ${service}`)
+  return found.name
+}
+
+async function runAttached(
+  child: ReturnType<Podman['attach']>,
+  { input, signal, send }: Session,
+): Promise<number> {
+  signal.addEventListener('abort', () => child.kill())
+  input.pipe(child.stdin.on('error', () => {}))
+  const [[code]] = await Promise.all([
+    once(child, 'close'),
+    send('output', child.stdout),
+    send('errorOutput', child.stderr),
+  ])
+  return code ?? 1
 }

@@ -115,8 +115,13 @@ export async function decryptArchive(
 }
 
 /** Writes the files of an archive to an empty folder. */
-export async function extractVolume(pid: number, archive: string, folder: string): Promise<void> {
-  const child = tarIn(pid, folder, ['--extract', '--same-permissions'])
+export async function extractVolume(
+  pid: number,
+  archive: string,
+  folder: string,
+  options: readonly string[] = [],
+): Promise<void> {
+  const child = tarIn(pid, folder, ['--extract', '--same-permissions', ...options])
   // tar ends after the last file, before it has read the zeros behind it. Its exit code says whether it worked.
   const written = pipeline(createReadStream(archive), child.stdin).catch(() => {})
   await Promise.all([written, endOf(child)])

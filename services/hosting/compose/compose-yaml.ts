@@ -1,7 +1,7 @@
 // Parses the YAML of a Compose file within fixed limits. Time and memory grow linearly with the size of the file.
 
 import { isAlias, isCollection, isMap, isPair, isScalar, Lexer, LineCounter, parseDocument } from 'yaml'
-import { Fault } from '../../base/fault.ts'
+import { Fault } from '../../../base/fault.ts'
 
 export const composeBytesMax = 256 * 1024
 /** The parser needs about 1 kB of memory for each token. A line such as `key: value` has three. */

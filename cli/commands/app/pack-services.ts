@@ -1,0 +1,160 @@
+// Packs the services of a Compose file into the folder that is published: their images, the files that they mount, and
+// their description.
+
+import { cp, mkdir, mkdtemp, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, posix, relative, sep } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { type Application, type Volume, volumesOf } from '../../../services/hosting/application.ts'
+import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
+import {
+  type ComposeCopy,
+  volumeNameFor,
+  withoutLastSlash,
+} from '../../../services/hosting/compose/compose-mounts.ts'
+import { type ComposeService, healthCommand } from '../../../services/hosting/compose/compose-service.ts'
+import { copiesFile, type FullService, type HealthCheck } from '../../../services/hosting/sealed-services.ts'
+import { printWarning, type Terminal } from '../../terminal.ts'
+import { type ImageSettings, runTool, writeImage } from './images.ts'
+import { pathBeside } from './project.ts'
+
+export interface PackOptions {
+  /** The Compose file. */
+  readonly file: string
+  readonly compose: ComposeApplication
+  readonly architecture: string
+  /** This version is published now. */
+  readonly before: Application | undefined
+  readonly folder: string
+  readonly terminal: Terminal
+}
+
+/** Faults: input/invalid, build/failed, tool/missing. */
+export async function packServices(options: PackOptions): Promise<FullService[]> {
+  const { compose, folder } = options
+  const copiesFolder = await mkdtemp(join(tmpdir(), 'inxt-copies-'))
+  try {
+    const packer = new Packer(options, copiesFolder)
+    const services: FullService[] = []
+    for (const service of compose.services) services.push(await packer.pack(service))
+    for (const { name, waitsFor } of services)
+      for (const { service, until } of waitsFor)
+        if (until === 'service_healthy' && services.find(one => one.name === service)?.health === undefined)
+          throw new Fault('input/invalid', `services.${name}.depends_on: ${service} has no healthcheck`)
+    if (services.some(({ copies }) => copies.length > 0))
+      await runTool('tar', ['-C', copiesFolder, '-cf', join(folder, copiesFile), '.'])
+    return services
+  } finally {
+    await rm(copiesFolder, { recursive: true, force: true })
+  }
+}
+
+/** Returns a service before its image and files are known, so that its other fields can be checked early. */
+export function unpackedService(service: ComposeService): FullService {
+  return { ...service, image: 'oci:images/x', health: undefined, copies: [] }
+}
+
+class Packer {
+  readonly #options: PackOptions
+  readonly #copiesFolder: string
+  #entries = 0
+
+  constructor(options: PackOptions, copiesFolder: string) {
+    this.#options = options
+    this.#copiesFolder = copiesFolder
+  }
+
+  async pack(service: ComposeService): Promise<FullService> {
+    const { file, folder, architecture, terminal, compose } = this.#options
+    const { name } = service
+    const { image, settings } = await terminal.step(`image of ${name} is packed`, () =>
+      writeImage(name, service.source, { file, folder, architecture, isPrivate: compose.hasPrivateImages }),
+    )
+    const mounted = [...service.temporary, ...[...service.volumes, ...service.copies].map(({ path }) => path)]
+    const declared = Object.keys(settings.Volumes ?? {}).map(withoutLastSlash)
+    const unnamed = [...new Set([...service.unnamed, ...declared])].filter(path => !mounted.includes(path))
+    const isReplicated = Math.max(compose.count, compose.countMax ?? 1) > 1
+    if (isReplicated && unnamed.length > 0)
+      printWarning(
+        `${name}: each machine has its own ${unnamed.join(', ')}, and loses it with each new version`,
+      )
+    const volumes: Volume[] = [...service.volumes]
+    for (const path of isReplicated ? [] : unnamed)
+      volumes.push({ name: volumeNameFor(`${name} ${path}`), path })
+    const copies: FullService['copies'][number][] = []
+    for (const copy of service.copies) {
+      const { path, isReadOnly } = copy
+      const volume = await this.#volumeOf(copy)
+      if (volume !== undefined) volumes.push({ name: volume, path })
+      else copies.push({ entry: await this.#copy(name, copy, [...mounted, ...unnamed]), path, isReadOnly })
+    }
+    return { ...unpackedService(service), image, volumes, copies, health: healthOf(service.health, settings) }
+  }
+
+  /**
+   * A writable folder that is missing or empty here is meant for the application's data, so it becomes a volume. It
+   * stays one when a local run of the application has filled it.
+   */
+  async #volumeOf({ from, isReadOnly }: ComposeCopy): Promise<string | undefined> {
+    if (isReadOnly || !('path' in from)) return undefined
+    const { file, before } = this.#options
+    const source = pathBeside(file, from.path)
+    const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
+    if (before !== undefined && volumesOf(before).includes(name)) return name
+    const found = await stat(source).catch(() => undefined)
+    return found === undefined || (found.isDirectory() && (await readdir(source)).length === 0)
+      ? name
+      : undefined
+  }
+
+  /** Returns the entry. What other mounts of the service cover is left out. */
+  async #copy(
+    service: string,
+    { from, path, isReadOnly }: ComposeCopy,
+    mounted: readonly string[],
+  ): Promise<number> {
+    const entry = this.#entries++
+    const to = join(this.#copiesFolder, `${entry}`)
+    if ('text' in from) return writeFile(to, from.text).then(() => entry)
+    try {
+      const source = await realpath(pathBeside(this.#options.file, from.path))
+      const covered = mounted
+        .map(other => posix.relative(path, other))
+        .filter(rest => /^(?!\.\.(\/|$))./.test(rest))
+      const skipped = new Set(['.git', ...covered].map(rest => join(source, rest)))
+      const isSkipped = async (file: string) => skipped.has(file) && (await stat(file)).isDirectory()
+      await cp(source, to, {
+        recursive: true,
+        verbatimSymlinks: true,
+        filter: async file => !(await isSkipped(file)),
+      })
+      // A mount needs its folder, which cannot be made later in a read-only copy.
+      for (const rest of covered) await mkdir(join(to, rest), { recursive: true }).catch(() => {})
+    } catch (cause) {
+      const what = `services.${service}: ${from.path} cannot be packed: ${(cause as Error).message}`
+      throw new Fault('input/invalid', what, { cause })
+    }
+    if (!isReadOnly)
+      printWarning(
+        `${service} gets a copy of ${from.path}; what it writes there is lost, unlike in a named volume`,
+      )
+    return entry
+  }
+}
+
+/** The defaults are Docker's. Images count in nanoseconds. */
+function healthOf(
+  own: Partial<HealthCheck>,
+  { Healthcheck: image = {} }: ImageSettings,
+): HealthCheck | undefined {
+  const msOf = (ns = 0): number => Math.round(ns / 1e6)
+  const check = {
+    command: healthCommand(image.Test ?? []) ?? [],
+    intervalMs: msOf(image.Interval) || 30_000,
+    timeoutMs: msOf(image.Timeout) || 30_000,
+    startMs: msOf(image.StartPeriod),
+    retries: image.Retries || 3,
+    ...own,
+  }
+  return check.command.length > 0 ? check : undefined
+}

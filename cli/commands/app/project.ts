@@ -1,0 +1,31 @@
+// Reads a Compose file with the files beside it.
+
+import { readFileSync, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { dirname, resolve } from 'node:path'
+import { fromUtf8 } from '../../../base/bytes.ts'
+import { Fault } from '../../../base/fault.ts'
+import { readTextFile } from '../../../base/io/file.ts'
+import { type ComposeApplication, readCompose } from '../../../services/hosting/compose/compose-file.ts'
+import { composeBytesMax } from '../../../services/hosting/compose/compose-yaml.ts'
+import { printWarning } from '../../terminal.ts'
+
+/** Prints the differences from Compose. Faults: config/invalid, config/unreadable. */
+export async function readProject(file: string): Promise<ComposeApplication> {
+  const readText = (path: string): string | undefined => {
+    const found = statSync(pathBeside(file, path), { throwIfNoEntry: false })
+    // Python's virtual environments are often a folder named `.env`.
+    if (!found?.isFile()) return undefined
+    const text = found.size > composeBytesMax ? undefined : fromUtf8(readFileSync(pathBeside(file, path)))
+    if (text !== undefined && !text.includes('\0')) return text
+    throw new Fault('config/invalid', `${path} must be text in UTF-8 of at most ${composeBytesMax} bytes`)
+  }
+  const application = readCompose(await readTextFile(file, composeBytesMax), process.env, { readText })
+  for (const note of application.notes) printWarning(note)
+  return application
+}
+
+/** Returns the absolute form of a path that the Compose file `file` names. */
+export function pathBeside(file: string, path: string): string {
+  return resolve(dirname(file), path.replace(/^~(?=\/|$)/, homedir))
+}

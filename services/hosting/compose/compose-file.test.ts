@@ -1,0 +1,244 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: Compose files write variables like this
+
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { Fault } from '../../../base/fault.ts'
+import { readCompose } from './compose-file.ts'
+
+const beside = (files: Readonly<Record<string, string>>) => ({ readText: (path: string) => files[path] })
+
+const problemsOf = (text: string, files = {}): string[] => {
+  try {
+    readCompose(text, {}, beside(files))
+  } catch (error) {
+    assert(error instanceof Fault, `${error}`)
+    return error.message.split('\n')
+  }
+  return []
+}
+
+describe('a Compose file', () => {
+  test('becomes an application with its limits, variables and entrance', () => {
+    const { services, ...rest } = readCompose(
+      `
+services:
+  web:
+    image: example/web:\${TAG:-1}
+    command: serve --title "Hello you" 'a b'
+    environment: ["GREETING=$$5", "MODE=\${MODE}"]
+    ports: ["8080:80"]
+    depends_on: [store]
+    deploy: { resources: { limits: { cpus: "0.5", memory: 64M } } }
+    tmpfs: /data
+  store:
+    build: { context: ./store, dockerfile: Containerfile }
+    platform: linux/arm64/v8
+    environment: { SIZE: 5 }
+    mem_limit: 1g
+x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth: 20, health: /health }
+`,
+      { MODE: 'test' },
+    )
+    assert.deepEqual(rest, {
+      hasPrivateImages: false,
+      notes: [],
+      count: 2,
+      countMax: 5,
+      priceMaxInxt: 3.5,
+      countries: ['DE', 'AT'],
+      bytesPerS: 2_500_000,
+      architecture: 'arm64',
+      entrance: { port: 80, health: '/health' },
+    })
+    assert.partialDeepStrictEqual(services, [
+      {
+        name: 'web',
+        source: { image: 'example/web:1' },
+        entrypoint: [],
+        user: '',
+        workingFolder: '',
+        command: ['serve', '--title', 'Hello you', 'a b'],
+        environment: { GREETING: '$5', MODE: 'test' },
+        processors: 0.5,
+        memoryBytes: 64 * 1024 ** 2,
+        temporary: ['/data'],
+      },
+      {
+        name: 'store',
+        source: { folder: './store', file: 'Containerfile' },
+        entrypoint: [],
+        command: [],
+        environment: { SIZE: '5' },
+        user: '',
+        workingFolder: '',
+        processors: 0.25,
+        memoryBytes: 1024 ** 3,
+        temporary: [],
+      },
+    ])
+  })
+
+  test('that asks for the machine itself is refused with all reasons', () => {
+    const problems = problemsOf(`
+services:
+  web:
+    image: a
+    privileged: true
+    network_mode: host
+    devices: [/dev/kvm]
+    cap_add: [NET_ADMIN]
+    pid: host
+    volumes: [/var/run/docker.sock:/docker.sock]
+    ports: ["80"]
+    oops: 1
+`)
+    const keys = problems.map(line => /^services\.web\.(\w+): /.exec(line)?.[1])
+    assert.deepEqual(keys, ['privileged', 'network_mode', 'devices', 'pid', 'oops', 'volumes', 'cap_add'])
+  })
+
+  for (const [text, problem] of [
+    ['services: {}', /no services/],
+    ['a: [', /./],
+    ['- 1', /no services/],
+    ['services: { a: { ports: [80] } }', /"image" or "build" is missing/],
+    ['services: { a: { image: x } }', /none publishes a port/],
+    ['services: { a: { image: x, ports: ["53:53/udp"] } }', /no port of TCP/],
+    ['services: { a: { image: x, ports: ["5432:5432"] } }', /none publishes a port for visitors/],
+    ['services: { a: { image: x, ports: [80], env_file: a.env } }', /there is no file a.env/],
+    ['services: { a: { image: x, ports: [80], scale: 2 } }', /runs each service once/],
+    ['services: { a: { image: x, ports: [80], secrets: [key] } }', /key needs "file"/],
+    ['services: { a: { image: x, ports: [80], depends_on: [b] } }', /b does not exist/],
+    [
+      'services: { a: { image: x, ports: [80], links: [b] }, b: { image: y, depends_on: [a] } }',
+      /a, b wait for/,
+    ],
+    ['services: { a: { build: { ssh: [default] }, ports: [80] } }', /build.ssh: this key is not supported/],
+    [
+      '{ include: [b.yaml], services: { a: { image: x, ports: [80] } } }',
+      /include: this key is not supported/,
+    ],
+    ['services: { a: { image: x, ports: [80], mem_limit: 1k } }', /at least 8m/],
+    ['services: { a: { image: x, ports: [80], cpus: much } }', /cpus/],
+    ['services: { A b: { image: x, ports: [80] } }', /for the name/],
+    ['services: { a: { image: "${NOT:?say which}", ports: [80] } }', /NOT is not set: say which/],
+    ['{ services: { a: { image: x, ports: [80] } }, x-inxt: { count: 99, hope: 1 } }', /hope[\s\S]*1 to 16/],
+  ] as const)
+    test(`error: ${text}`, () => assert.match(problemsOf(text).join('\n'), problem))
+})
+
+test('named volumes are kept, and belong to one machine at a time', () => {
+  const text = `
+services:
+  db: { image: db, ports: ["80"], volumes: ["data:/data", { type: tmpfs, target: /cache }] }
+volumes: { data: }`
+  const { services } = readCompose(text, {})
+  assert.deepEqual(services[0]?.volumes, [{ name: 'data', path: '/data' }])
+  assert.deepEqual(services[0]?.temporary, ['/cache'])
+  assert.throws(() => readCompose(`${text}\nx-inxt: { count: 2 }`, {}), /one machine at a time/)
+})
+
+// The expected values are those that `docker compose config` 2 prints.
+test('variables come from the shell, from .env and from env_file, in all forms', () => {
+  const files = {
+    '.env': [
+      '\ufeffSTAGE=live # a comment',
+      'COLOUR=red',
+      'export QUOTED="a \\"b\\"\\n$STAGE \\$STAGE" # more',
+      "LITERAL='$STAGE\r\nsecond line'",
+      'EMPTY=',
+      'HASH=a#b',
+    ].join('\r\n'),
+    'web.env': 'FROM_FILE=${STAGE}-1\nMODE=overridden\nREMOVED=1\nlog.level: debug\n',
+  }
+  const environment = [
+    'MODE=${STAGE:-sandbox}',
+    'COLOUR',
+    'REMOVED',
+    'NESTED=${UNSET:-${COLOUR}}/${EMPTY-unset}/${EMPTY:-empty}/${COLOUR:+set}/${UNSET+set}',
+    'TEXT=$QUOTED|$LITERAL|$HASH|$$STAGE|5$|$UNSET',
+  ]
+  const web = {
+    image: 'a',
+    ports: [80],
+    env_file: ['web.env', { path: 'none', required: false }],
+    environment,
+  }
+  const text = JSON.stringify({ services: { web, tool: { image: 'b', profiles: ['by-hand'] } } })
+  const { services, notes } = readCompose(text, { COLOUR: 'ochre' }, beside(files))
+  assert.deepEqual(
+    services.map(service => service.environment),
+    [
+      {
+        FROM_FILE: 'live-1',
+        MODE: 'live',
+        'log.level': 'debug',
+        COLOUR: 'ochre',
+        NESTED: 'ochre//empty/set/',
+        TEXT: 'a "b"\nlive $STAGE|$STAGE\nsecond line|a#b|$STAGE|5$|',
+      },
+    ],
+  )
+  assert.deepEqual(notes, ['the variable UNSET is not set, so it is empty'])
+  assert.equal(readCompose(text, { COMPOSE_PROFILES: 'by-hand' }, beside(files)).services.length, 2)
+})
+
+test('a wrong line of .env is named without its content, and variables cannot multiply', () => {
+  const text = 'services: { a: { image: x, ports: [80] } }'
+  assert.deepEqual(problemsOf(text, { '.env': 'A=1\nPASSWORD="quince\n' }), [
+    '.env, line 2: it must be NAME=VALUE',
+  ])
+  assert.match(problemsOf(text, { '.env': `A=1\n${'A=$A$A\n'.repeat(60)}` })[0]!, /insert more than/)
+})
+
+test('visitors reach the service in front, and never a database or its tool by a guess', () => {
+  const portOf = (services: object): number => readCompose(JSON.stringify({ services }), {}).entrance.port
+  const db = { image: 'mariadb', ports: ['3306:3306'], expose: [33_060] }
+  const tool = { image: 'adminer', ports: ['80:8080'] }
+  assert.equal(portOf({ db, tool, web: { image: 'wordpress', expose: [8000] } }), 8000)
+  const api = { image: 'api', ports: ['9229:9229', '80:80'] }
+  assert.equal(portOf({ api, web: { image: 'web', ports: [3000], depends_on: ['api'] } }), 3000)
+})
+
+test('mounts, dependencies and health checks keep their meaning', () => {
+  const { services } = readCompose(
+    `
+services:
+  web:
+    build: { context: ., target: production, args: [FRUIT] }
+    ports: [80]
+    volumes: [./nginx.conf:/etc/nginx.conf:ro, /app/node_modules/, "files:/files:ro,z"]
+    secrets: [password]
+    configs: [{ source: motto, target: /etc/motto }]
+    links: ["db:database"]
+    depends_on: { db: { condition: service_healthy }, absent: { condition: service_started, required: false } }
+    cap_drop: [ALL]
+    cap_add: [CAP_CHOWN]
+  db:
+    image: postgres
+    container_name: shop-db
+    restart: unless-stopped
+    healthcheck: { test: pg_isready -q, interval: 1m30s, retries: 5 }
+secrets: { password: { environment: FRUIT } }
+configs: { motto: { file: ./motto.txt } }`,
+    { FRUIT: 'plum' },
+  )
+  assert.partialDeepStrictEqual(services, [
+    {
+      source: { target: 'production', args: { FRUIT: 'plum' } },
+      volumes: [{ name: 'files', path: '/files', isReadOnly: true }],
+      unnamed: ['/app/node_modules'],
+      copies: [
+        { from: { path: './nginx.conf' }, path: '/etc/nginx.conf', isReadOnly: true },
+        { from: { text: 'plum' }, path: '/run/secrets/password' },
+        { from: { path: './motto.txt' }, path: '/etc/motto' },
+      ],
+      waitsFor: [{ service: 'db', until: 'service_healthy' }],
+    },
+    {
+      aliases: ['shop-db', 'database'],
+      restart: 'always',
+      health: { command: ['/bin/sh', '-c', 'pg_isready -q'], intervalMs: 90_000, retries: 5 },
+    },
+  ])
+  assert.deepEqual([services[0]!.capabilities, services[0]!.waitsFor.length], [['CHOWN'], 1])
+})

@@ -1,0 +1,127 @@
+// Reads a Compose file (https://github.com/compose-spec/compose-spec) as an application for strangers' machines.
+//
+// Each key is honoured, or refused by its name, or named in a note if it has no effect there. All reasons for a refusal
+// are listed at once.
+
+import { Fault } from '../../../base/fault.ts'
+import { type Application, volumesOf } from '../application.ts'
+import { findEntrance } from './compose-entrance.ts'
+import { readOptions } from './compose-options.ts'
+import { ComposeProject, type ProjectFiles } from './compose-project.ts'
+import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
+import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
+
+export interface ComposeApplication extends Pick<Application, 'count' | 'countMax' | 'entrance'> {
+  readonly services: readonly ComposeService[]
+  /** The limit applies to one machine for one month. */
+  readonly priceMaxInxt: number | undefined
+  /** An empty list allows all countries. */
+  readonly countries: readonly string[]
+  readonly bytesPerS: number | undefined
+  /** It has the form that images use. It is undefined if the file names no platform. */
+  readonly architecture: string | undefined
+  readonly hasPrivateImages: boolean
+  /** The user must see these differences from Compose. */
+  readonly notes: readonly string[]
+}
+
+const problemsMax = 50
+const topKeys = ['version', 'name', 'services', 'networks', 'volumes', 'secrets', 'configs']
+
+/** Fault config/invalid with a line for each reason. `shell` has the variables of the user's shell. */
+export function readCompose(
+  text: string,
+  shell: Readonly<Record<string, string | undefined>>,
+  files: ProjectFiles = { readText: () => undefined },
+): ComposeApplication {
+  const project = new ComposeProject(text, shell, files)
+  const { root, problems, notes } = project
+  for (const key of Object.keys(root))
+    if (!topKeys.includes(key) && !key.startsWith('x-'))
+      problems.push(`${key}: this key is not supported; deploy the output of "docker compose config"`)
+  const active = activeServices(project)
+  if (active.length === 0)
+    throw new Fault('config/invalid', listed(['the file has no services that start', ...problems]), {
+      hint: 'Write a Compose file: docs/publishing/hosting.md has an example.',
+    })
+  const services = active.map(([name, service]) => new ServiceReader(project, name, tableOf(service)).read())
+  const { count, mostCount, ...options } = readOptions(root['x-inxt'], problems)
+  const { priceMaxInxt, countries, bytesPerS, hasPrivateImages } = options
+  const { service: front, ...entrance } = findEntrance(services, options, project)
+  const architecture = findArchitecture(
+    active.map(([, service]) => service),
+    problems,
+  )
+  const linked = withLinks(services, project)
+  if (Math.max(count, mostCount ?? 1) > 1 && volumesOf({ services }).length > 0)
+    problems.push('x-inxt.count: an application with volumes runs on one machine at a time')
+  if (Object.keys(tableOf(root['networks'])).length > 1)
+    notes.push('networks: all services share one network, and can reach each other')
+  if (problems.length > 0) throw new Fault('config/invalid', listed(problems))
+  for (const name of project.interpolation.unset)
+    notes.push(`the variable ${name} is not set, so it is empty`)
+  return {
+    count,
+    ...(mostCount !== undefined && { countMax: mostCount }),
+    priceMaxInxt,
+    countries,
+    bytesPerS,
+    architecture,
+    hasPrivateImages,
+    entrance,
+    services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
+    notes,
+  }
+}
+
+function activeServices({ root, variables }: ComposeProject): [string, unknown][] {
+  const wanted = (variables.get('COMPOSE_PROFILES') ?? '').split(',').map(name => name.trim())
+  return Object.entries(tableOf(root['services'])).filter(([, service]) => {
+    const profiles = entriesOf(tableOf(service)['profiles'])
+    const isWanted = wanted.includes('*') || profiles.some(name => wanted.includes(`${name}`))
+    return (profiles.length === 0 || isWanted) && replicasOf(tableOf(service)) !== 0
+  })
+}
+
+/** Checks what services wait for, and gives each one the names by which others link to it. */
+function withLinks(services: readonly ComposeService[], { problems }: ComposeProject): ComposeService[] {
+  const names = new Set(services.map(({ name }) => name))
+  const links = Map.groupBy(
+    services.flatMap(({ links }) => links),
+    ({ service }) => service,
+  )
+  const linked = services.map(service => ({
+    ...service,
+    aliases: [...new Set([...service.aliases, ...(links.get(service.name) ?? []).map(({ alias }) => alias)])],
+    waitsFor: service.waitsFor.filter(({ service: other, isRequired }) => {
+      if (isRequired && !names.has(other))
+        problems.push(`services.${service.name}.depends_on: the service ${other} does not exist or start`)
+      return names.has(other)
+    }),
+  }))
+  const blocked = new Map(linked.map(({ name, waitsFor }) => [name, waitsFor]))
+  for (let before = 0; before !== blocked.size; ) {
+    before = blocked.size
+    for (const [name, waitsFor] of blocked)
+      if (!waitsFor.some(({ service }) => blocked.has(service))) blocked.delete(name)
+  }
+  if (blocked.size > 0) problems.push(`services: ${[...blocked.keys()].join(', ')} wait for each other`)
+  return linked
+}
+
+function listed(problems: readonly string[]): string {
+  const more = problems.length - problemsMax
+  const lines = problems.slice(0, problemsMax).map(problem => problem.slice(0, 300))
+  return [...lines, ...(more > 0 ? [`and ${more} more errors`] : [])].join('\n')
+}
+
+/** Reads `platform`, such as `linux/arm64`. All services run on the same machine. */
+function findArchitecture(services: readonly unknown[], problems: string[]): string | undefined {
+  const platforms = services.flatMap(service =>
+    isObject(service) ? (textOf(service['platform']) ?? []) : [],
+  )
+  const found = new Set(platforms.map(platform => /^linux\/([a-z0-9]+)(\/|$)/.exec(platform)?.[1]))
+  if (found.has(undefined)) problems.push('services: a platform must be such as linux/amd64')
+  if (found.size > 1) problems.push('services: all must have the same platform, as they run on one machine')
+  return [...found][0]
+}

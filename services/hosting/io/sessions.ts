@@ -1,0 +1,83 @@
+// Sessions of owners on this machine: commands with standard input, and the export and import of volumes.
+//
+// A signed request gives a ticket, with which the same key opens one stream (session-frames.ts).
+
+import { randomUUID } from 'node:crypto'
+import { type Duplex, PassThrough, type Readable } from 'node:stream'
+import { LRUCache } from 'lru-cache'
+import { hostingApi, type SessionRequest } from '../../../base/api/hosting.ts'
+import { utf8 } from '../../../base/bytes.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { serve } from '../../../edge/serve-route.ts'
+import type { Host } from '../../host.ts'
+import { encodeFrame, kinds, readFrames, sessionService } from '../session-frames.ts'
+import { write } from './write-stream.ts'
+
+export interface Session {
+  /** It fails if the session breaks off before the owner has sent everything. */
+  readonly input: Readable
+  /** Aborts when the owner is gone. */
+  readonly signal: AbortSignal
+  /** Resolves when all of `source` is sent. */
+  send(kind: 'output' | 'errorOutput', source: AsyncIterable<Uint8Array>): Promise<void>
+}
+
+/** Checks a request, and returns what carries it out and gives the exit code. Faults: app/failed, input/invalid. */
+export type PrepareSession = (
+  name: string,
+  task: SessionRequest['task'],
+) => (session: Session) => Promise<number>
+
+const ticketsMax = 1000
+const ticketMs = 60_000
+
+export function sessionRoutes({ peers, publishers, log }: Host, prepare: PrepareSession): Routes {
+  const tickets = new LRUCache<string, ReturnType<PrepareSession>>({ max: ticketsMax, ttl: ticketMs })
+  peers.channel.listen(sessionService, {
+    isPublic: true,
+    accept({ peer }, ticket) {
+      const run = tickets.get(`${peer} ${ticket}`)
+      if (run === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
+      tickets.delete(`${peer} ${ticket}`)
+      return stream =>
+        void runSession(stream, run).catch(err => {
+          if (!stream.destroyed) log.error({ err }, 'a session of an application failed because of a bug')
+          stream.destroy()
+        })
+    },
+  })
+  return serve(hostingApi.session, publishers, ({ params, body, caller: { grant } }) => {
+    if (grant.holder === undefined || body.machine !== peers.self)
+      throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
+    const ticket = randomUUID()
+    tickets.set(`${grant.holder.key} ${ticket}`, prepare(params.name, body.task))
+    return { ticket }
+  })
+}
+
+async function runSession(stream: Duplex, run: ReturnType<PrepareSession>): Promise<void> {
+  const gone = new AbortController()
+  const input = new PassThrough().on('error', () => {})
+  const receive = async (): Promise<void> => {
+    for await (const [kind, bytes] of readFrames(stream.iterator({ destroyOnReturn: false })))
+      if (kind === kinds.inputEnd) input.end()
+      else if (input.writable) await write(input, bytes).catch(() => {})
+  }
+  void receive()
+    .catch(() => {})
+    .finally(() => {
+      if (!input.writableEnded) input.destroy(new Fault('net/unreachable', 'the session has broken off'))
+      gone.abort()
+    })
+  const send: Session['send'] = async (kind, source) => {
+    for await (const bytes of source) await write(stream, encodeFrame(kinds[kind], bytes))
+  }
+  const code = await run({ input, signal: gone.signal, send }).catch(async error => {
+    if (!isFault(error)) throw error
+    await write(stream, encodeFrame(kinds.errorOutput, utf8(`${error.message}\n`)))
+    return 1
+  })
+  input.destroy()
+  stream.end(encodeFrame(kinds.exit, Uint8Array.of(code)))
+}

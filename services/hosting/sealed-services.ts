@@ -1,0 +1,142 @@
+// The private part of an application: the commands, variables and files of its services.
+//
+// `_app.json` is public. It has what machines need to choose among themselves, and for each machine a key. The files
+// below are encrypted with this key, as copies of volumes are (io/volume-archive.ts).
+
+import * as v from 'valibot'
+import { Fault } from '../../base/fault.ts'
+import { type Application, folderPattern, type Service, serviceProblem } from './application.ts'
+
+/** This file has the services as JSON. No service, and so no image, has a name that begins with an underscore. */
+export const servicesFile = 'images/_services'
+/** This tar archive has a file or folder for each copy, named by its `entry`. */
+export const copiesFile = 'images/_copies'
+export const servicesBytesMax = 1024 * 1024
+
+/** These are Docker's defaults without raw sockets, devices, audit messages and capabilities of files. */
+export const grantedCapabilities = [
+  'CHOWN',
+  'DAC_OVERRIDE',
+  'FOWNER',
+  'FSETID',
+  'KILL',
+  'NET_BIND_SERVICE',
+  'SETGID',
+  'SETPCAP',
+  'SETUID',
+  'SYS_CHROOT',
+] as const
+export const conditions = ['service_started', 'service_healthy', 'service_completed_successfully'] as const
+
+const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const hostName = v.pipe(v.string(), v.regex(/^\w[\w.-]{0,62}$/))
+const listOf = <Item extends v.GenericSchema>(item: Item) =>
+  v.pipe(v.array(item), v.maxLength(100), v.readonly())
+
+const healthCheck = v.object({
+  command: listOf(v.pipe(v.string(), v.excludes('\0'))),
+  intervalMs: whole,
+  timeoutMs: whole,
+  startMs: whole,
+  retries: whole,
+})
+
+const runtime = v.object({
+  hostName,
+  aliases: listOf(hostName),
+  // If the Compose file does not say which service has the port for visitors, it is true for all.
+  isEntrance: v.boolean(),
+  waitsFor: listOf(v.object({ service: v.string(), until: v.picklist(conditions) })),
+  health: v.optional(healthCheck),
+  restart: v.picklist(['no', 'on-failure', 'always']),
+  capabilities: listOf(v.picklist(grantedCapabilities)),
+  switches: listOf(v.picklist(['read_only', 'init', 'tty', 'stdin_open'])),
+  sharedMemoryBytes: v.pipe(whole, v.minValue(1)),
+  stopSignal: v.pipe(v.string(), v.regex(/^[A-Z0-9+]{0,12}$/)),
+  stopMs: whole,
+  copies: listOf(
+    v.object({ entry: whole, path: v.pipe(v.string(), v.regex(folderPattern)), isReadOnly: v.boolean() }),
+  ),
+})
+
+export type HealthCheck = v.InferOutput<typeof healthCheck>
+/** A service has these fields in its sealed form only. */
+export type Runtime = v.InferOutput<typeof runtime>
+export type FullService = Service & Runtime
+
+export interface SealedServices {
+  /** This account owned the name at the deployment. A later owner must not get the values. */
+  readonly owner: string
+  readonly hasPrivateImages: boolean
+  readonly services: readonly FullService[]
+}
+
+export function sealingPurpose(name: string): string {
+  return `services of ${name}`
+}
+
+/** The image does not exist, so a machine that cannot open sealed services refuses to run them without their values. */
+export function publicPartOf({
+  name,
+  processors,
+  memoryBytes,
+  volumes = [],
+}: Omit<Service, 'image'>): Service {
+  return {
+    name,
+    image: 'oci:images/_sealed',
+    entrypoint: [],
+    command: [],
+    environment: {},
+    user: '',
+    workingFolder: '',
+    processors,
+    memoryBytes,
+    temporary: [],
+    ...(volumes.length > 0 && { volumes }),
+  }
+}
+
+/** The public part decides about resources and volumes, because machines were chosen by it. Fault bytes/malformed. */
+export function parseSealedServices(
+  text: string,
+  application: Pick<Application, 'services'>,
+): SealedServices {
+  if (Buffer.byteLength(text) > servicesBytesMax)
+    throw malformed(`their commands and variables have more than ${servicesBytesMax} bytes`)
+  try {
+    const { owner, hasPrivateImages, services } = JSON.parse(text) as SealedServices
+    const full = application.services.map(({ name, processors, memoryBytes, volumes = [] }, i) => {
+      const service = { ...services[i]!, name, processors, memoryBytes, volumes }
+      const { issues } = v.safeParse(runtime, service)
+      const problem = issues ? `${v.getDotPath(issues[0])} is not valid` : serviceProblem(service)
+      if (problem !== undefined) throw malformed(`service "${name}": ${problem}`)
+      return service
+    })
+    return { owner: `${owner}`, hasPrivateImages: hasPrivateImages === true, services: full }
+  } catch (error) {
+    throw error instanceof Fault ? error : malformed('a field is missing')
+  }
+}
+
+/** Applications that release 42b76520 deployed have no sealed part. */
+export function withDefaults(service: Service): FullService {
+  return {
+    ...service,
+    hostName: service.name,
+    aliases: [],
+    isEntrance: true,
+    waitsFor: [],
+    restart: 'on-failure',
+    capabilities: grantedCapabilities,
+    switches: [],
+    sharedMemoryBytes: 64 * 1024 ** 2,
+    stopSignal: '',
+    stopMs: 2000,
+    copies: [],
+  }
+}
+
+function malformed(what: string): Fault {
+  return new Fault('bytes/malformed', `the services cannot run: ${what}`)
+}
