@@ -10,6 +10,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
@@ -50,6 +51,8 @@ const sendParams = v.tuple([
 const listedMax = 16
 /** This many requests of clients may wait for the ledger. */
 const waitingMax = 512
+/** A client network may keep the ledger busy for this many ms. */
+const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
 /** The request for a take-over comes from this machine, so the clocks agree. */
 const takeOverAgeMsMax = 60_000
 
@@ -68,6 +71,7 @@ export class BuiltIn implements Rpc {
   readonly #parts: Parts
   readonly #self: string
   readonly #waiting = new FairShare(waitingMax)
+  readonly #workMs = new RateLimiter(workMs)
   readonly #turns = createKeyedMutex()
 
   private constructor(parts: Parts) {
@@ -149,13 +153,13 @@ export class BuiltIn implements Rpc {
         return { jsonrpc: '2.0', id: body.id, ...outcome, edges, signature }
       }),
       ...serve(chainApi.sync, ({ body, client, signal }) =>
-        replica.answerSync(body, signal, read => this.#inTurn(client, read)),
+        replica.answerSync(body, signal, work => this.#inTurn(client, work)),
       ),
       ...serve(chainApi.takeOver, ({ body }) => this.#takeOver(body)),
     }
   }
 
-  /** Reports an obstacle to changes once it has lasted longer than a restart of another edge would hide it. */
+  /** Reports an obstacle to changes if it lasts some seconds, because each start has a short one. */
   watch(problems: Problems): void {
     const { context, copy, replica } = this.#parts
     let clearAt = realClock.now()
@@ -185,10 +189,14 @@ export class BuiltIn implements Rpc {
   /** Client networks take turns, with one request at a time, so that a flood delays others little. */
   async #inTurn<T>(client: string, work: () => Promise<T>): Promise<T> {
     const network = networkOf(client, 32)
-    if (!this.#waiting.acquire(network))
-      throw new Fault('net/limited', 'too many requests wait for the chain')
+    if (!this.#workMs.take(network, realClock.now()) || !this.#waiting.acquire(network))
+      throw new Fault('net/limited', 'this client sent too many requests for the chain')
+    const timed = (): Promise<T> => {
+      const startedAt = realClock.now()
+      return work().finally(() => this.#workMs.charge(network, realClock.now() - startedAt))
+    }
     try {
-      return await this.#turns(network, () => this.#turns('', work))
+      return await this.#turns(network, () => this.#turns('', timed))
     } finally {
       this.#waiting.release(network)
     }

@@ -6,6 +6,7 @@ pragma solidity ^0.8.30;
 interface Vm {
     function warp(uint256 timestamp) external;
     function chainId(uint256 id) external;
+    function coinbase(address who) external;
     function deal(address who, uint256 balanceWei) external;
     function prank(address sender) external;
     function startPrank(address sender) external;

@@ -218,8 +218,10 @@ function portsOf(settings: Settings): PortNumbers {
 
 const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
 
+const takenHint =
+  'Stop the program that uses it, which `ss -lnptu` names, or let it listen at another address.'
 const resolvedHint =
-  '`ss -lnptu sport = :53` names the program. For systemd-resolved, set DNSStubListener=no in ' +
+  ' For systemd-resolved, set DNSStubListener=no in ' +
   '/etc/systemd/resolved.conf, link /etc/resolv.conf to /run/systemd/resolve/resolv.conf, and restart it.'
 
 const askedMax = 5
@@ -258,8 +260,14 @@ export async function checkPorts({
     throw error
   })
   if (isFault(trial)) {
-    const isDns = trial.code === 'net/port-taken' && trial.message.includes(':53: ')
-    return [failed('ports', trial.message, isDns ? resolvedHint : trial.hint)]
+    const isTaken = trial.code === 'net/port-taken'
+    return [
+      failed(
+        'ports',
+        trial.message,
+        isTaken ? takenHint + (trial.message.includes(':53: ') ? resolvedHint : '') : trial.hint,
+      ),
+    ]
   }
   await using _ = trial
   const all = [dns, ...tcp].join(', ')

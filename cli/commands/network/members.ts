@@ -117,6 +117,11 @@ export async function networkRemove(
     const { chain, wallet, members } = edge
     const all = await listMembers(chain, members)
     const gone = findMember(all, typed)
+    if (gone.account === wallet.address) {
+      throw new Fault('input/invalid', `${gone.name} is this server, and the sequencer cannot be removed`, {
+        hint: 'Run `inxt network take-over` on another edge, and then this command there.',
+      })
+    }
     const heir =
       options.namesTo === undefined
         ? undefined

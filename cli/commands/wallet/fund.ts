@@ -20,7 +20,9 @@ export async function walletFund(
   const { faucet } = network
   if (faucet === undefined) {
     throw new Fault('input/invalid', `the network ${network.suffix} has no faucet`, {
-      hint: 'Ask its operator how to obtain INXT. ETH for the fees comes from the chain.',
+      hint: network.addresses?.builtIn
+        ? 'Nothing to do: a private network costs nothing.'
+        : 'Ask its operator how to obtain INXT. ETH for the fees comes from the chain.',
     })
   }
   const file = walletFileOf(options, network)

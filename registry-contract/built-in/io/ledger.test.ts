@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { appendFile, cp, readFile, rm, writeFile } from 'node:fs/promises'
+import { appendFile, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { gunzipSync } from 'node:zlib'
 import { Wallet as KeyWallet } from 'ethers/wallet'
 import { proveName } from '../../io/request-proof.ts'
 import { edgesOn } from '../../io/wallet/domain-claim-transactions.ts'
@@ -11,6 +12,7 @@ import type { Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
 import { requestHeader } from '../../sync/header-sources.ts'
 import { signText } from '../signatures.ts'
+import { Ledger } from './ledger.ts'
 import { newInvitation } from './members.ts'
 import { newPrivateKey, TestEdge, TestNetwork } from './testing-network.ts'
 
@@ -25,7 +27,7 @@ describe('the built-in chain', () => {
   const stranger = () => edge.wallet(newPrivateKey())
 
   before(async () => {
-    network = await TestNetwork.found(1)
+    network = await TestNetwork.found()
     edge = network.edges[0]!
     founder = await edge.wallet()
     ada = await stranger()
@@ -172,6 +174,19 @@ describe('the built-in chain', () => {
       await assert.rejects(ledger.adopt([block], []), reason)
     assert.equal((await ledger.adopt([next!], [])).tip?.hash, next!.hash)
     await ledger.close()
+  })
+
+  test('a stored chain with a take-over executes to the same hashes as when it was written', async () => {
+    const stored = await readFile(join(import.meta.dirname, '../../test/built-in-chain.json.gz'))
+    const { addresses, blocks } = JSON.parse(`${gunzipSync(stored)}`)
+    const folder = join(network.folder, 'stored')
+    await mkdir(folder)
+    await writeFile(join(folder, 'blocks'), blocks)
+    const { chainId, builtIn, contracts } = addresses
+    const edgeRegistry = contracts.EdgeRegistry.address
+    const ledger = await Ledger.open({ folder, chainId, ...builtIn, edgeRegistry, key: edge.key })
+    const tip = await ledger.tip().finally(() => ledger.close())
+    assert.equal(tip?.hash, '0x939962575709d74870addd24b8ac5fcb0729da751e29484745b5e6290190a599')
   })
 
   test('the file of blocks is enough to restore a copy, and damage is reported', async () => {

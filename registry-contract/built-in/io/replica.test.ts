@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { cp, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../../base/io/clock.ts'
 import { newInvitation } from './members.ts'
@@ -46,8 +47,11 @@ describe('three copies of the built-in chain', () => {
     )
 
   before(async () => {
-    network = await TestNetwork.found(3)
-    ;[a, b, c] = network.edges as [TestEdge, TestEdge, TestEdge]
+    network = await TestNetwork.found()
+    a = network.edges[0]!
+    await cp(join(a.folder, 'blocks'), join(network.folder, 'first-day', 'blocks'))
+    b = await network.addEdge(a)
+    c = await network.addEdge(a)
     await level()
   })
   after(() => network[Symbol.asyncDispose]())
@@ -57,6 +61,16 @@ describe('three copies of the built-in chain', () => {
     assert.ok(await has(c, hash))
     await level()
     assert.ok(await has(b, hash))
+  })
+
+  test('a sequencer from a backup that knows no other edge gets the blocks from them', async () => {
+    const { hash } = a.copy.tip
+    await a.stop()
+    await rm(a.folder, { recursive: true })
+    await cp(join(network.folder, 'first-day'), a.folder, { recursive: true })
+    await a.start()
+    await level()
+    assert.equal(a.copy.tip.hash, hash)
   })
 
   test('a change is confirmed and visible only when a second edge has it', async () => {

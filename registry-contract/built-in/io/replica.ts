@@ -11,7 +11,7 @@ import type { Envelope } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { hex, wholeNumber } from '../../../base/schema.ts'
+import { hex, type Infer, wholeNumber } from '../../../base/schema.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import {
   blockSchema,
@@ -67,14 +67,23 @@ export interface TakeOver {
   readonly unreachable: string[]
 }
 
+/** So many of the longest blocks fit a request. */
+const pushedMax = 5
+
 const position = {
   /** The response repeats it, so that an old one does not fit. */
   id: v.pipe(v.string(), v.maxLength(100)),
   terms: v.array(termEndSchema),
   promise: termSchema,
 }
-const syncRequest = v.object({ ...position, hash: hex(32), holdMs: wholeNumber })
-const syncResponse = v.object({ ...position, blocks: v.array(blockSchema) })
+const syncRequest = v.object({
+  ...position,
+  hash: hex(32),
+  holdMs: wholeNumber,
+  /** A receiver that is too far behind to know the sender would not fetch these from it. */
+  blocks: v.pipe(v.array(blockSchema), v.maxLength(pushedMax)),
+})
+const syncResponse = v.object({ ...position, blocks: v.array(blockSchema), knowsSender: v.boolean() })
 
 const takeOverHint = 'Start it again. If it is gone for good, run `inxt network take-over` on another edge.'
 const unconfirmed = 'The change is not confirmed, but may still take effect'
@@ -153,17 +162,25 @@ export class Replica {
   }
 
   /**
-   * Answers the request of another edge, or of anybody who wants the blocks. Those of others than edges are read
+   * Answers the request of another edge, or of anybody who wants the blocks. The work for others than edges runs
    * through `limited`. Faults: access/denied, bytes/malformed.
    */
   async answerSync(
     envelope: Envelope,
     aborted: AbortSignal,
-    limited: (read: () => Promise<SealedBlock[]>) => Promise<SealedBlock[]>,
+    limited: <T>(work: () => Promise<T>) => Promise<T>,
   ): Promise<Envelope> {
-    const { id, terms, promise, hash, holdMs } = openEnvelope(envelope, 'sync-request', syncRequest)
+    const {
+      id,
+      terms,
+      promise,
+      hash,
+      holdMs,
+      blocks: pushed,
+    } = openEnvelope(envelope, 'sync-request', syncRequest)
     const { key } = envelope
     const copy = this.#copy
+    if (pushed.length > 0) await limited(() => copy.adopt(pushed))
     if (copy.isEdge(key)) {
       await this.#notePromise(promise)
       const number = terms.at(-1)?.lastBlock ?? -1
@@ -178,7 +195,12 @@ export class Replica {
     const own = { terms: copy.tip.terms, promise: copy.promise }
     const read = () => this.#options.ledger.blocksAfter(commonHeight(own.terms, terms))
     const blocks = isAhead(own.terms, terms) ? await (copy.isEdge(key) ? read() : limited(read)) : []
-    return sealEnvelope(this.#options.key, 'sync-response', { id, ...own, blocks })
+    return sealEnvelope(this.#options.key, 'sync-response', {
+      id,
+      ...own,
+      blocks,
+      knowsSender: copy.isEdge(key),
+    })
   }
 
   /**
@@ -188,17 +210,15 @@ export class Replica {
   async send(transaction: string, trial: Trial, mayForward: boolean): Promise<RpcAnswer> {
     if ('refusal' in trial) return trial
     const copy = this.#copy
+    // Anybody can send an old transaction again, which must cause no work at the sequencer.
+    if ('block' in trial && trial.block <= copy.confirmed.number && !copy.isTakenOver)
+      return { result: trial.hash }
     // Edges that are gone must be removable although nobody else could confirm that.
     const isRemoval = 'edges' in trial && trial.edges.length < copy.tip.edges.length
     const isPossible = (): boolean =>
       this.obstacle() === undefined || (isRemoval && copy.isSequencer && this.#hasSurveyed && !this.#isBehind)
-    if (
-      !(await this.#until(
-        isPossible,
-        this.#times.patienceMs + (this.#hasSurveyed ? 0 : this.#times.answerMs),
-      ))
-    )
-      throw this.#refusal('Nothing was changed')
+    const waitMs = this.#times.patienceMs + (this.#hasSurveyed ? 0 : this.#times.answerMs)
+    if (!(await this.#until(isPossible, waitMs))) throw this.#refusal('Nothing was changed')
     if (!copy.isSequencer && mayForward) return this.#forward(transaction)
     if (!copy.isSequencer) throw this.#refusal('Nothing was changed')
     const { term } = copy
@@ -348,12 +368,32 @@ export class Replica {
     }
   }
 
-  async #exchange(peer: ChainPeer, holdMs: number, signal: AbortSignal) {
+  /** Exchanges one message with the peer, or as many as it needs to learn that this edge is registered. */
+  async #exchange(peer: ChainPeer, holdMs: number, signal: AbortSignal): Promise<Infer<typeof syncResponse>> {
+    const copy = this.#copy
+    let response = await this.#request(peer, holdMs, [], signal)
+    while (!response.knowsSender && copy.isEdge(this.#self) && isAhead(copy.tip.terms, response.terms)) {
+      const { terms } = response
+      const blocks = await this.#options.ledger.blocksAfter(commonHeight(copy.tip.terms, terms))
+      response = await this.#request(peer, 0, blocks.slice(0, pushedMax), signal)
+      if (!isAhead(response.terms, terms)) break
+    }
+    return response
+  }
+
+  async #request(peer: ChainPeer, holdMs: number, blocks: readonly SealedBlock[], signal: AbortSignal) {
     const { key, transport } = this.#options
     const copy = this.#copy
     const { terms, hash } = copy.tip
     const id = randomUUID()
-    const request = sealEnvelope(key, 'sync-request', { id, terms, hash, promise: copy.promise, holdMs })
+    const request = sealEnvelope(key, 'sync-request', {
+      id,
+      terms,
+      hash,
+      promise: copy.promise,
+      holdMs,
+      blocks,
+    })
     const envelope = await transport.sync(peer, request, { timeoutMs: holdMs + this.#times.answerMs, signal })
     const response = openEnvelope(envelope, 'sync-response', syncResponse)
     if (envelope.key !== peer.peerKey || response.id !== id)

@@ -144,7 +144,7 @@ export class TestNetwork implements AsyncDisposable {
     this.folder = folder
   }
 
-  static async found(size: number): Promise<TestNetwork> {
+  static async found(): Promise<TestNetwork> {
     const network = new TestNetwork(await mkdtemp(join(tmpdir(), 'inxt-built-in-')))
     const first = new TestEdge(network, 1)
     const { folder, key, privateKey, place } = first
@@ -160,7 +160,6 @@ export class TestNetwork implements AsyncDisposable {
     })
     network.edges.push(first)
     await first.start()
-    while (network.edges.length < size) await network.addEdge(first)
     return network
   }
 

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
+import { type TestContext, test } from 'node:test'
+import { edgeUrls } from '../edge-urls.ts'
+import { peerKeyOf, type RpcRequest, rpcText, signText } from '../signatures.ts'
+import { EdgeRpc } from './edge-rpc.ts'
+
+/** Serves signed answers with its name as the result. A test changes `listed` and `alter`. */
+async function startEdge(t: TestContext, name: string) {
+  const { privateKey } = generateKeyPairSync('ed25519')
+  const server = createServer(async (request, response) => {
+    const body = (await json(request)) as RpcRequest
+    const [answer, edges] = [{ result: name }, edge.listed]
+    const signature = signText(privateKey, 'rpc', rpcText(body, answer, edges))
+    const altered = edge.alter({ jsonrpc: '2.0', id: body.id, ...answer, edges, signature })
+    if (altered !== undefined) response.end(JSON.stringify(altered))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const httpPort = (server.address() as AddressInfo).port
+  const url = edgeUrls([{ address: '127.0.0.1', httpPort, peerKey: peerKeyOf(privateKey) }])
+  const edge = { url, listed: url, alter: (response: object): object | undefined => response }
+  return edge
+}
+
+test('an answer that was changed or repeated on its way is refused', async t => {
+  const [edge, other] = [await startEdge(t, 'true'), await startEdge(t, 'other')]
+  const rpc = new EdgeRpc(edge.url)
+  let earlier = {}
+  edge.alter = response => (earlier = response)
+  assert.equal(await rpc.call('eth_chainId', []), 'true')
+  const changes = [{ result: 'false' }, { edges: other.url }, earlier]
+  for (const change of changes) {
+    edge.alter = response => ({ ...response, ...change })
+    await assert.rejects(rpc.call('eth_chainId', []), /does not have the key that is known/)
+  }
+  assert.equal(rpc.url, edge.url)
+})
+
+test('a client passes a silent and a removed edge, and keeps the present ones', async t => {
+  const [silent, removed, first, second] = await Promise.all(
+    ['silent', 'removed', 'first', 'second'].map(name => startEdge(t, name)),
+  )
+  silent!.alter = () => undefined
+  removed!.listed = first!.url
+  first!.listed = `${second!.url},${first!.url}`
+  const rpc = new EdgeRpc(`${silent!.url},${removed!.url}`)
+  assert.equal(await rpc.call('eth_chainId', []), 'first')
+  assert.equal(rpc.url, `${first!.url},${second!.url}`)
+})
