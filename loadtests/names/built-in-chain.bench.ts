@@ -1,5 +1,5 @@
-// The built-in chain of a private network: the CPU time and the disk space of a change, and how fast a new edge executes
-// the chain. Everything runs in this process, without a network.
+// The built-in chain of a private network: the CPU time and the disk space of a change, and how fast a new edge
+// executes the chain. Everything runs in this process, without a network.
 //
 //     npm run bench -- built-in-chain
 
