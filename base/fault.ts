@@ -98,6 +98,18 @@ export const faultCodes = {
     'The proof is not valid.',
     'Use another peer or endpoint. The failed step is named above.',
   ],
+  'dns/conflict': [
+    'Somebody else changed the same records at the same time.',
+    'Look at them with `inxt dns list`, and run the command again.',
+  ],
+  'dns/drops-mail': [
+    'Mail to the domain would no longer arrive, so nothing was changed.',
+    'Keep its MX records, or use --drop-mx if this is what you want.',
+  ],
+  'dns/bogus': [
+    'Resolvers that validate DNSSEC would reject the domain, so nothing was changed.',
+    'Use --keys to name the folder with its keys, or remove its DS record at the registrar and wait a day.',
+  ],
   'name/invalid': [
     'The name is not a valid label.',
     'Use 1 to 63 characters from a-z, 0-9 and "-", without "-" at the start or end.',

@@ -8,6 +8,7 @@ import type { RegisteredEdge } from '../base/api/edge.ts'
 import { edgeApi } from '../base/api/edge.ts'
 import { isEdgeFailure } from '../base/api/response.ts'
 import { Fault } from '../base/fault.ts'
+import type { EdgeEndpoint } from '../base/io/edge-client.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { readBlocksFrom } from '../client/io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../client/network-profile.ts'
@@ -81,7 +82,7 @@ export function admissionOf(
   return isAdmitted && (({ addresses }) => isAdmitted({ address: addresses.find(isIPv4) ?? '' }))
 }
 
-async function readZoneFiles(live: readonly NetworkEdge[], root: string): Promise<PublishedFiles> {
+export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {
   using blocks = readBlocksFrom(live)
   const files = siteFiles(blocks.get)
   const limits = { bytesMax: settingDefinitions['zones.bytesMax'].default, filesMax: 1 }

@@ -5,10 +5,11 @@ import { Fault } from '../base/fault.ts'
 import { versionText } from '../base/io/version.ts'
 import { withoutKeys } from '../base/text/endpoint-url.ts'
 import { completionScript, shells } from './completion.ts'
+import { addDns, addDomains } from './program/domains.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHosting } from './program/hosting.ts'
-import { addDomains, addNames } from './program/names.ts'
+import { addNames } from './program/names.ts'
 import { addDeployment, addNetworks } from './program/networks.ts'
 import { example, groupItems } from './program/options.ts'
 import { addPayments } from './program/payments.ts'
@@ -64,6 +65,7 @@ addFunctions(program)
 program.commandsGroup('Names and zones:')
 addNames(program)
 addDomains(program)
+addDns(program)
 addZones(program)
 
 program.commandsGroup('Services and applications:')

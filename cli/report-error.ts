@@ -12,6 +12,7 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
   'publish/timeout': 2,
   'publish/too-few-copies': 2,
   'publish/conflict': 3,
+  'dns/conflict': 3,
 }
 
 /** Prints the error, and returns the exit code. `words` are the arguments of the program. */

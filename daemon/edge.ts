@@ -16,6 +16,7 @@ import { changedSettings, isReloadable, reloadableSettings } from '../config/rel
 import { restoreReserve } from '../content/io/disk-space.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../edge/semantics/message.ts'
+import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
@@ -35,6 +36,8 @@ import { openPreviews } from './content/previews.ts'
 import { createHost } from './create-host.ts'
 import { createDnsResponder, createNames, openDns } from './dns/dns.ts'
 import { createPendingCheck } from './dns/edge-authorization.ts'
+import { domainRoutes } from './domains/domain-routes.ts'
+import { DomainZones } from './domains/domain-zones.ts'
 import { openDomains } from './domains/domains.ts'
 import type { EdgeContext, ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
@@ -184,7 +187,7 @@ async function joinNetwork(context: ServiceContext) {
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
-async function openNaming(context: ServiceContext, { events, chain, network, content }: Core) {
+async function openNaming(context: ServiceContext, { events, chain, network, content, clients }: Core) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
   const subdomains = createCidSubdomains(network, previews, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
@@ -196,11 +199,18 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
     // Browsers take a name without a dot for a search term.
     hasStartPage: context.settings['edge.suffix'].includes('.'),
   })
-  const domains = await openDomains(context, network, names)
+  const domains = await openDomains(context, network, names, networkIdOf(chain.addresses))
   const ownerZones = await openZones(context, network, content, domains, events)
-  domains.onChange(() => ownerZones.reconcile())
+  const domainZones = await DomainZones.open({
+    context,
+    network,
+    names,
+    domains,
+    published: ownerZones,
+    rttMs: (peer, client) => clients.describe(client).distanceTo(peer).rttMs,
+  })
   network.addReferences(() => ownerZones.roots())
-  let currentZones = () => domains.zones(ownerZones.zones())
+  let currentZones = () => domains.zones(domainZones.zones())
   const zones = () => currentZones()
   const addRecordsOf = ({ dns }: Service): void => {
     serviceRecords = dns?.records
@@ -223,6 +233,7 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
     domains,
     labelOf,
     ownerZones,
+    domainZones,
     zones,
     isPending,
     certificates,
@@ -241,7 +252,7 @@ function reportStatus(
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
-    domains: naming.domains.status,
+    domains: () => naming.domains.status(naming.domainZones.problems()),
     zones: () => naming.ownerZones.status(),
     certificates: naming.certificates?.status,
   })
@@ -290,6 +301,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
         reputationOf: parts.reputation.of,
       }),
       ...receiptRoute(context, chain.addresses.chainId, network, content),
+      ...domainRoutes(domains, parts.domainZones.exchange),
       ...parts.health.routes,
       ...profileRoute(context.settings, chain),
       ...chain.builtIn?.routes,
@@ -297,11 +309,11 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
     },
     preview: parts.previews?.add,
     onRoundTrip: clients.rttMeasured,
-    onDomainsChange: domains.onChange,
+    onDomainsChange: domains.onLabelsChange,
     changeBlocks: chain.changeBlocks,
     sign: signerFor(context, chain, network.overlay),
   })
-  await openDns(context, respond, clients)
+  await openDns(context, respond, clients, parts.domainZones.protocols)
   const isMapped = await openPortMapping(context)
   openReverseConnections(context, network, content, () => isMapped && !reachability.own().includes('HTTP'))
 }

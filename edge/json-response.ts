@@ -61,6 +61,7 @@ const statusOf: Record<FaultCode, number> = {
   'certificate/refused': 503,
   'chain/unreachable': 503,
   'chain/reverted': 409,
+  'dns/conflict': 409,
   'name/invalid': 400,
   'name/taken': 409,
   'wallet/refused': 403,

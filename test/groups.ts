@@ -33,6 +33,7 @@ const longest = [
   'functions',
   'restart',
   'domains',
+  'move-domain',
   'drain',
 ].map(e2eFile)
 

@@ -1,16 +1,9 @@
-// `inxt name` and `inxt domain`: names in the registry, and DNS domains that show a site.
+// `inxt name`: names in the registry.
 
 import type { Command } from 'commander'
 import { example, makePublicOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
 
 const nameWords = ['<name>', 'the name, without suffix'] as const
-const domainWords = ['<domain>', 'the domain, such as example.com'] as const
-
-const rootsOption = [
-  '--roots <addresses>',
-  'root servers to query, separated by commas (default: the public ones)',
-] as const
-
 const printOption = ['--print', 'print the transactions, for an owner with several signers', false] as const
 
 export function addNames(program: Command): void {
@@ -74,33 +67,4 @@ export function addNames(program: Command): void {
     .description('show owner, expiry, content and history, verified by a storage proof')
     .argument(...nameWords)
     .action(async (name, options) => (await import('../commands/name/show.ts')).nameShow(name, options))
-}
-
-export function addDomains(program: Command): void {
-  const domain = program.command('domain').description('serve a site under a DNS domain of your own')
-
-  example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
-    .description('claim a domain for a site, and print the name servers to enter at the registrar')
-    .argument(...domainWords)
-    .argument('<site>', 'name of the site, without suffix')
-    .option('--watch', 'wait until the domain shows the site, and print what is missing', false)
-    .option(...rootsOption)
-    .action(async (domain, site, options) =>
-      (await import('../commands/domain/domain.ts')).domainClaim(domain, site, options),
-    )
-
-  example(spending(domain.command('release')), 'inxt domain release example.com')
-    .description('withdraw the claim')
-    .argument(...domainWords)
-    .action(async (domain, options) =>
-      (await import('../commands/domain/domain.ts')).domainRelease(domain, options),
-    )
-
-  example(onChain(domain.command('show')), 'inxt domain show example.com')
-    .description('show the claims, the delegation at the parent zone, and whether edges serve the domain')
-    .argument(...domainWords)
-    .option(...rootsOption)
-    .action(async (domain, options) =>
-      (await import('../commands/domain/domain.ts')).domainShow(domain, options),
-    )
 }

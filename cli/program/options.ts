@@ -77,3 +77,7 @@ export const makePublicOption = [
 export function spending(command: Command): Command {
   return withWallet(onChain(command)).option('--yes', 'accept the cost without a prompt', false)
 }
+
+export const dropMxOption = ['--drop-mx', 'continue although a name loses its MX records', false] as const
+
+export const newKeyOption = ['--new-key', 'make new keys although the served zone has others', false] as const

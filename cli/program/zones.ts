@@ -1,7 +1,16 @@
 // `inxt zone`: DNS zones with DNSSEC signatures by keys of their owner.
 
 import type { Command } from 'commander'
-import { collect, copiesOption, example, onNetwork, wholeNumber, withJson } from './options.ts'
+import {
+  collect,
+  copiesOption,
+  dropMxOption,
+  example,
+  newKeyOption,
+  onNetwork,
+  wholeNumber,
+  withJson,
+} from './options.ts'
 
 function withKeys(command: Command, isZoneRequired = true): Command {
   const named = isZoneRequired
@@ -34,6 +43,11 @@ function signing(command: Command): Command {
     )
     .option('--out <file>', 'signed zone file (default: FILE.signed)')
     .option('--bundle <file>', 'file for the signed addresses of the edges (default: FILE.places)')
+    .option(
+      '--other-signer',
+      'also publish the DNSKEY records in the file, which another provider signs with',
+      false,
+    )
     .option('--no-digest', 'omit the ZONEMD record (RFC 8976)')
     .option('--no-https', 'omit the HTTPS record, which makes browsers use HTTPS only')
 }
@@ -49,6 +63,9 @@ function publishing(command: Command): Command {
     )
     .option('--no-places', 'do not sign addresses of edges; the zone file contains the addresses')
     .option('--as-is', 'publish the file unchanged', false)
+    .option(...dropMxOption)
+    .option(...newKeyOption)
+    .option('--replace-records', 'serve the file in place of the records of `inxt dns`', false)
     .option(...copiesOption)
     .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }

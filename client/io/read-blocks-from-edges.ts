@@ -2,11 +2,11 @@
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import type { NetworkEdge } from '../network-profile.ts'
 
 export interface BlockReader extends Disposable {
   /** Fault content/missing if no edge sends the block. */
@@ -16,11 +16,11 @@ export interface BlockReader extends Disposable {
 const connectionsMax = 8
 const totalMs = 20_000
 
-export function readBlocksFrom(edges: readonly NetworkEdge[]): BlockReader {
+export function readBlocksFrom(edges: readonly EdgeEndpoint[]): BlockReader {
   const client = createHttpClient({ connectionsMax })
   /** The edge that had the last block is queried first. */
   let first = 0
-  const ask = async ({ address, httpPort }: NetworkEdge, cid: CID): Promise<Uint8Array | undefined> => {
+  const ask = async ({ address, httpPort }: EdgeEndpoint, cid: CID): Promise<Uint8Array | undefined> => {
     const url = `http://${address}:${httpPort}/ipfs/${formatCid(cid)}?format=raw`
     const request = { bytesMax: blockBytesMax, totalMs }
     const answer = await client.request(url, request).catch(() => undefined)

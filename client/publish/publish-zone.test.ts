@@ -43,6 +43,8 @@ describe('a zone that edges would refuse is not published', () => {
         account: untouchable<Account>(),
         live: [],
         copies: 1,
+        point: async () => true,
+        isServed: true,
         deadlineMs: 1,
       }
       const publication = publishZone({ zone, places: undefined }, 'name', at, createSteps())

@@ -43,7 +43,7 @@ export interface ZonePublication {
   readonly bytes: number
   readonly uploadedTo: string
   readonly holders: readonly string[]
-  /** It is undefined if the name pointed to this version already. */
+  /** It is undefined if the chain did not have to change. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
 }
@@ -58,6 +58,10 @@ export async function publishZone(
     live: readonly NetworkEdge[]
     copies: number
     deadlineMs: number
+    /** Runs when the files are stored. Returns whether the chain is to name them. */
+    point(root: string): Promise<boolean>
+    /** Edges do not answer for a domain before its claim is confirmed. */
+    isServed: boolean
   },
   steps: Steps,
 ): Promise<ZonePublication> {
@@ -70,6 +74,7 @@ export async function publishZone(
     const grant = await signGrant(wallet, name, root)
     const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
     const transaction = await steps.step(`point ${name} to this version of its zone`, async () => {
+      if (!(await at.point(root))) return undefined
       const zonehash = hashOf(imported)
       const before = await readName(chain.reader, chain.addresses, name)
       if (before.zonehash.toLowerCase() === zonehash) return undefined
@@ -77,16 +82,17 @@ export async function publishZone(
     })
     const zone = nameText(apex)
     const what = `serial ${serial} of ${zone}`
-    const edges = await awaitEdges({ monitor, deadlineMs, what }, edge => serves(edge, zone, serial), steps)
+    const edges = at.isServed
+      ? await awaitEdges({ monitor, deadlineMs, what }, edge => serves(edge, zone, serial), steps)
+      : []
     const { uploadedTo, holders } = stored
     return { zone, name, root, serial, bytes, uploadedTo, holders, transaction, edges }
   })
 }
 
-/** Whether the chain names the content of `files` as the zone of `name`. */
-export async function isNamed(files: ZoneFiles, name: string, chain: OpenChain): Promise<boolean> {
-  const { zonehash } = await readName(chain.reader, chain.addresses, name)
-  return withFolder(files, async imported => zonehash.toLowerCase() === hashOf(imported))
+/** Returns the CID under which `files` are published. */
+export function rootOfFiles(files: ZoneFiles): Promise<string> {
+  return withFolder(files, async ({ root }) => formatCid(root))
 }
 
 function hashOf({ root }: Imported): string {

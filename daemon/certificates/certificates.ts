@@ -33,7 +33,7 @@ import { openDnsChallenges } from './open-dns-challenges.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
-  readonly domains: Pick<Domains, 'labelOf' | 'serves' | 'statusOf'>
+  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
   readonly subdomains: CidSubdomains | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]

@@ -17,7 +17,7 @@ function rulesWith(changes: Partial<HostRulesOptions>): HostRules {
     isPrivate: false,
     usesWildcards: true,
     hasContent: label => label === 'bank' || label === 'blog',
-    domains: { labelOf: () => undefined, serves: () => false },
+    domains: { labelOf: () => undefined, announces: () => false, hostsBelow: () => [] },
     subdomains: { isPreviewHost: () => false },
     zones: () => zones,
     ...changes,

@@ -14,7 +14,7 @@ export interface HostRulesOptions {
   readonly isPrivate: boolean
   readonly usesWildcards: boolean
   readonly hasContent: (label: string) => boolean
-  readonly domains: Pick<Domains, 'labelOf' | 'serves'>
+  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow'>
   readonly subdomains: Pick<CidSubdomains, 'isPreviewHost'> | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
@@ -58,12 +58,10 @@ export class HostRules {
     return subdomains !== undefined && (host === `*.ipfs.${suffix}` || subdomains.isPreviewHost(host))
   }
 
-  /** Returns the site at the apex and `www` of a domain. Other names are unlimited, so they get no certificate. */
+  /** Returns the site of a host that the zone of its domain names. Other hosts are unlimited, so they get none. */
   #siteOf(host: string): string | undefined {
-    const { labelOf, serves } = this.#options.domains
-    const label = labelOf(host)
-    if (label === undefined) return undefined
-    return serves(host, label) || serves(host.replace(/^www\./, ''), label) ? label : undefined
+    const { labelOf, announces } = this.#options.domains
+    return announces(host) ? labelOf(host) : undefined
   }
 
   /**
@@ -71,6 +69,6 @@ export class HostRules {
    * the same challenge record.
    */
   #hostsAt(parent: string): readonly string[] {
-    return [parent, `www.${parent}`]
+    return [parent, ...this.#options.domains.hostsBelow(parent)]
   }
 }

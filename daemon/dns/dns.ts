@@ -9,6 +9,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createSuffixZone, defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import { withClaimedDomains } from '../domains/claimed-domains.ts'
+import type { ZoneProtocols } from '../domains/zone-protocols.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import { type LiveEdge, siteAlpn, tlsPortOf } from '../live-edges.ts'
@@ -47,8 +48,8 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
   })
   const suffix = settings['edge.suffix']
   const edges: EdgeSelection & Servers = {
-    near(site, client, countMax, hasIpv6) {
-      const admitted = admittedTo(site)
+    near(site, client, countMax, hasIpv6, only) {
+      const admitted = only ? within(admittedTo(site) ?? network.liveEdges(), only) : admittedTo(site)
       const near = admitted
         ? clients.nearestOf(admitted, client, countMax, hasIpv6)
         : clients.nearestEdges(client, countMax, hasIpv6)
@@ -89,13 +90,25 @@ export async function openDns(
   context: EdgeContext,
   respond: Respond,
   { rttMeasured }: Pick<EdgeSelector, 'rttMeasured'>,
+  protocols: Pick<ZoneProtocols, 'wrap'>,
 ): Promise<void> {
   const { settings, log } = context
-  await openTransports(
-    context,
-    withQueryLog(respond, () => settings['dns.logPer1000'], log),
-    rttMeasured,
-  )
+  const logged = withQueryLog(respond, () => settings['dns.logPer1000'], log)
+  await openTransports(context, logged, rttMeasured, protocols.wrap(logged))
+}
+
+const filtered = new WeakMap<ReadonlySet<string>, WeakMap<readonly LiveEdge[], readonly LiveEdge[]>>()
+
+/** The result is the same array for the same arguments. */
+function within(edges: readonly LiveEdge[], addresses: ReadonlySet<string>): readonly LiveEdge[] {
+  if (!filtered.has(addresses)) filtered.set(addresses, new WeakMap())
+  const known = filtered.get(addresses)!
+  if (!known.has(edges))
+    known.set(
+      edges,
+      edges.filter(({ address }) => addresses.has(address)),
+    )
+  return known.get(edges)!
 }
 
 /** `others` and the zone that is always there. */

@@ -55,7 +55,7 @@ export function createEdgeAuthorization(
       if (target?.kind !== 'host') break
       node = nodeOf(foldCase(target.host))
     }
-    return node !== undefined && hasAddress(node, parseIpv4(address))
+    return node !== undefined && hasAddress(node, address)
   }
 }
 
@@ -120,13 +120,15 @@ export function createPendingCheck(
   }
 }
 
-function hasAddress(node: ZoneNode, bytes: Uint8Array | undefined): boolean {
+function hasAddress(node: ZoneNode, address: string): boolean {
+  const bytes = parseIpv4(address)
   const set = bytes === undefined ? undefined : node.rrset(types.A)
   if (set === undefined || ('kind' in set && set.kind === 'unavailable')) return false
   const wanted: RecordData = { kind: 'address', bytes: bytes! }
   const has = (data: readonly RecordData[] = []): boolean =>
     data.some(one => Buffer.compare(dataOctets(one), bytes!) === 0)
   if ('data' in set) return has(set.data)
+  if (set.hosts !== undefined || set.admitted?.has(address) === false) return false
   return set.signed === undefined || has(set.signed([wanted])?.data)
 }
 

@@ -15,6 +15,7 @@ import {
   followCertificate,
   readCertificate,
 } from '../certificates/certificate-files.ts'
+import type { DnsHandlers } from '../domains/zone-protocols.ts'
 import { type EdgeContext, listenAddresses } from '../edge-context.ts'
 import { listenOnAll } from '../io/wildcard-listeners.ts'
 import { serveDoh } from './doh-server.ts'
@@ -27,6 +28,8 @@ export async function openTransports(
   context: TransportContext,
   respond: Respond,
   onHandshake?: ServeTlsOptions['onHandshake'],
+  /** These replace `respond` over UDP and TCP. */
+  plain?: DnsHandlers,
 ): Promise<void> {
   const { settings, meter, log, stack, onReload } = context
   const limits = {
@@ -45,8 +48,11 @@ export async function openTransports(
     const listeners = new AsyncDisposableStack()
     const options = { address, respond, meter, log, ...limits, ...(onHandshake && { onHandshake }) }
     try {
-      const { port } = listeners.adopt(await serveUdp({ ...options, port: settings['dns.port'] }), closing)
-      listeners.adopt(await serveTcp({ ...options, port }), closing)
+      const { port } = listeners.adopt(
+        await serveUdp({ ...options, ...plain, port: settings['dns.port'] }),
+        closing,
+      )
+      listeners.adopt(await serveTcp({ ...options, ...plain, port }), closing)
       const certificate = files && (await readCertificate(files))
       for (const { port, serve } of certificate ? encrypted : []) {
         const listener = listeners.adopt(

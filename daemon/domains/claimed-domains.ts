@@ -28,6 +28,10 @@ const zonesMax = 100
 const ttlS = 3600
 const answered: ReadonlySet<number> = new Set([types.SOA, types.NS])
 
+export function withAddresses<Edge extends { address: string; ipv6: string }>(edge: Edge) {
+  return { ...edge, addresses: [edge.address, edge.ipv6].filter(text => text !== '') }
+}
+
 export function withClaimedDomains(
   respond: Respond,
   { registry, ttls, respondWith }: ClaimedDomainsOptions,
@@ -47,10 +51,7 @@ export function withClaimedDomains(
   const zones = new LRUCache<string, Zone>({ max: zonesMax })
   let list: readonly Zone[] = []
   const add = (claim: ClaimEntry): void => {
-    const edges = registry.edges().map(edge => {
-      return { ...edge, addresses: [edge.address, edge.ipv6].filter(text => text !== '') }
-    })
-    const hosts = nameServersOf(claim, edges).map(({ host, addresses }) => ({
+    const hosts = nameServersOf(claim, registry.edges().map(withAddresses)).map(({ host, addresses }) => ({
       name: parseName(host),
       addresses,
     }))

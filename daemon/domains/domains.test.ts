@@ -60,6 +60,7 @@ async function open(
       site: () => ({ contentCid: 'bafy', sequence: 3 }),
       serial: () => 1,
     },
+    'test',
   )
   return { domains, meter, names, changed: () => changed(), close: () => stack.disposeAsync() }
 }

@@ -14,7 +14,9 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import {
   type Change,
   type ClaimMonitor,
@@ -25,21 +27,30 @@ import {
 import { problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { withRefusedQueryHook } from '../../resolver/delegation/report-refused-names.ts'
 import { confirmedText, parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import { ChangeLogs } from './change-logs.ts'
+import { withAddresses } from './claimed-domains.ts'
+import { withTextConfirmation } from './confirm-by-text.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
-export interface Domains
-  extends Pick<ServedDomains, 'labelOf' | 'serves' | 'zones' | 'withSite' | 'onChange'> {
+export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf'> {
+  readonly logs: ChangeLogs
+  readonly resolver: RecordResolver
+  /** Asks the parent zone now. The owner is at work, so the claim is looked up again soon too. */
+  lookUp(domain: string): Promise<LookupResult>
   /** Wraps `respond` to observe refused queries. */
   withRefusalHook(respond: Respond): Respond
   statusOf(domain: string): ClaimStatus<ClaimEntry> | undefined
-  status(): EdgeStatus['domains']
+  /** `more` are the problems of zones. */
+  status(more?: readonly Problem[]): EdgeStatus['domains']
 }
 
 const questionTimeoutMs = 2000
@@ -47,7 +58,12 @@ const lookUpTimeoutMs = 15_000
 const problemsMax = 50
 
 /** Loads the saved domains before it returns. */
-export async function openDomains(context: EdgeContext, network: Network, names: Names): Promise<Domains> {
+export async function openDomains(
+  context: EdgeContext,
+  network: Network,
+  names: Names,
+  networkId: string,
+): Promise<Domains> {
   const { settings, folder, stack, meter, log } = context
   const { registry } = network.follower
   const suffix = settings['edge.suffix']
@@ -61,6 +77,27 @@ export async function openDomains(context: EdgeContext, network: Network, names:
   const served = createServedDomains({ registry, names, ttls })
   const codec = { parse: parseConfirmed, text: () => confirmedText(served.confirmed()) }
   const state = await openStateFile(join(folder, 'domains.json'), codec, log)
+  const logs = await ChangeLogs.open({
+    ...context,
+    network: networkId,
+    standingOf({ domain, owner }) {
+      if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
+      return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined
+    },
+  })
+  const resolver = new RecordResolver(lookup)
+  const find = async (domain: string): Promise<LookupResult> =>
+    withTextConfirmation(domain, await lookup.find(domain), {
+      resolver,
+      claims: claimsTo(registry.claims(), domain),
+      isServed: served.confirmedOf(domain) !== undefined,
+      isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
+      serversOf(claim) {
+        const log = logs.find({ domain, owner: claim.owner })
+        const edges = registry.edges().filter(({ address }) => !log?.settings.signing || log.admits(address))
+        return nameServersOf(claim, edges.map(withAddresses))
+      },
+    })
   const liveNow = (): Set<string> =>
     new Set(network.liveEdges().flatMap(({ address, ipv6 }) => [address, ipv6]))
   const problemIn = (claimStatus: ClaimStatus<ClaimEntry>, live: Set<string>): Problem | undefined => {
@@ -75,7 +112,7 @@ export async function openDomains(context: EdgeContext, network: Network, names:
     monitor,
     // The registry decides about names under our own suffix, whatever a parent zone says.
     find: async domain =>
-      `.${domain}`.endsWith(`.${suffix}`) ? { kind: 'undelegated' } : await lookup.find(domain),
+      `.${domain}`.endsWith(`.${suffix}`) ? { kind: 'undelegated' } : await find(domain),
     clock: realClock,
     onChanges(changes) {
       served.change(changes)
@@ -110,11 +147,17 @@ export async function openDomains(context: EdgeContext, network: Network, names:
   log.info({ claims: registry.claims().length, served: served.count() }, 'watching custom domains')
   return {
     ...served,
+    logs,
+    resolver,
+    lookUp(domain) {
+      running.queried(domain)
+      return lookup.find(domain)
+    },
     statusOf: running.status,
-    status() {
+    status(more = []) {
       const live = liveNow()
       const problems = running.statuses().flatMap(claimStatus => problemIn(claimStatus, live) ?? [])
-      return { served: served.count(), problems: problems.slice(0, problemsMax) }
+      return { served: served.count(), problems: [...problems, ...more].slice(0, problemsMax) }
     },
     withRefusalHook: respond => withRefusedQueryHook(respond, running.queried),
   }

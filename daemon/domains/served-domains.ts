@@ -17,6 +17,15 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ServedDomains {
   /** The label of the site for a host, which may be a served domain or a name below one. */
   labelOf(host: string): string | undefined
+  /** Whether DNS names the edges for a host or a wildcard, so that it needs a certificate. */
+  announces(host: string): boolean
+  /** Returns the announced hosts directly below `parent`. */
+  hostsBelow(parent: string): string[]
+  /** Sets the site of each host, as the owner's zone names them. */
+  setSites(domain: string, sites: ReadonlyMap<Name, string> | undefined): void
+  /** Calls `action` whenever `labelOf` may have changed. */
+  onLabelsChange(action: () => void): void
+  confirmedOf(domain: string): ConfirmedClaim<ClaimEntry> | undefined
   /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
   serves(domain: string, label: string): boolean
   /**
@@ -61,6 +70,8 @@ function zoneOf(options: DomainZoneOptions): Zone | undefined {
 export function createServedDomains({ registry, names, ttls }: ServedDomainsOptions): ServedDomains {
   const served = new Map<string, Served>()
   const actions = new Set<() => void>()
+  const labelActions = new Set<() => void>()
+  const sites = new Map<string, { given: ReadonlyMap<Name, string>; byHost: ReadonlyMap<string, string> }>()
   let own: readonly Zone[] = []
   let ownByApex: ReadonlyMap<Name, Zone> = new Map()
   let all: readonly Zone[] | undefined
@@ -72,13 +83,19 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   }
   const changed = (): void => {
     all = undefined
-    for (const action of actions) action()
+    for (const action of [...actions, ...labelActions]) action()
+  }
+  const domainOf = (host: string): string | undefined => {
+    for (let at = 0; ; at = host.indexOf('.', at) + 1) {
+      if (served.has(host.slice(at))) return host.slice(at)
+      if (!host.includes('.', at)) return undefined
+    }
   }
   return {
     change(changes) {
       for (const { domain, after } of changes) {
-        if (after === undefined) served.delete(domain)
-        else put(domain, after)
+        if (after !== undefined) put(domain, after)
+        else for (const map of [served, sites]) map.delete(domain)
       }
       changed()
     },
@@ -90,12 +107,35 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       if (found.length > 0) changed()
     },
     labelOf(host) {
-      for (let at = 0; ; at = host.indexOf('.', at) + 1) {
-        const found = served.get(host.slice(at))
-        if (found !== undefined) return found.label
-        if (!host.includes('.', at)) return undefined
+      const domain = domainOf(host)
+      if (domain === undefined) return undefined
+      const byHost = sites.get(domain)?.byHost
+      let label = byHost?.get(host)
+      for (let above = host; byHost && label === undefined && above !== domain; ) {
+        above = above.slice(above.indexOf('.') + 1)
+        label = byHost.get(`*.${above}`)
       }
+      return label ?? served.get(domain)!.label
     },
+    announces(host) {
+      const domain = domainOf(host)
+      if (domain === undefined) return false
+      return host === domain || host === `www.${domain}` || sites.get(domain)?.byHost.has(host) === true
+    },
+    hostsBelow(parent) {
+      const named = [...(sites.get(domainOf(parent) ?? '')?.byHost.keys() ?? [])]
+      return [`www.${parent}`, ...named.filter(host => host.slice(host.indexOf('.') + 1) === parent)]
+    },
+    setSites(domain, given) {
+      if (sites.get(domain)?.given === given) return
+      const hosts = [...(given ?? [])].map(([name, label]) => [nameText(name).slice(0, -1), label] as const)
+      const isSame = JSON.stringify(hosts) === JSON.stringify([...(sites.get(domain)?.byHost ?? [])])
+      if (given === undefined) sites.delete(domain)
+      else sites.set(domain, { given, byHost: new Map(hosts) })
+      if (!isSame) for (const action of labelActions) action()
+    },
+    onLabelsChange: action => void labelActions.add(action),
+    confirmedOf: domain => served.get(domain)?.confirmed,
     serves: (domain, label) => served.get(domain)?.label === label,
     zones(ownZones) {
       if (all !== undefined && ownZones === own) return all

@@ -7,11 +7,12 @@ import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { concatBytes, fromHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { decodeContenthash, formatCid, parseCid } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { resolvePath } from '../../content/dag/resolve-path.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { keepValidated } from '../../resolver/dnssec/io/validated-files.ts'
 import { createZoneValidator } from '../../resolver/dnssec/io/validation-workers.ts'
 import {
@@ -23,21 +24,19 @@ import { OwnerZones, packedPerByte } from '../../resolver/owner-zones/owner-zone
 import type { SavedZone, ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
-import type { Zone } from '../../resolver/zone/zone.ts'
 import type { ContentPart } from '../content/content.ts'
+import { type Claimant, logKey } from '../domains/change-logs.ts'
+import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import type { Network } from '../live-network.ts'
 
-export interface ZoneDomains {
-  /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
-  serves(domain: string, label: string): boolean
-  /** Adds the addresses of the site `label` to an unsigned zone. */
-  withSite(zone: Zone, label: string): Zone
-}
+type ZoneDomains = Pick<Domains, 'serves' | 'withSite' | 'logs' | 'confirmedOf' | 'onChange'>
 
 /** Signatures age in hours, clocks may jump at any time, and missing content may become available. */
 const reconcileIntervalMs = 10_000
+/** A start waits this long for the zones, so that their first queries do not fail. */
+const firstLoadMs = 3000
 const readTimeoutMs = 60_000
 
 /** Zones that an earlier run validated are served as soon as they are read. */
@@ -54,8 +53,8 @@ export async function openZones(
   const stopped = new AbortController()
   const zones: OwnerZones = new OwnerZones(
     {
-      claimOf: label => claimOf(network, label),
-      labels: () => withZone(network),
+      claimOf: label => (isOfLog(label) ? claimInLog(network, domains, label) : claimOf(network, label)),
+      labels: () => withZone(network, domains),
       read: root => readPublished(content, root, settings['zones.bytesMax'], stopped.signal),
       validate: keepValidated(
         join(folder, 'zones'),
@@ -66,7 +65,7 @@ export async function openZones(
       withSite: domains.withSite,
       retain: root => content.replication.siteRequested(root),
       save: state.write,
-      replaced: (label, before) => void events.emit('zone', label, before),
+      replaced: (label, before) => void (isOfLog(label) || events.emit('zone', label, before)),
       clock: realClock,
       wallNow: Date.now,
       zonesMax: settings['zones.countMax'],
@@ -88,13 +87,42 @@ export async function openZones(
     zones.reconcile()
     cancel = realClock.after(reconcileIntervalMs, reconcile)
   }
-  zones.refresh(withZone(network))
+  zones.refresh(withZone(network, domains))
+  domains.logs.onChange(claimant => zones.refresh([logKey(claimant)]))
+  domains.onChange(() => {
+    zones.refresh(namedInLogs(domains))
+    zones.reconcile()
+  })
   events.on('chain', ({ labels }) => zones.refresh(labels, true))
   cancel = realClock.after(reconcileIntervalMs, reconcile)
+  const loaded = new AbortController()
+  await Promise.race([zones.idle(), delay(firstLoadMs, loaded.signal)]).finally(() => loaded.abort())
   return zones
 }
 
-function* withZone({ follower }: Network): Generator<string> {
+const isOfLog = (label: string): boolean => label.includes(' ')
+
+function claimantOf(key: string): Claimant {
+  const [domain, owner] = key.split(' ')
+  return { domain: domain!, owner: owner! }
+}
+
+function namedInLogs({ logs }: ZoneDomains): string[] {
+  return logs.all().flatMap(({ id, settings }) => (settings.published ? logKey(id) : []))
+}
+
+function claimInLog(network: Network, { logs }: ZoneDomains, key: string): ZoneClaim | undefined {
+  const { domain, owner } = claimantOf(key)
+  const { registry } = network.follower
+  const log = logs.find({ domain, owner })
+  const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
+  const site = claim && registry.labelOf(claim.site)
+  const root = log?.settings.published
+  return root && site !== undefined ? { root, sequence: log.count, owner, site } : undefined
+}
+
+function* withZone({ follower }: Network, domains: ZoneDomains): Generator<string> {
+  yield* namedInLogs(domains)
   for (const { label, zonehash } of follower.registry.names()) if (zonehash !== '0x') yield label
 }
 
@@ -116,6 +144,8 @@ function claimOf(network: Network, label: string): ZoneClaim | undefined {
  */
 function isServed(apex: Name, label: string, suffix: string, domains: ZoneDomains): boolean {
   const domain = nameText(apex).replace(/\.$/, '')
+  if (isOfLog(label))
+    return label === logKey({ domain, owner: domains.confirmedOf(domain)?.claim.owner ?? '' })
   return domain === `${label}.${suffix}` ? !reservedLabels.has(label) : domains.serves(domain, label)
 }
 

@@ -34,3 +34,6 @@ export function nameServersOf(
     addresses: addresses.get(peerKey)!,
   }))
 }
+
+/** A TXT record with the token at this host confirms a claim while the name servers are elsewhere. */
+export const confirmationHost = (domain: string): string => `_inxt.${domain}`

@@ -106,7 +106,7 @@ describe('edges', () => {
       query('Welcome.INXT', types.A),
     )
     const resolver = { octets: parseIpv4(client.address), bits: 32 }
-    assert.deepEqual(calls, [['welcome', resolver, 2, false]])
+    assert.deepEqual(calls, [['welcome', resolver, 2, false, undefined]])
     assert.deepEqual(
       got.answers.map(({ data }) => dataText(data)),
       ['10.0.0.0', '10.0.0.1'],

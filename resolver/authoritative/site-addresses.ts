@@ -17,9 +17,16 @@ import { AddressCache, type AddressCacheOptions } from './address-cache.ts'
 export interface EdgeSelection {
   /**
    * Returns up to `countMax` live edges that may serve `site` to `client`, best first; with `hasIpv6` only those with
-   * an IPv6 address. It never waits. Answers cost less if an edge is the same object each time.
+   * an IPv6 address. It never waits. Answers cost less if an edge is the same object each time. `admitted` limits
+   * the result to these IPv4 addresses.
    */
-  near(site: string, client: ClientPrefix, countMax: number, hasIpv6: boolean): readonly EdgeAddress[]
+  near(
+    site: string,
+    client: ClientPrefix,
+    countMax: number,
+    hasIpv6: boolean,
+    admitted?: ReadonlySet<string>,
+  ): readonly EdgeAddress[]
   /** Returns how many bits of `client` the result of `near` depends on (resolver/selection/prefix-map.ts). */
   scopeBits?(client: ClientPrefix): number
 }
@@ -75,13 +82,16 @@ export class SiteAddresses {
         ? data.map(one => ({ name: site.owner, type, class: classes.IN, ttlS, data: one }))
         : site.signed(data)
     if (own === undefined || own.length === 0) return site.absent()
-    return { kind: 'answer', records: site.aliases?.concat(own) ?? own, glue: noRecords }
+    const records = site.aliases?.concat(own) ?? own
+    if (site.expansion === undefined) return { kind: 'answer', records, glue: noRecords }
+    return { kind: 'answer', records, glue: noRecords, ...site.expansion }
   }
 
   /** The machines of a service are selected in the same way as edges. */
-  #near({ site, hosts }: Site, client: ClientPrefix, hasIpv6: boolean): readonly EdgeAddress[] {
+  #near({ site, hosts, admitted }: Site, client: ClientPrefix, hasIpv6: boolean): readonly EdgeAddress[] {
     const { edges, countMax } = this.#options
-    const near = hosts?.near(client, countMax, hasIpv6) ?? edges.near(site, client, countMax, hasIpv6)
+    const near =
+      hosts?.near(client, countMax, hasIpv6) ?? edges.near(site, client, countMax, hasIpv6, admitted)
     return near.length > countMax ? near.slice(0, countMax) : near
   }
 }

@@ -45,6 +45,8 @@ export interface SigningPlan {
   readonly dnskeyTtlS: number
   /** This replaces the serial of the SOA. */
   readonly serial?: number
+  /** These DNSKEY records belong to another provider that serves the zone too (RFC 8901). */
+  readonly otherKeys?: readonly RecordData[]
 }
 
 export const defaultPlan = {
@@ -94,7 +96,7 @@ export function signZone(
   const soa = soaOf(own, plan)
   const { negativeS, serial } = soa.data[0] as Authority
   const denialTtlS = Math.min(soa.ttlS, negativeS)
-  const sets = [...own.filter(set => !isSoaOf(set, apex)), soa, ...keySets(plan)]
+  const sets = [...own.filter(set => !isSoaOf(set, apex)), soa, ...withOtherKeys(keySets(plan), plan)]
   if (plan.denial === 'nsec3') sets.push(nsec3Param(apex))
   const digestAt: Rrset = { name: apex, type: types.ZONEMD, ttlS: soa.ttlS, data: [], signatures: [] }
   const names = chainNames(apex, plan.hasDigest ? [...sets, digestAt] : sets)
@@ -104,6 +106,14 @@ export function signZone(
   const signed = [...sets.map(set => (isAuthoritative(set) ? sign(set) : set)), ...chain.map(sign)]
   if (plan.hasDigest) signed.push(sign({ ...digestAt, data: [zoneDigest(apex, signed, serial)] }))
   return inOrder(signed, apex)
+}
+
+/** CDS records would ask the parent to remove the DS record of the other provider. */
+function withOtherKeys(sets: readonly Rrset[], { otherKeys = [] }: SigningPlan): readonly Rrset[] {
+  if (otherKeys.length === 0) return sets
+  return sets
+    .filter(({ type }) => type === types.DNSKEY)
+    .map(set => ({ ...set, data: [...set.data, ...otherKeys] }))
 }
 
 function isSoaOf({ name, type }: Rrset, apex: Name): boolean {

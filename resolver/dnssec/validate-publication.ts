@@ -47,7 +47,12 @@ type ValidationRefusal = 'broken' | 'expired' | 'early' | 'too large' | 'too slo
 
 export type ValidationResult =
   | { readonly zone: ValidatedZone }
-  | { readonly refusal: ValidationRefusal; readonly why: string }
+  | {
+      readonly refusal: ValidationRefusal
+      readonly why: string
+      /** Expired signatures were still valid at this time. */
+      readonly validAtS?: number
+    }
 
 /** Returns the name of the zone in a published file: its first word. Throws Fault `config/invalid`. */
 export function publishedApex(zone: Uint8Array): Name {
@@ -115,8 +120,10 @@ function validateRecords(
 function timingRefusal(spans: readonly Validity[], nowS: number): ValidationResult | undefined {
   const isBefore = (a: number, b: number): boolean => ((a - b) | 0) < 0
   const ended = spans.find(({ expirationAtS }) => isBefore(expirationAtS, nowS))
-  if (ended !== undefined)
-    return { refusal: 'expired', why: `signatures expired at ${instant(ended.expirationAtS)}` }
+  if (ended !== undefined) {
+    const validAtS = spans.reduce((first, { expirationAtS }) => Math.min(first, expirationAtS), nowS) - 1
+    return { refusal: 'expired', why: `signatures expired at ${instant(ended.expirationAtS)}`, validAtS }
+  }
   const early = spans.find(({ inceptionAtS }) => isBefore(nowS, inceptionAtS))
   if (early === undefined) return undefined
   return { refusal: 'early', why: `signatures begin at ${instant(early.inceptionAtS)}; check the clock` }

@@ -119,6 +119,20 @@ describe('zones of owners on an edge', () => {
     await world.pass(2 * day)
     assert.deepEqual(world.serials(), [3])
   })
+  test('an expired version is served if there is no other', async () => {
+    await world.name('one', version(1, { atS: startS - 60 * day }))
+    assert.deepEqual([world.serials(), world.zones.status()[0]!.freshness], [[1], 'expired'])
+  })
+  test('a zone is awaited while it cannot be loaded, unless it is known to be another', async () => {
+    const awaited = () =>
+      ['site.inxt', 'example.com'].map(zone => world.zones.awaits('site', parseName(zone)))
+    await world.name('one', undefined)
+    assert.deepEqual(awaited(), [true, true])
+    await world.name('two', version(1, { zone: 'example.com' }))
+    assert.deepEqual(awaited(), [false, true])
+    await world.name('three', version(1))
+    assert.deepEqual(awaited(), [false, false])
+  })
   test('the age of signatures appears once per step in status and counters', async () => {
     await world.name('one', version(1, { days: 9 }))
     const seen: string[] = []

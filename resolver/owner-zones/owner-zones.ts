@@ -5,6 +5,8 @@
 // 1982); for equal serials, the version that the chain named later. A new owner's zone replaces the old one in any
 // case, and so does any valid version after signatures expired. The served versions are saved for the next start. A
 // name without a zone hash loses its zone at once, an expired name at the next `reconcile`.
+//
+// The log of a domain may name a zone too. The label of such an entry is the key of that log.
 
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -75,6 +77,7 @@ export class OwnerZones {
   readonly #loads = new Map<string, Promise<void>>()
   /** The owners of the names in `#loads` whose zones are not in the slow queue. */
   readonly #loading = new Map<string, string>()
+  readonly #actions: (() => void)[] = []
   #hasLeftOut = false
   #isClosed = false
   #zones: readonly Zone[] = []
@@ -144,6 +147,25 @@ export class OwnerZones {
   /** Returns whether the chain names a zone for `label` of which no version is served. */
   isPending(label: string): boolean {
     return this.#entries.get(label)?.served === undefined && this.#options.claimOf(label) !== undefined
+  }
+
+  /** Whether the zone `apex` may be the one that is named for `label` and not served yet. */
+  awaits(label: string, apex: Name): boolean {
+    const entry = this.#entries.get(label)
+    if (entry === undefined) return this.#options.claimOf(label) !== undefined
+    // A first version has not replaced anything until it is loaded.
+    if (entry.served !== undefined || (entry.isFirst && entry.refused === undefined)) return false
+    return entry.read?.root !== entry.claim.root || entry.read.apex === apex
+  }
+
+  /** Returns the labels of which no version is served. */
+  awaited(): string[] {
+    return [...this.#entries.values()].filter(({ served }) => served === undefined).map(({ label }) => label)
+  }
+
+  /** Calls `action` whenever a zone may have changed. */
+  onChange(action: () => void): void {
+    this.#actions.push(action)
   }
 
   /** The version that is in use for `label`, even while its domain is not delegated. */
@@ -240,7 +262,7 @@ export class OwnerZones {
 
   #isDue({ label, claim, served, refused, saved }: ZoneEntry): boolean {
     if (saved !== undefined) return true
-    if (served?.root === claim.root) return false
+    if (served?.root === claim.root && (served.site === claim.site || refused !== undefined)) return false
     if (refused?.root !== claim.root) return true
     const { apex, retryAt } = refused
     return apex === undefined ? this.#options.clock.now() >= retryAt : this.#options.serves(apex, label)
@@ -277,27 +299,33 @@ export class OwnerZones {
       this.#refuse(entry, claim.root, refusal, why, apex)
     const files = await read(claim.root)
     const apex = publishedApex(files.zone)
+    entry.read = { root: claim.root, apex }
     if (!serves(apex, label)) return refuse('foreign', `${nameText(apex)} does not belong to ${label}`, apex)
     let bytes = files.zone.length + (files.addresses?.length ?? 0)
     const noRoom = (): string =>
       `${bytes} octets, and no other owner uses more of the ${bytesMax} of zones.totalBytesMax`
     if (this.#evictions(entry, claim.owner, bytes) === undefined) return refuse('too large', noRoom())
-    const { isSlow } = entry
-    const result = await validate(files, this.#nowS(), { isSlow, onSlow: () => this.#useSlowQueue(entry) })
+    const choice = { isSlow: entry.isSlow, onSlow: () => this.#useSlowQueue(entry) }
+    let result = await validate(files, this.#nowS(), choice)
+    // Without a DS record at the parent, expired signatures do no harm, and the records are better than none.
+    if ('refusal' in result && result.validAtS !== undefined && entry.served === undefined)
+      result = await validate(files, result.validAtS, choice)
     if ('refusal' in result) return refuse(result.refusal, result.why)
     const { zone: validated } = result
     // With `$GENERATE`, a few octets become many records.
     bytes = Math.max(bytes, Math.ceil(validated.packed.octets.length / packedPerByte))
-    const why = isBehind(validated, claim, entry.served, this.#nowS())
+    const before = entry.served?.root === claim.root ? undefined : entry.served
+    const why = isBehind(validated, claim, before, this.#nowS())
     if (why !== undefined) return refuse('older', why)
-    const bare = openValidated(validated, files, label)
-    const zone = validated.isSigned ? bare : withSite(bare, label)
+    const site = entry.claim.site ?? label
+    const bare = openValidated(validated, files, site)
+    const zone = validated.isSigned ? bare : withSite(bare, site)
     // The name may have lost its zone in the meantime, and other zones may have taken the room.
     if (this.#entries.get(label) !== entry) return
     const evicted = this.#evictions(entry, claim.owner, bytes)
     if (evicted === undefined) return refuse('too large', noRoom())
     for (const other of evicted) this.#evict(other)
-    this.#install(entry, { ...claim, validated, bytes, zone })
+    this.#install(entry, { ...entry.claim, ...claim, validated, bytes, zone })
   }
 
   /** Frees capacity for other zones. */
@@ -368,6 +396,7 @@ export class OwnerZones {
     const next = [...now.values()]
     const isSame = next.length === this.#zones.length && next.every((zone, i) => zone === this.#zones[i])
     if (!isSame) this.#zones = next
+    for (const action of this.#actions) action()
   }
 
   #logFreshness(entry: ZoneEntry): void {

@@ -15,6 +15,8 @@ export interface ZoneClaim {
   readonly root: string
   readonly sequence: number
   readonly owner: string
+  /** The zone shows this site. It is absent if the label of the entry is that of the site. */
+  readonly site?: string
 }
 
 /** A version that was served, as saved on disk. */
@@ -47,6 +49,8 @@ export interface ZoneEntry {
   /** The version of the previous run, until it was loaded or failed. */
   saved: SavedZone | undefined
   served: ServedZone | undefined
+  /** The version that was read last is a zone with this name. */
+  read?: { readonly root: string; readonly apex: Name }
   /** The name had no zone before, as far as this edge knows. */
   isFirst: boolean
   refused: { root: string; refusal: Refusal; why: string; retryAt: number; apex?: Name } | undefined
@@ -64,11 +68,11 @@ export function openValidated({ packed }: ValidatedZone, { addresses }: Publishe
   return withPresignedAddresses(zone, { site: label, owners: sets.owners, sets })
 }
 
-export function statusOf({ label, served, refused }: ZoneEntry, nowS: number): ZoneStatus {
+export function statusOf({ label, claim, served, refused }: ZoneEntry, nowS: number): ZoneStatus {
   const { freshness, endsAt } = freshnessOf(served?.validated.spans ?? [], nowS)
   return {
     zone: served && nameText(served.zone.apex),
-    label,
+    label: claim.site ?? label,
     serial: served?.validated.serial,
     records: served?.validated.records ?? 0,
     endsAt,

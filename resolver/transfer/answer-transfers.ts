@@ -28,21 +28,19 @@ import type { Zone } from '../zone/zone.ts'
 import { messagesOf, recordsOf, serialOf, soaOf } from './axfr-messages.ts'
 import { changesOf, type Journal } from './ixfr-journal.ts'
 import {
-  appendError,
+  errorResponse,
   readSigned,
   type Signed,
   signMessage,
   type TsigKey,
-  type TsigResult,
   tsigBytes,
-  tsigErrors,
   verify,
 } from './tsig.ts'
 
 export interface TransferHandlerOptions {
   readonly keys: readonly TsigKey[]
-  /** These addresses may transfer a zone. The key is its apex in lower case. */
-  readonly peers: ReadonlyMap<Name, readonly string[]>
+  /** These addresses may transfer a zone. The key is its apex in lower case. Without it, a key is enough. */
+  readonly peers?: ReadonlyMap<Name, readonly string[]>
   readonly zones: () => readonly Zone[]
   /** Without a journal, every transfer sends the complete zone. */
   readonly journal?: Pick<Journal, 'since'>
@@ -100,8 +98,9 @@ export function createTransferHandler(options: TransferHandlerOptions): Transfer
       if (result === undefined && !requestsTransfer(packet)) return undefined
       if (result !== undefined) options.meter.count('dns.tsig.bad')
       if (!mayRefuse(client, transport)) return noAnswer()
-      if (result !== undefined) return single(errorResponse(signed!, result, nowS))
-      return single(reply(decodeMessage(packet), rcodes.REFUSED))
+      if (result === undefined) return single(reply(decodeMessage(packet), rcodes.REFUSED))
+      const refusal = reply(decodeMessage(signed!.body), rcodes.NOTAUTH)
+      return single(errorResponse(refusal, signed!.tsig, result, nowS))
     } catch (error) {
       if (!isFault(error, 'bytes/malformed')) throw error
       return mayRefuse(client, transport) ? single(bareReply(packet, rcodes.FORMERR)) : noAnswer()
@@ -196,18 +195,6 @@ function answerSigned(
   return transferOf(query, records, { ...state, key, mac: tsig.mac, transferId })
 }
 
-function errorResponse(
-  { tsig, body }: Signed,
-  { error, key }: Extract<TsigResult, { kind: 'bad' }>,
-  nowS: number,
-): Uint8Array {
-  const refusal = reply(decodeMessage(body), rcodes.NOTAUTH)
-  if (key === undefined) return appendError(refusal, tsig, error)
-  // RFC 8945 §5.2.3: the time of the request, and the server's time as other data.
-  const times = error === tsigErrors.BADTIME ? { timeS: tsig.timeS, other: octets48(nowS) } : { timeS: nowS }
-  return signMessage(refusal, key, { ...times, prior: tsig.mac, error }).packet
-}
-
 /** Returns the zone that `client` may transfer, or the rcode of the refusal. */
 function transferable(
   { peers, zones }: TransferHandlerOptions,
@@ -217,7 +204,7 @@ function transferable(
 ): Zone | number {
   const { name, type, class: classCode } = questions[0]!
   const apex = foldCase(name)
-  if (peers.get(apex)?.includes(client.address) !== true) return rcodes.REFUSED
+  if (peers !== undefined && peers.get(apex)?.includes(client.address) !== true) return rcodes.REFUSED
   const mayHave = transport === 'tcp' || (transport === 'udp' && type === types.IXFR)
   if (!mayHave || classCode !== classes.IN) return rcodes.REFUSED
   const zone = zones().find(zone => zone.apex === apex)
@@ -268,10 +255,4 @@ function bytesMaxOf({ additionals }: Message, transport: Transport): number {
   if (transport !== 'udp') return messageBytesMax
   const edns = ednsOf(additionals)
   return edns === undefined || edns === 'faulty' ? 512 : Math.max(512, edns.udpBytesMax)
-}
-
-function octets48(value: number): Uint8Array {
-  const bytes = Buffer.alloc(6)
-  bytes.writeUIntBE(value, 0, 6)
-  return bytes
 }

@@ -228,3 +228,18 @@ function put16(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 8
   bytes[at + 1] = value
 }
+
+/** Adds the TSIG to `refusal` that says why the TSIG of its request failed. */
+export function errorResponse(
+  refusal: Uint8Array,
+  tsig: Tsig,
+  { error, key }: Extract<TsigResult, { kind: 'bad' }>,
+  nowS: number,
+): Uint8Array {
+  if (key === undefined) return appendError(refusal, tsig, error)
+  const other = Buffer.alloc(6)
+  other.writeUIntBE(nowS, 0, 6)
+  // RFC 8945 §5.2.3: the time of the request, and the server's time as other data.
+  const times = error === tsigErrors.BADTIME ? { timeS: tsig.timeS, other } : { timeS: nowS }
+  return signMessage(refusal, key, { ...times, prior: tsig.mac, error }).packet
+}

@@ -26,7 +26,7 @@ export interface Denial {
   /** Proves that `name` does not exist, so that a wildcard applied. */
   wildcard(name: Name, encloser: Name): readonly Rrset[]
   /** Proves that the matching wildcard lacks the type. */
-  wildcardNodata(name: Name, encloser: Name): readonly Rrset[]
+  wildcardNodata(name: Name, encloser: Name, type?: number): readonly Rrset[]
 }
 
 export function wildcardOf(encloser: Name): Name {

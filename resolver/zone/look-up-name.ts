@@ -156,7 +156,10 @@ class Lookup {
     const { aliases, secure } = this
     const signed = set.signed && signedRecords(set.signed, owner, secure)
     const chain = aliases.length === 0 ? undefined : aliases
-    return { kind: 'site', site: set.site, absent, signed, hosts: set.hosts, aliases: chain, owner }
+    const { site, hosts, admitted } = set
+    const found = { kind: 'site', site, absent, signed, hosts, admitted, aliases: chain, owner } as const
+    if (this.through === undefined) return found
+    return { ...found, expansion: { through: this.through, authorities: proofRecords(this.proofs) } }
   }
 
   /** The answer for a chain that leaves the zone, loops, or is too long. */
@@ -233,7 +236,9 @@ class Lookup {
     const denial = zone.denial!
     return this.#absence(
       'nodata',
-      encloser === undefined ? denial.nodata(name, this.type) : denial.wildcardNodata(name, encloser),
+      encloser === undefined
+        ? denial.nodata(name, this.type)
+        : denial.wildcardNodata(name, encloser, this.type),
     )
   }
 

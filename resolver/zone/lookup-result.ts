@@ -46,6 +46,9 @@ export type ZoneResult =
       readonly owner: Name
       /** The machines of a service are chosen in place of edges. */
       readonly hosts: HostChoice | undefined
+      readonly admitted?: ReadonlySet<string> | undefined
+      /** A wildcard or DNAME applied, and `authorities` prove it. */
+      readonly expansion?: { readonly through: Name; readonly authorities: Records }
     }
   | {
       readonly kind: 'nodata' | 'nxdomain'

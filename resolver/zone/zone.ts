@@ -37,6 +37,8 @@ export type NodeSet =
       readonly signed?: (wanted: readonly RecordData[]) => Rrset | undefined
       /** A site has no hosts, because its edges serve it. */
       readonly hosts?: HostChoice
+      /** Only the edges with these IPv4 addresses may be named. */
+      readonly admitted?: ReadonlySet<string> | undefined
     }
   /** The RRset exists, but its data is currently unknown. */
   | { readonly kind: 'unavailable' }

@@ -67,16 +67,21 @@ export function withoutFailing<Kept extends Instance>(
   failures: (instance: Kept) => number,
   observers: (instance: Kept) => number,
 ): Kept[] {
-  const kept: Kept[] = []
-  for (const same of Map.groupBy(instances, serviceOf).values()) {
-    const healthy = same.filter(instance => failures(instance) === 0)
-    const doubtful = same.filter(instance => {
-      const count = failures(instance)
-      return count > 0 && count < Math.min(2, observers(instance))
-    })
-    kept.push(...(healthy.length > 0 ? healthy : doubtful))
-  }
-  return kept
+  return [...Map.groupBy(instances, serviceOf).values()].flatMap(same =>
+    healthiest(same, failures, observers),
+  )
+}
+
+/** Returns those of the servers of one name that stay in answers. */
+export function healthiest<Server>(
+  same: readonly Server[],
+  failures: (server: Server) => number,
+  observers: (server: Server) => number,
+): Server[] {
+  const healthy = same.filter(server => failures(server) === 0)
+  return healthy.length > 0
+    ? healthy
+    : same.filter(server => failures(server) < Math.min(2, observers(server)))
 }
 
 /** Failures in a row until a service counts as failing. With a check each second, it is out of answers within 5 s. */

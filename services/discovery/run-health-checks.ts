@@ -6,9 +6,11 @@
 import { CheckResults } from './health-reports.ts'
 import type { Instance } from './instance.ts'
 
+type Checked = Pick<Instance, 'id' | 'hosts' | 'port' | 'check'>
+
 export interface ChecksOptions {
   /** Returns the instances that this edge checks. */
-  readonly observed: () => readonly Instance[]
+  readonly observed: () => readonly Checked[]
   /** Whether this edge may connect to an address. */
   readonly permits: (address: string) => boolean
   readonly probe: (
@@ -45,7 +47,7 @@ export function createChecks(options: ChecksOptions): Checks {
     reportedAt = now()
     onReport(failing)
   }
-  const check = async (instance: Instance): Promise<void> => {
+  const check = async (instance: Checked): Promise<void> => {
     const { id, hosts, port } = instance
     const host = hosts.find(permits)
     if (host === undefined) return

@@ -101,9 +101,10 @@ describe('a custom domain', { skip }, () => {
 
   test('the documented commands, word for word: publish, claim, delegate, sign, keep', async () => {
     const page = await readFile(join(projectRoot, 'docs/domains.md'), 'utf8')
-    const [, block] = /```sh\n([\s\S]*?)```/.exec(page)!
-    const [publish, claim, show, publishZone, keepZone, ...more] = block!.trimEnd().split('\n')
-    assert.deepEqual(more, [])
+    const commands = ['publish', 'domain claim', 'domain show', 'zone publish', 'zone keep']
+    const [publish, claim, show, publishZone, keepZone] = commands.map(
+      command => new RegExp(`^inxt ${command} .*`, 'm').exec(page)![0],
+    )
     const typed = async (line: string | undefined): Promise<string> => {
       const words = `inxt() { ${process.execPath} ${inxtPath} "$@"; }\nexport XDG_CONFIG_HOME=$PWD/settings\n${line}`
       const { code, stdout, stderr } = await namespace.run('sh', ['-c', words])

@@ -49,6 +49,16 @@ export async function keysAtAny(
   return Promise.any(asked).catch(() => undefined)
 }
 
+/** Whether an edge has a zone for exactly this domain. */
+export async function answersFor(edges: readonly RegisteredEdge[], domain: string): Promise<boolean> {
+  const asked = edges.slice(0, askedMax).map(async ({ addresses, dnsPort }) => {
+    const at = { server: addresses[0] ?? '', port: dnsPort, name: domain }
+    const { answers, authorities } = await queryDns({ ...at, type: types.DNSKEY, timeoutMs: keysTimeoutMs })
+    return [...answers, ...authorities].some(({ name }) => nameText(name) === `${domain}.`)
+  })
+  return (await Promise.allSettled(asked)).some(result => result.status === 'fulfilled' && result.value)
+}
+
 /** The RDATA of the DNSKEY set of a server. Throws if the server is not authoritative for the zone. */
 async function keysAt(at: Pick<DnsQuery, 'server' | 'port' | 'name'>): Promise<Uint8Array[]> {
   const { flags, answers } = await queryDns({ ...at, type: types.DNSKEY, timeoutMs: keysTimeoutMs })

@@ -18,14 +18,23 @@ import {
   releaseCall,
   requireDomain,
 } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf } from '../../../registry-contract/names/name-servers.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { resultText, securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
-import { createTerminal, printJson, quiet, type Terminal } from '../../terminal.ts'
-import { delegationOf, domainState, requireForeign, requireRoots, securityAt } from './domain-lookup.ts'
+import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import {
+  answersFor,
+  delegationOf,
+  domainState,
+  requireForeign,
+  requireRoots,
+  securityAt,
+} from './domain-lookup.ts'
+import { keepZoneOf, requireMailMoved } from './keep-records.ts'
+import { hostRecords, printHostRecords, printServers } from './print-servers.ts'
 
 interface SpendOptions extends AccountOptions {
   yes: boolean
@@ -39,6 +48,7 @@ interface ShowOptions extends AccountOptions {
 
 interface ClaimOptions extends SpendOptions {
   watch: boolean
+  cname: boolean
   roots?: string
 }
 
@@ -57,19 +67,21 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   }
   const terminal = options.json ? quiet : createTerminal()
   const { addresses } = chain
-  const spent = await spend(chain, options, `claim ${domain} for ${label}`, async payer => {
-    const claim = claimOf(addresses, domain, payer, label)
-    const existing = await listClaims(chain, domain)
-    const isThere = existing.some(({ claim: { owner, site } }) => owner === payer && site === claim.site)
-    return isThere ? undefined : claimCall(addresses, claim)
+  const spent = await spend(chain, options, `claim ${domain} for ${label}`, async wallet => {
+    const claim = claimOf(addresses, domain, wallet.address, label)
+    const existing = (await listClaims(chain, domain)).find(({ claim }) => claim.owner === wallet.address)
+    if (existing?.claim.site === claim.site) return undefined
+    if (existing !== undefined) await keepZoneOf(existing, chain, wallet, options)
+    return claimCall(addresses, claim)
   })
   const claim = claimOf(addresses, domain, spent.payer, label)
   const edges = await listEdges(chain)
   const servers = nameServersOf(claim, edges)
+  const records = options.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined
   const watch = async (): Promise<void> => {
     if (!options.watch) return
     const { watchDomain } = await import('./watch.ts')
-    await watchDomain({ claim, servers, edges, roots }, terminal)
+    await watchDomain({ claim, servers: records ? [] : servers, edges, roots }, terminal)
   }
   if (options.json) {
     await watch()
@@ -79,24 +91,29 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
       siteOwner: owner,
       token: claim.token,
       servers,
+      ...(records && { records }),
       transaction: spent.transaction,
     })
   }
-  printServers(terminal, claim, servers)
+  if (records === undefined) printServers(terminal, claim, servers)
+  else printHostRecords(terminal, records)
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(spent)}\n`)
   await watch()
 }
 
-export async function domainRelease(typed: string, options: SpendOptions): Promise<void> {
+export async function domainRelease(
+  typed: string,
+  options: SpendOptions & { dropMx: boolean },
+): Promise<void> {
   const domain = requireDomain(typed)
   await using chain = await openChainFor(options)
   const terminal = options.json ? quiet : createTerminal()
   const { addresses } = chain
-  const spent = await spend(chain, options, `release ${domain}`, async payer => {
-    const existingClaims = await listClaims(chain, domain)
-    return existingClaims.some(({ claim }) => claim.owner === payer)
-      ? releaseCall(addresses, domain)
-      : undefined
+  const spent = await spend(chain, options, `release ${domain}`, async wallet => {
+    const existing = (await listClaims(chain, domain)).find(({ claim }) => claim.owner === wallet.address)
+    if (existing === undefined) return undefined
+    if (!options.dropMx) await requireMailMoved(existing, chain, options)
+    return releaseCall(addresses, domain)
   })
   if (options.json) return print({ domain, ...spent })
   terminal.line(`\n  ${spent.payer} has no claim to ${domain} any more.${transactionText(spent)}\n`)
@@ -120,26 +137,15 @@ async function spend(
   chain: OpenChain,
   options: SpendOptions,
   what: string,
-  callFor: (payer: string) => Promise<Call | undefined>,
+  callFor: (wallet: Wallet) => Promise<Call | undefined>,
 ): Promise<Spent> {
   await confirmContracts(chain.rpc, chain.addresses, ['DomainClaims'])
   const wallet = await chain.openWallet()
   const payer = wallet.address
-  const call = await callFor(payer)
+  const call = await callFor(wallet)
   if (call === undefined) return { payer, transaction: undefined }
   const { transaction } = await sendConfirmed(wallet, what, call, options)
   return { payer, transaction }
-}
-
-function printServers(terminal: Terminal, { name, token }: ClaimEntry, servers: readonly NameServer[]): void {
-  terminal.line(`\n  Enter these name servers for ${name} at its registrar, with their addresses (glue):\n`)
-  terminal.table(
-    ['name server', 'addresses'],
-    servers.map(({ host, addresses }) => [host, addresses.join(', ')]),
-  )
-  if (servers.length < 2)
-    terminal.line('  Registries require at least two, but this network has fewer edges.')
-  terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
 }
 
 export async function domainShow(typed: string, options: ShowOptions): Promise<void> {
@@ -152,12 +158,20 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   const parent = delegationOf(finding)
   const security =
     evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined
+  const isConfirmedByText = evaluated.kind !== 'served' && (await answersFor(edges, domain))
   if (options.json) {
-    const result = { verdict: evaluated.kind, says: resultText(evaluated), ...(security && { security }) }
+    const result = {
+      verdict: evaluated.kind,
+      isConfirmedByText,
+      says: resultText(evaluated),
+      ...(security && { security }),
+    }
     return print({ domain, claims: rows, ...result, ...parent })
   }
   const terminal = createTerminal()
   terminal.line(`\n  ${domain} ${resultText(evaluated)}\n`)
+  if (isConfirmedByText)
+    terminal.line('  The edges answer for it nevertheless, because a TXT record confirms the claim.\n')
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
     const table = rows.map(({ owner, site, token }) => [owner, site ?? '(an unregistered name)', token])

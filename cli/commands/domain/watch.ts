@@ -8,11 +8,11 @@ import { evaluateClaims } from '../../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import type { Terminal } from '../../terminal.ts'
-import { delegationOf, keysAtAny } from './domain-lookup.ts'
+import { answersFor, delegationOf, keysAtAny } from './domain-lookup.ts'
 
 export interface WatchedDomain {
   readonly claim: ClaimEntry
-  /** The owner enters these name servers at the registrar. */
+  /** The owner enters these name servers at the registrar. There are none if a TXT record confirms the claim. */
   readonly servers: readonly NameServer[]
   readonly edges: readonly RegisteredEdge[]
   readonly roots: readonly string[]
@@ -29,6 +29,13 @@ export async function watchDomain(
   let printed = ''
   try {
     for (let pause = pauseMs.first; ; pause = Math.min(1.5 * pause, pauseMs.max)) {
+      if (servers.length === 0) {
+        if (await answersFor(edges, claim.name)) break
+        if (pause === pauseMs.first)
+          terminal.line('  Waiting for the TXT record. Ctrl-C stops waiting; the claim stays.')
+        await delay(pause)
+        continue
+      }
       const finding = await lookUp.find(claim.name)
       const result = evaluateClaims([claim], finding)
       if (result.kind === 'served' && (await keysAtAny(edges, claim.name)) !== undefined) break

@@ -11,11 +11,13 @@ import { fileLimits, readBytes } from '../../../base/io/file.ts'
 import { keyTag } from '../../../resolver/dnssec/dnskey.ts'
 import { fileNameOf } from '../../../resolver/dnssec/key-file.ts'
 import { algorithmOf, type Keyring } from '../../../resolver/dnssec/keyring.ts'
+import { readSignature } from '../../../resolver/dnssec/rrsig.ts'
 import { types } from '../../../resolver/wire/codes.ts'
-import { foldCase, type Name } from '../../../resolver/wire/name.ts'
-import { dataOctets } from '../../../resolver/wire/rdata.ts'
+import { foldCase, type Name, nameText } from '../../../resolver/wire/name.ts'
+import { dataOctets, type RecordData } from '../../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
 import { readMaster } from '../../../resolver/zone/parse-zone-file.ts'
+import type { ZoneKeys } from './open-keyring.ts'
 
 /** Signers write the records of the zone's own name first, so the whole file need not be parsed. */
 const headChars = 256 * 1024
@@ -38,7 +40,10 @@ export function requireKnownInput(
 export async function requireKnownOutput(file: string, apex: Name, ring: Keyring | undefined): Promise<void> {
   const text =
     (await readBytes(file, fileLimits.large).catch(withoutFault))?.toString('latin1', 0, headChars) ?? ''
-  const [tag] = unknownKeys(readMaster(text, { origin: apex }).records, apex, ring)
+  const { records } = readMaster(text, { origin: apex })
+  const signers = records.flatMap(({ type, data }) => (type === types.RRSIG ? readSignature(data).tag : []))
+  // A key that signed nothing belongs to another provider.
+  const tag = unknownKeys(records, apex, ring).find(tag => signers.length === 0 || signers.includes(tag))
   if (tag === undefined) return
   throw new Fault('config/invalid', `${file} was signed by key ${tag}, which is not in the folder`, {
     hint: 'Use --keys to name its folder. To start with new keys, move the file away.',
@@ -74,13 +79,41 @@ async function namesIn(folder: string): Promise<string[]> {
   return readdir(folder).catch(() => [])
 }
 
+/** Throws Fault `dns/bogus` if the zone is served with keys of which the folder has none. */
+export function requireKeysAtHand({ apex, keys, ring }: ZoneKeys, served: readonly Uint8Array[]): void {
+  if (served.length === 0 || served.some(rdata => isKnown(ring, rdata))) return
+  const tags = served.map(keyTag).join(', ')
+  throw new Fault(
+    'dns/bogus',
+    `${nameText(apex)} is signed with key ${tags}, which is not in ${keys.folder}`,
+    {
+      hint: 'Copy the key folder from the machine that has it, or name it with --keys. If it is lost, use --new-key.',
+    },
+  )
+}
+
+/** Returns the DNSKEY records of other signers. */
+export function otherKeys(
+  records: readonly ResourceRecord[],
+  apex: Name,
+  ring: Keyring | undefined,
+): RecordData[] {
+  return keysAt(records, apex).filter(data => !isKnown(ring, dataOctets(data)))
+}
+
+function keysAt(records: readonly ResourceRecord[], apex: Name): RecordData[] {
+  return records
+    .filter(({ name, type }) => type === types.DNSKEY && foldCase(name) === apex)
+    .map(({ data }) => data)
+}
+
+function isKnown(ring: Keyring | undefined, rdata: Uint8Array): boolean {
+  return ring?.keys.some(key => key.tag === keyTag(rdata) && algorithmOf(ring, key) === rdata[3]) ?? false
+}
+
 /** Tags of the keys in the DNSKEY set that `ring` does not list. Keys that only sign the zone have no DS. */
 function unknownKeys(records: readonly ResourceRecord[], apex: Name, ring: Keyring | undefined): number[] {
-  const keys = records
-    .filter(({ name, type }) => type === types.DNSKEY && foldCase(name) === apex)
-    .map(({ data }) => dataOctets(data))
+  const keys = keysAt(records, apex).map(dataOctets)
   const entryPoints = keys.filter(rdata => (rdata[1]! & 1) === 1)
-  const isKnown = (rdata: Uint8Array): boolean =>
-    ring?.keys.some(key => key.tag === keyTag(rdata) && algorithmOf(ring, key) === rdata[3]) ?? false
-  return (entryPoints.length > 0 ? entryPoints : keys).filter(rdata => !isKnown(rdata)).map(keyTag)
+  return (entryPoints.length > 0 ? entryPoints : keys).filter(rdata => !isKnown(ring, rdata)).map(keyTag)
 }

@@ -175,7 +175,8 @@ export function withAddresses(
     ...own,
     ...owners.flatMap(name => [
       ...addressTypes.flatMap(type => firstAddresses(edges, type).map(record(name, type))),
-      ...(has(name, types.HTTPS) ? [] : https.map(record(name, types.HTTPS))),
+      // An HTTPS record makes browsers insist on a certificate, which a wildcard here does not get.
+      ...(has(name, types.HTTPS) || name.startsWith('\x01*') ? [] : https.map(record(name, types.HTTPS))),
     ]),
     ...links.flatMap(name => link.map(record(name, types.TXT))),
   ]

@@ -16,9 +16,9 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import { cidOf } from '../../../client/publish/point-name.ts'
 import {
-  isNamed,
   openOwner,
   publishZone,
+  rootOfFiles,
   type ZoneFiles,
   type ZonePublication,
 } from '../../../client/publish/publish-zone.ts'
@@ -31,6 +31,7 @@ import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { addressTypes } from '../../../resolver/dnssec/presigned-addresses.ts'
 import { decodePresignedAddresses } from '../../../resolver/dnssec/presigned-addresses-codec.ts'
+import { publishedApex } from '../../../resolver/dnssec/validate-publication.ts'
 import { lifetimeOf, spansOf } from '../../../resolver/dnssec/validate-zone.ts'
 import { childOf, nameText } from '../../../resolver/wire/name.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
@@ -47,7 +48,16 @@ import {
   siteRecordsText,
   withAddresses,
 } from './presign-addresses.ts'
-import { type Report, readZoneAt, readZoneFile, type SignOptions, serialOf, signFile } from './zone.ts'
+import { PublicationTarget } from './publication-target.ts'
+import {
+  type Report,
+  readZoneAt,
+  readZoneFile,
+  type ServedVersion,
+  type SignOptions,
+  serialOf,
+  signFile,
+} from './zone.ts'
 
 export interface PublishOptions extends Omit<SignOptions, 'zone'>, NetworkOptions {
   /** The default is `NAME.SUFFIX`. */
@@ -59,6 +69,9 @@ export interface PublishOptions extends Omit<SignOptions, 'zone'>, NetworkOption
   readonly asIs: boolean
   readonly timeout: number
   readonly copies?: number
+  readonly dropMx: boolean
+  readonly newKey: boolean
+  readonly replaceRecords: boolean
 }
 
 interface PublishSession {
@@ -75,7 +88,7 @@ export async function zonePublish(
   options: PublishOptions,
 ): Promise<void> {
   await withSession(nameArgument, options, async session => {
-    await publish(file, session, options, !options.asIs)
+    await publish(file, session, options, await targetOf(file, session, options), !options.asIs)
   })
 }
 
@@ -100,13 +113,14 @@ export async function zoneKeep(file: string, nameArgument: string, options: Keep
 async function keepOnce(file: string, nameArgument: string, options: KeepOptions): Promise<void> {
   await withSession(nameArgument, options, async session => {
     const why = options.asIs ? undefined : await reasonToSign(file, session, options)
-    if (why === undefined && (await isNamed(filesOf(file, options), session.name, session.chain))) {
+    const target = await targetOf(file, session, options)
+    if (why === undefined && (await rootOfFiles(filesOf(file, options))) === target.root) {
       if (options.json) process.stdout.write(`${JSON.stringify({ done: false })}\n`)
       else session.terminal.line('  nothing to do: this version is published, and its signatures are fresh')
       return
     }
-    session.terminal.line(`  ${why ?? 'the chain does not name this version'}`)
-    await publish(file, session, options, why !== undefined)
+    session.terminal.line(`  ${why ?? 'this version is not published'}`)
+    await publish(file, session, options, target, why !== undefined)
   })
 }
 
@@ -140,18 +154,45 @@ async function siteNames(
   return canHaveAddresses(createZone(records, apex), childOf('www', apex)) ? ['@', 'www'] : ['@']
 }
 
+/** A file that is published unchanged names its zone itself. */
+async function targetOf(
+  file: string,
+  session: PublishSession,
+  options: PublishOptions,
+): Promise<PublicationTarget> {
+  const apex = options.asIs
+    ? publishedApex(await readWholeFile(file, fileLimits.large))
+    : zoneOf(zoneName(options, session))
+  return PublicationTarget.open(session, apex)
+}
+
 async function publish(
   file: string,
   session: PublishSession,
   options: PublishOptions,
+  target: PublicationTarget,
   isToSign: boolean,
 ): Promise<void> {
   const { name, chain, live, terminal } = session
   const account = await openOwner(chain, name)
-  const report = isToSign ? await sign(file, session, options) : undefined
+  await target.prepare(account.wallet, options.replaceRecords)
+  const keys = options.newKey ? [] : target.trustedKeys
+  const served = { keys, serial: target.serial, withNameServers: await target.nameServerFix() }
+  const report = isToSign ? await sign(file, session, options, served) : undefined
+  const files = filesOf(file, options)
+  await target.check((await readZoneAt(files.zone, target.apex)).records, options.dropMx, terminal)
+  const point = (root: string): Promise<boolean> => target.point(account.wallet, root)
   const copies = copiesNeeded(session.network.edges.length, options.copies)
-  const at = { chain, account, live, copies, deadlineMs: options.timeout * 1000 }
-  printPublication(await publishZone(filesOf(file, options), name, at, terminal), report, options.json)
+  const at = {
+    chain,
+    account,
+    live,
+    copies,
+    deadlineMs: options.timeout * 1000,
+    point,
+    isServed: target.isServed,
+  }
+  printPublication(await publishZone(files, name, at, terminal), report, options.json)
 }
 
 async function withSession(
@@ -180,7 +221,12 @@ function filesOf(file: string, { asIs, places, out, bundle }: PublishOptions): Z
   return { zone: out ?? `${file}.signed`, places: places ? (bundle ?? `${file}.places`) : undefined }
 }
 
-async function sign(file: string, session: PublishSession, options: PublishOptions): Promise<Report> {
+async function sign(
+  file: string,
+  session: PublishSession,
+  options: PublishOptions,
+  served: ServedVersion,
+): Promise<Report> {
   const zone = zoneName(options, session)
   const folder = await mkdtemp(join(tmpdir(), 'inxt-edges-'))
   try {
@@ -195,7 +241,7 @@ async function sign(file: string, session: PublishSession, options: PublishOptio
         ? { site: [] }
         : { edges, bundle: files.places, ...(await siteOptions(file, session, options)) }
     return await session.terminal.step(`sign ${zone}`, () =>
-      signFile(file, { ...rest, ...admitted, zone, out: files.zone }),
+      signFile(file, { ...rest, ...admitted, zone, out: files.zone }, served),
     )
   } finally {
     await rm(folder, { recursive: true, force: true })
@@ -270,14 +316,17 @@ function printPublication(done: ZonePublication, report: Report | undefined, asJ
   for (const warning of report?.warnings ?? [])
     terminal.line(`  ${terminal.paint('yellow', 'warning')} ${warning}`)
   terminal.line()
-  terminal.table(
-    ['edge', 'serves it after', 'holds'],
-    edges.map(({ address, resolvedMs }) => [
-      address,
-      durationText(resolvedMs),
-      holders.includes(address) ? 'all blocks' : '',
-    ]),
-  )
+  if (edges.length === 0)
+    terminal.line('  The edges answer from it when the claim is confirmed. See `inxt domain check`.')
+  else
+    terminal.table(
+      ['edge', 'serves it after', 'holds'],
+      edges.map(({ address, resolvedMs }) => [
+        address,
+        durationText(resolvedMs),
+        holders.includes(address) ? 'all blocks' : '',
+      ]),
+    )
   terminal.line(`\n  zone     ${zone} serial ${serial}, ${sizeText(bytes)}`)
   terminal.line(`  root     ${root}`)
   if (report !== undefined) printSigned(report, terminal)

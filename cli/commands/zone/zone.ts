@@ -29,7 +29,13 @@ import {
 import { diagnosticText, masterText, type readZone } from '../../../resolver/zone/parse-zone-file.ts'
 import { isLaterSerial } from '../../../resolver/zone/serial.ts'
 import { createTerminal } from '../../terminal.ts'
-import { requireKnownInput, requireKnownOutput, requireNoOtherKeys } from './known-keys.ts'
+import {
+  otherKeys,
+  requireKeysAtHand,
+  requireKnownInput,
+  requireKnownOutput,
+  requireNoOtherKeys,
+} from './known-keys.ts'
 import {
   dsTexts,
   firstRing,
@@ -57,6 +63,15 @@ export interface SignOptions extends KeyOptions, AddressOptions {
   readonly algorithm: string
   readonly days: number
   readonly out?: string
+  readonly otherSigner?: boolean
+}
+
+/** What a publication knows of the version that is served. */
+export interface ServedVersion {
+  /** The key folder must have one of these DNSKEY records. */
+  readonly keys: readonly Uint8Array[]
+  readonly serial: number | undefined
+  readonly withNameServers: (records: readonly ResourceRecord[]) => readonly ResourceRecord[]
 }
 
 export async function zoneSign(file: string, options: SignOptions): Promise<void> {
@@ -64,25 +79,27 @@ export async function zoneSign(file: string, options: SignOptions): Promise<void
 }
 
 /** Signs and writes the zone without any output. */
-export async function signFile(file: string, options: SignOptions): Promise<Report> {
+export async function signFile(file: string, options: SignOptions, served?: ServedVersion): Promise<Report> {
   const apex = zoneOf(options.zone)
   const algorithm = parseAlgorithm(options.algorithm)
   if (options.days < 2 || options.days > 365) {
     throw new Fault('input/invalid', `--days ${options.days} is outside the range of 2 to 365`)
   }
-  const { records: own, warnings } = await readZoneAt(file, apex)
+  const { records: written, warnings } = await readZoneAt(file, apex)
+  const own = served?.withNameServers(written) ?? written
   const admitted = await readAdmittedEdges(options, apex)
   const records = admitted === undefined ? own : withAddresses(own, apex, admitted)
   const out = options.out ?? `${file}.signed`
   await using session = await openZoneKeys(options)
   const { keys, nowS } = session
-  requireKnownInput(file, own, apex, session.ring)
+  requireKeysAtHand(session, served?.keys ?? [])
+  if (!options.otherSigner) requireKnownInput(file, own, apex, session.ring)
   if (out !== '-') await requireKnownOutput(out, apex, session.ring)
   if (session.ring === undefined) await requireNoOtherKeys(apex, keys.folder, file)
   const before = session.ring ?? (await firstRing(session, algorithm, options.split, timingOf(records, apex)))
   const timing = { ...before.timing, ...longest(before.timing, timingOf(records, apex)) }
   const moved = advance(before.keys, timing, nowS)
-  const serial = nextSerial(serialOf(records), before.serial)
+  const serial = nextSerial(nextSerial(serialOf(records), before.serial), served?.serial)
   const ring: Keyring = { ...before, timing, keys: moved, serial, usedAtS: nowS }
   const held = await readKeys(keys, ring)
   const plan = {
@@ -93,6 +110,7 @@ export async function signFile(file: string, options: SignOptions): Promise<Repo
     hasDigest: options.digest,
     lifetimeS: options.days * 86_400,
     serial,
+    otherKeys: options.otherSigner ? otherKeys(own, apex, ring) : [],
   } as const
   const signed = signZone(records, plan, nowS, realRandom).flatMap(set => recordsOf(set, classes.IN))
   const validation = validateZone(signed, apex, nowS)
@@ -107,6 +125,12 @@ export async function signFile(file: string, options: SignOptions): Promise<Repo
   const unlisted = await keys.unlistedKeys(ring)
   const texts = [
     ...warnings.map(diagnosticText),
+    ...(admitted?.owners ?? [])
+      .filter(name => name.startsWith('\x01*'))
+      .map(
+        name =>
+          `${nameText(name)} gets no certificate, because edges cannot sign its challenge: use \`inxt dns\``,
+      ),
     ...unlisted.map(name => `${name}.key is not in the key ring of the folder, so it is not used`),
   ]
   return { apex, out, serial, records: signed.length, validation, ring, ds, signAgainAtS, warnings: texts }

@@ -42,6 +42,8 @@ export interface KeyFolder {
   readPublic(algorithm: Algorithm, tag: number): Promise<PublicKey>
   /** Faults: config/unreadable, config/invalid, wallet/locked. */
   readKey(algorithm: Algorithm, role: Role, tag: number): Promise<SigningKey>
+  /** Returns the private key as `signingKey` takes it. Throws the Faults of `readKey`. */
+  readSecret(algorithm: Algorithm, tag: number): Promise<Uint8Array>
 }
 
 /**
@@ -58,8 +60,18 @@ const publicFileBytesMax = 4096
 
 export function openKeyFolder(folder: string, zone: Name, passphrases: Passphrases): KeyFolder {
   const ringFile = join(folder, `${fileNameOf(zone)}keyring.json`)
+  const openKey = async (algorithm: Algorithm, tag: number) => {
+    const file = join(folder, `${keyFileName(zone, algorithm, tag)}.private`)
+    const { secret, algorithm: own } = parsePrivateFile(await readPrivate(file), file)
+    return {
+      file,
+      own,
+      open: typeof secret === 'function' ? secret(await passphrases.forOpening(file)) : secret,
+    }
+  }
   return {
     folder,
+    readSecret: async (algorithm, tag) => (await openKey(algorithm, tag)).open,
     async readRing() {
       const text = await readIfThere(ringFile, ringBytesMax)
       if (text !== undefined) return parseKeyring(text, ringFile)
@@ -102,10 +114,7 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
       return requireTag(parsePublicFile(text, zone, file), algorithm, tag, file)
     },
     async readKey(algorithm, role, tag) {
-      const file = join(folder, `${keyFileName(zone, algorithm, tag)}.private`)
-      const text = await readPrivate(file)
-      const { secret, algorithm: own } = parsePrivateFile(text, file)
-      const open = typeof secret === 'function' ? secret(await passphrases.forOpening(file)) : secret
+      const { file, own, open } = await openKey(algorithm, tag)
       return requireTag(signingKey(zone, role !== 'zsk', own, open), algorithm, tag, file)
     },
   }

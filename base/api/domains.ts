@@ -1,0 +1,73 @@
+// The routes for the records of a domain: its signed changes, and what the edge finds at its parent zone.
+
+import * as v from 'valibot'
+import { about, hex, type Infer } from '../schema.ts'
+import { defineRoutes, type ResponseOf } from './route.ts'
+
+export const changeBytesMax = 2 * 1024 * 1024
+
+export const signedChange = v.object({
+  body: about(v.string(), 'The change as JSON text.'),
+  signature: about(v.pipe(v.string(), v.maxLength(132)), 'The signature of the owner or of a key.'),
+})
+
+export type SignedChange = Infer<typeof signedChange>
+
+const owner = about(hex(20), 'The account that claimed the domain.')
+
+export const domainApi = defineRoutes({
+  read: {
+    method: 'POST',
+    path: '/inxt/domains/<domain>/read',
+    summary: 'Returns the signed changes that make up the zone of a domain.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 100 },
+    bytesMax: 2 * 1024 * 1024,
+    body: v.object({
+      owner,
+      known: about(v.array(v.string()), 'The ids of the changes that the caller has.'),
+    }),
+    response: v.object({
+      ids: about(v.array(v.string()), 'The ids of all changes that the edge has.'),
+      changes: about(v.array(signedChange), 'The changes that the caller lacks.'),
+    }),
+  },
+  change: {
+    method: 'POST',
+    path: '/inxt/domains/<domain>/changes',
+    summary: 'Stores changes that the owner of a domain or one of its keys signed.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 100 },
+    bytesMax: 3 * changeBytesMax,
+    body: v.object({
+      owner,
+      changes: about(v.array(signedChange), 'Changes that another edge has accepted.'),
+      proposed: about(
+        v.optional(signedChange),
+        'A new change. The edge refuses it if its author missed a change of the same records, and else spreads it.',
+      ),
+    }),
+    response: v.object({ ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.') }),
+  },
+  delegation: {
+    method: 'GET',
+    path: '/inxt/domains/<domain>/delegation',
+    summary: 'Looks up a claimed domain at its parent zone.',
+    caller: 'anybody',
+    rate: { perS: 1, burst: 20 },
+    response: v.object({
+      isClear: about(v.boolean(), 'It is false if the servers of the parent failed or disagree.'),
+      hosts: about(
+        v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),
+        'The name servers of the domain.',
+      ),
+      ds: about(
+        v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})+$/))),
+        'The DS records in hexadecimal digits.',
+      ),
+      servedFor: about(v.nullable(hex(20)), 'The account for which the edge serves the domain.'),
+    }),
+  },
+})
+
+export type DelegationResponse = ResponseOf<typeof domainApi.delegation>

@@ -1,0 +1,75 @@
+// The edges that the owner of a domain trusts with its secrets, and the name servers that follow from them.
+
+import { Fault } from '../../../base/fault.ts'
+import { parseIpv4 } from '../../../base/ip-address.ts'
+import { askParent } from '../../../client/domains/ask-parent.ts'
+import type { Admission } from '../../../client/domains/give-secrets.ts'
+import { addressesOf } from '../../../client/network-profile.ts'
+import { listEdges } from '../../../client/registry-from-edges.ts'
+import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
+import { type NameServer, nameServersOf } from '../../../registry-contract/names/name-servers.ts'
+import type { Draft } from '../../../resolver/changes/draft.ts'
+import { printWarning } from '../../terminal.ts'
+import type { Session } from './session.ts'
+
+export const admissionHint =
+  'Name the edges that you trust with --edges ADDRESS,ADDRESS, or all of them with --edges all.'
+
+/**
+ * Returns the edges of `--edges`, or those that the domain admits already. A private network admits all its edges.
+ * Faults: input/invalid, dns/bogus.
+ */
+export async function admissionOf(
+  session: Session,
+  typed: string | undefined,
+): Promise<Admission | undefined> {
+  const { edges: before } = session.zone.log.settings
+  if (typed === undefined)
+    return before ?? (isPrivateNetwork(await addressesOf(session.network)) ? 'all' : undefined)
+  if (typed === 'all') return typed
+  const addresses = [...new Set(typed.split(',').map(text => text.trim()))].sort()
+  const wrong = addresses.find(address => parseIpv4(address) === undefined)
+  if (wrong !== undefined)
+    throw new Fault('input/invalid', `--edges: ${JSON.stringify(wrong)} is not an IPv4 address`, {
+      hint: admissionHint,
+    })
+  await requireNameServers(session, addresses)
+  if (before === 'all' || before?.some(address => !addresses.includes(address)))
+    printWarning(
+      'Edges that are no longer admitted know the present secrets. Replace the keys of the domain.',
+    )
+  return addresses
+}
+
+/** A name server without the zone-signing key could not answer. */
+async function requireNameServers(
+  { zone, network, domain }: Session,
+  admitted: readonly string[],
+): Promise<void> {
+  const { hosts, ds, isDelegated } = await askParent(zone.answering, zone.log.id)
+  const isLeftOut = (address: string): boolean =>
+    !admitted.includes(address) && network.edges.some(edge => edge.address === address)
+  const left =
+    isDelegated && ds.length > 0 ? hosts.flatMap(({ addresses }) => addresses.filter(isLeftOut)) : []
+  if (left.length === 0) return
+  throw new Fault(
+    'dns/bogus',
+    `${left.join(', ')} would not be admitted, but serves as a name server of ${domain}`,
+    {
+      hint: 'Admit it too, or change the name servers at the registrar first.',
+    },
+  )
+}
+
+/** Adds the admitted edges to a change if they differ from those of the log. */
+export function admit(draft: Draft, edges: Admission | undefined): void {
+  if (edges !== undefined && `${edges}` !== `${draft.log.settings.edges}`) draft.extras.edges = edges
+}
+
+/** Returns the name servers to enter at the registrar. */
+export async function nameServersFor(session: Session): Promise<NameServer[]> {
+  const { edges } = session.zone.log.settings
+  const registered = await listEdges(await session.chain())
+  const admitted = registered.filter(({ addresses }) => !Array.isArray(edges) || edges.includes(addresses[0]))
+  return nameServersOf((await session.claim()).claim, admitted)
+}

@@ -1,0 +1,44 @@
+// `inxt dns bridge`: a local server for RFC 2136, for networks whose edges must not know the secret of a key.
+
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { startInterval } from '../../../base/io/interval.ts'
+import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { silentLog } from '../../../base/io/log.ts'
+import { createMeter } from '../../../base/meter.ts'
+import { createBridge } from '../../../client/domains/update-bridge.ts'
+import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
+import { serveTcp } from '../../../resolver/io/tcp.ts'
+import { serveUdp } from '../../../resolver/io/udp.ts'
+import { printFault, printWarning } from '../../terminal.ts'
+import { type DnsOptions, openSession, printResult, warnOfUnconfirmed } from './session.ts'
+
+/** Tools that list the zone see the changes of others after this time. */
+const readIntervalMs = 10_000
+
+export async function dnsBridge(domain: string, options: DnsOptions & { listen: string }): Promise<void> {
+  const at = parseListenAddress('--listen', options.listen, 53)
+  await using session = await openSession(domain, options)
+  const { zone, terminal } = session
+  if (!zone.log.hasZone)
+    throw new Fault('input/invalid', `the edges have no records of ${session.domain} to change`)
+  const meter = createMeter()
+  const handlers = createBridge({
+    zone,
+    key: session.key!,
+    meter,
+    onChange(result) {
+      warnOfUnconfirmed(result)
+      printResult(session, result, options)
+    },
+    onRefused: why => printWarning(`An update was refused: ${why}`),
+  })
+  await using stack = new AsyncDisposableStack()
+  const common = { ...at, ...handlers, meter, log: silentLog }
+  const { port } = stack.adopt(await serveUdp(common), listener => listener.close())
+  stack.adopt(await serveTcp({ ...common, port }), listener => listener.close())
+  stack.defer(startInterval(readIntervalMs, () => zone.read().catch(withoutFault), printFault))
+  terminal.line(
+    `  ready: updates of ${session.domain} are accepted at ${at.address} port ${port}. Ctrl-C stops.`,
+  )
+  await shutdownSignal()
+}

@@ -1,0 +1,125 @@
+// `inxt dns key add|list|revoke`: keys that change some records of a domain, for the option `--key` and for RFC 2136.
+
+import { randomBytes } from 'node:crypto'
+import { rm, writeFile } from 'node:fs/promises'
+import { Fault } from '../../../base/fault.ts'
+import { unwritten } from '../../../base/io/file.ts'
+import { recipientsOf, sealSecret } from '../../../client/domains/give-secrets.ts'
+import type { Grant } from '../../../resolver/changes/change.ts'
+import { keyAlgorithm, keyAuthor, tsigKeyOf } from '../../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
+import { typedName, typedType } from '../../../resolver/changes/record-sets.ts'
+import { printJson } from '../../terminal.ts'
+import { admissionOf, admit } from './admit-edges.ts'
+import { zoneOpener } from './served-records.ts'
+import { changeZone, type DnsOptions, keyFileText, openSession, printResult } from './session.ts'
+
+interface KeyOptions extends DnsOptions {
+  readonly name: readonly string[]
+  readonly type: readonly string[]
+  readonly readOnly: boolean
+  readonly local: boolean
+  readonly edges?: string
+  readonly out?: string
+}
+
+const secretBytes = 32
+
+export async function keyAdd(domain: string, name: string, options: KeyOptions): Promise<void> {
+  if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name))
+    throw new Fault('input/invalid', `the name of a key has a-z, 0-9 and "-", unlike ${JSON.stringify(name)}`)
+  await using session = await openSession(domain, options)
+  const { zone, terminal } = session
+  await session.author()
+  const scope = scopeOf(zone.log, options)
+  requireNew(zone.log, name)
+  const edges = options.local ? undefined : await admissionOf(session, options.edges)
+  const recipients =
+    edges === undefined ? [] : await recipientsOf(await session.chain(), session.domain, edges)
+  const begin = await zoneOpener(session)
+  const secret = randomBytes(secretBytes)
+  tsigKeyOf({ name }, session.domain, secret)
+  const grant = { ...sealSecret(zone.log.id, keyAuthor(secret).by, secret, recipients), name, ...scope }
+  const file = options.out ?? `${name}.${session.domain}.key`
+  await writeFile(file, keyFileText(zone.log.id, name, secret), { flag: 'wx', mode: 0o600 }).catch(cause => {
+    throw unwritten(file, cause)
+  })
+  const result = await changeZone(session, `add the key ${name}`, draft => {
+    requireNew(draft.log, name)
+    begin(draft)
+    admit(draft, edges)
+    draft.extras.grant = grant
+  }).catch(async error => {
+    // After a timeout the edge may have stored the key, which is useless without its file.
+    if (error.code !== 'net/unreachable') await rm(file, { force: true })
+    throw error
+  })
+  const tsig = { name: `${name}.${session.domain}`, algorithm: keyAlgorithm }
+  printResult(session, result, options, { ...keyJson(grant), file, tsig })
+  terminal.line(`\n  ${file} holds the key. It may change ${scopeText(grant)}.`)
+  terminal.line(`  Commands take it as --key ${file}, and need no wallet then.`)
+  const server =
+    recipients.length > 0 ? 'any name server of the domain' : `\`inxt dns bridge ${session.domain}\``
+  terminal.line(`  Tools for RFC 2136 use ${server}, with the TSIG key ${tsig.name} and ${keyAlgorithm}.`)
+  if (recipients.length > 0)
+    terminal.line('  The admitted edges know its secret, so they can make these changes too.')
+}
+
+function requireNew({ keys, id }: ChangeLog, name: string): void {
+  if (keys.some(key => key.name === name))
+    throw new Fault('input/invalid', `${id.domain} has a key ${name} already`, {
+      hint: 'Choose another name, or revoke it.',
+    })
+}
+
+function scopeOf({ apex }: ChangeLog, { name, type, readOnly }: KeyOptions): Pick<Grant, 'names' | 'types'> {
+  if (readOnly && name.length + type.length > 0)
+    throw new Fault('input/invalid', '--read-only allows no change, so it takes neither --name nor --type')
+  const listed = (texts: readonly string[], read: (text: string) => string): string[] =>
+    texts.length === 0
+      ? ['*']
+      : texts.flatMap(text => text.split(',')).map(text => (text === '*' ? text : read(text)))
+  return readOnly
+    ? { names: [], types: [] }
+    : { names: listed(name, text => typedName(text, apex)), types: listed(type, typedType) }
+}
+
+function scopeText({ names, types }: Grant): string {
+  if (names.length === 0) return 'nothing'
+  const kinds = types.includes('*') ? 'all records' : `${types.join(', ')} records`
+  return `${kinds} of ${names.includes('*') ? 'all names' : names.join(', ')}`
+}
+
+function keyJson({ name, names, types, boxes }: Grant) {
+  return { name, names, types, isKnownToEdges: boxes.length > 0 }
+}
+
+export async function keyList(domain: string, options: DnsOptions): Promise<void> {
+  await using session = await openSession(domain, options)
+  const { keys } = session.zone.log
+  if (options.json) return printJson({ domain: session.domain, keys: keys.map(keyJson) })
+  const rows = keys.map(key => [
+    key.name,
+    scopeText(key),
+    key.boxes.length > 0 ? 'at the edges' : 'through a bridge',
+  ])
+  if (rows.length > 0) session.terminal.table(['key', 'may change', 'RFC 2136'], rows)
+  else
+    session.terminal.line(
+      `  ${session.domain} has no keys. Make one: inxt dns key add ${session.domain} NAME`,
+    )
+}
+
+export async function keyRevoke(domain: string, name: string, options: DnsOptions): Promise<void> {
+  await using session = await openSession(domain, options)
+  const result = await changeZone(session, `revoke the key ${name}`, ({ log, extras }) => {
+    const id = log.keys.find(key => key.name === name)?.id
+    if (id === undefined) throw new Fault('input/invalid', `${session.domain} has no key ${name}`)
+    const { primary, secondaries = [] } = log.settings
+    const user = [primary, ...secondaries].find(server => server?.key === id)
+    if (user)
+      session.terminal.line(`  Transfers with ${user.address} use this key, and stop until they get another.`)
+    extras.revoke = { id, kept: log.changes.flatMap(change => (change.by === id ? change.id : [])) }
+  })
+  printResult(session, result, options)
+}

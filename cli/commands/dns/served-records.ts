@@ -1,0 +1,123 @@
+// Finds the records that a domain has now, wherever they are: in its log, in a published zone file, or at its
+// previous provider. Commands compare with them before they change anything.
+
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import type { Parent } from '../../../client/domains/ask-parent.ts'
+import { beginZone } from '../../../client/domains/edit-records.ts'
+import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { askServers } from '../../../client/domains/scan-zone.ts'
+import { cidOf } from '../../../client/publish/point-name.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
+import type { Author } from '../../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
+import type { Draft } from '../../../resolver/changes/draft.ts'
+import { type RecordSet, setsOfRecords } from '../../../resolver/changes/record-sets.ts'
+import { publishedApex } from '../../../resolver/dnssec/validate-publication.ts'
+import { types } from '../../../resolver/wire/codes.ts'
+import { nameText, parseName } from '../../../resolver/wire/name.ts'
+import { readZone } from '../../../resolver/zone/parse-zone-file.ts'
+import { readZoneFiles } from '../../edges-of-site.ts'
+import type { Session } from './session.ts'
+
+export interface PublishedFile {
+  readonly root: string
+  /** It is the name of the zone without a final dot, or undefined if the file cannot be read. */
+  readonly zone: string | undefined
+  readonly sets: readonly RecordSet[]
+}
+
+export interface ServedRecords {
+  readonly sets: readonly RecordSet[]
+  /** The edges serve this file, and not the record sets of the log. */
+  readonly file: PublishedFile | undefined
+}
+
+async function readPublishedFile(edges: readonly EdgeEndpoint[], root: string): Promise<PublishedFile> {
+  try {
+    const { zone: octets } = await readZoneFiles(edges, root)
+    const apex = publishedApex(octets)
+    const { records } = readZone(Buffer.from(octets).toString('latin1'), apex)
+    return { root, zone: nameText(apex).slice(0, -1), sets: setsOfRecords(records, apex) }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { root, zone: undefined, sets: [] }
+  }
+}
+
+/** Returns the zone file that the chain names for a site. Faults: chain/*. */
+export async function fileOnChain(
+  { reader, addresses }: OpenChain,
+  edges: readonly EdgeEndpoint[],
+  label: string | undefined,
+): Promise<PublishedFile | undefined> {
+  const root = label === undefined ? undefined : cidOf((await readName(reader, addresses, label)).zonehash)
+  return root === undefined ? undefined : readPublishedFile(edges, root)
+}
+
+/** The order is that of daemon/domains/domain-zones.ts. A file that cannot be read may be that of the domain. */
+export async function servedRecords(
+  domain: string,
+  log: ChangeLog | undefined,
+  edges: readonly EdgeEndpoint[],
+  onChain: () => Promise<PublishedFile | undefined>,
+): Promise<ServedRecords> {
+  if (log?.hasZone) return { sets: log.recordSets(), file: undefined }
+  const root = log?.settings.published
+  const found = await (root ? readPublishedFile(edges, root) : onChain())
+  const file = (found?.zone ?? domain) === domain ? found : undefined
+  return { sets: file?.sets ?? [], file }
+}
+
+export function recordsOf(session: Session): Promise<ServedRecords> {
+  const { domain, zone, network } = session
+  const onChain = async () => fileOnChain(await session.chain(), network.edges, (await session.claim()).label)
+  return servedRecords(domain, zone.log, network.edges, onChain)
+}
+
+/** Returns the MX records at the previous provider, if it answers. */
+export async function mailElsewhere(domain: string, { otherServers }: Parent): Promise<RecordSet[]> {
+  const apex = parseName(domain)
+  const servers = otherServers.slice(0, 4).map(address => ({ address, port: 53 }))
+  const answer = await askServers(servers, apex, types.MX).catch(withoutFault)
+  return setsOfRecords(answer?.records ?? [], apex)
+}
+
+/**
+ * Returns the first step of an edit, which gives a domain without records its zone. Fault input/invalid if that would
+ * replace a published zone file.
+ */
+export async function zoneOpener(session: Session): Promise<(draft: Draft) => void> {
+  const { domain, zone, key } = session
+  if (zone.log.hasZone || key !== undefined) return () => {}
+  if ((await recordsOf(session)).file === undefined) return beginZone
+  throw new Fault('input/invalid', `${domain} is served from a published zone file`, {
+    meaning: 'A single record would replace all of that file.',
+    hint: `Edit the file and publish it again, or move it in: inxt domain import ${domain} FILE`,
+  })
+}
+
+/**
+ * Names the zone file of the chain in the log of its domain, so that the domain keeps it when the chain changes. Fault
+ * edge/failed unless every edge has the change.
+ */
+export async function keepFileInLog(
+  zone: RemoteZone,
+  author: Author,
+  { root }: PublishedFile,
+): Promise<void> {
+  if (zone.log.hasZone || zone.log.settings.published) return
+  const { unconfirmed } = await zone.change(author, 'keep the zone file', draft => {
+    draft.extras.published = root
+  })
+  if (unconfirmed.length === 0) return
+  throw new Fault(
+    'edge/failed',
+    `${unconfirmed.join(', ')} did not store the zone of ${zone.log.id.domain}`,
+    {
+      meaning: 'These edges would serve the domain without its records, so the chain was not changed.',
+      hint: 'Run the command again when they are up to date. `inxt status` shows their versions.',
+    },
+  )
+}

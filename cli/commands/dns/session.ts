@@ -1,0 +1,168 @@
+// What the commands for the records of a domain share: the zone at the edges, who signs, and how a change is reported.
+//
+// With a key file, a command needs neither the chain nor a wallet.
+
+import { Fault } from '../../../base/fault.ts'
+import { readTextFile } from '../../../base/io/file.ts'
+import { zoneWarnings } from '../../../client/domains/guard-domain.ts'
+import { type ChangeResult, type Edit, RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { addressesOf, type Network } from '../../../client/network-profile.ts'
+import { listClaims } from '../../../client/registry-from-edges.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
+import type { LogId } from '../../../resolver/changes/change.ts'
+import { type Author, keyAlgorithm, keyAuthor } from '../../../resolver/changes/change-key.ts'
+import { differenceLines } from '../../../resolver/changes/draft.ts'
+import type { TsigKey } from '../../../resolver/transfer/tsig.ts'
+import { parseTsigKeys } from '../../../resolver/transfer/tsig-key-file.ts'
+import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
+import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../../terminal.ts'
+
+export interface DnsOptions extends AccountOptions {
+  readonly key?: string
+  readonly json: boolean
+}
+
+export interface Session extends AsyncDisposable {
+  readonly domain: string
+  readonly network: Network
+  readonly zone: RemoteZone
+  readonly terminal: Terminal
+  /** It is undefined unless the command has a key file. */
+  readonly key: TsigKey | undefined
+  chain(): Promise<OpenChain>
+  author(): Promise<Author>
+  /** Returns the claim and the name of its site. Fault input/invalid after a release. */
+  claim(): Promise<{ claim: ClaimEntry; label: string | undefined }>
+}
+
+/** Edges see a claim with the next block. */
+const claimMs = 30_000
+
+/** Faults: input/invalid without a claim, config/*, chain/*, and those of `RemoteZone.open`. */
+export async function openSession(typed: string, options: DnsOptions): Promise<Session> {
+  const domain = requireDomain(typed)
+  const file = options.key === undefined ? undefined : await readKeyFile(options.key, domain)
+  const network = await findEdges(options)
+  await using stack = new AsyncDisposableStack()
+  let opened: Promise<OpenChain> | undefined
+  let unlocked: Promise<Wallet> | undefined
+  stack.defer(async () => (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]())
+  const chain = (): Promise<OpenChain> => (opened ??= openChainFor(options))
+  const wallet = async (): Promise<Wallet> => (unlocked ??= (await chain()).openWallet())
+  const claims = file === undefined ? await listClaims(await chain(), domain) : undefined
+  if (claims?.length === 0) throw unclaimed(domain)
+  // Anybody can claim a domain, so the wallet decides between several claims.
+  const owner = file?.owner ?? (claims!.length === 1 ? claims![0]!.claim.owner : (await wallet()).address)
+  if (claims?.every(({ claim }) => claim.owner !== owner)) throw unclaimed(domain, owner)
+  const id = { network: networkIdOf(await addressesOf(network)), domain, owner }
+  const zone = await RemoteZone.open(id, network.edges, file === undefined ? claimMs : 0)
+  const closing = stack.move()
+  return {
+    domain,
+    network,
+    zone,
+    key: file?.key,
+    terminal: options.json ? quiet : createTerminal(),
+    chain,
+    author: async () => (file === undefined ? ownerAuthor(await wallet(), id) : keyAuthor(file.key.secret)),
+    async claim() {
+      const found = (claims ?? (await listClaims(await chain(), domain))).find(
+        ({ claim }) => claim.owner === owner,
+      )
+      if (found === undefined) throw unclaimed(domain, owner)
+      return found
+    },
+    [Symbol.asyncDispose]: () => closing.disposeAsync(),
+  }
+}
+
+/** Fault input/invalid unless the wallet has made the claim. */
+export function ownerAuthor(wallet: Wallet, { domain, owner }: LogId): Author {
+  if (wallet.address !== owner) throw unclaimed(domain, wallet.address)
+  return { by: 'owner', sign: text => wallet.sign(text) }
+}
+
+function unclaimed(domain: string, wallet?: string): Fault {
+  return new Fault('input/invalid', `${domain} is not claimed${wallet ? ` by ${wallet}` : ''}`, {
+    meaning: 'The records of a domain belong to the wallet that claimed it.',
+    hint: `Use that wallet or --key, or claim the domain: inxt domain claim ${domain} SITE`,
+  })
+}
+
+/** Returns a file that BIND and `nsupdate` read too. The comment tells commands whose domain it is. */
+export function keyFileText({ domain, owner }: LogId, name: string, secret: Uint8Array): string {
+  const base64 = Buffer.from(secret).toString('base64')
+  const values = `\talgorithm ${keyAlgorithm};\n\tsecret "${base64}";\n`
+  return `# inxt: ${domain} of ${owner}\nkey "${name}.${domain}" {\n${values}};\n`
+}
+
+/** Faults: config/unreadable, config/invalid. */
+export async function readKeyFile(file: string, domain: string): Promise<{ key: TsigKey; owner: string }> {
+  const text = await readTextFile(file)
+  const [key] = parseTsigKeys(text, file)
+  const [, own, owner] = /^# inxt: (\S+) of (0x[0-9a-f]{40})/m.exec(text) ?? []
+  if (own === domain) return { key: key!, owner: owner! }
+  throw new Fault('config/invalid', `${file} is ${own ? `a key of ${own}` : 'not a key of inxt'}`, {
+    hint: `Make one with: inxt dns key add ${domain} NAME`,
+  })
+}
+
+const linesMax = 40
+
+/** Prints the difference that a change makes. */
+export function printDifference({ line, paint }: Terminal, lines: readonly string[], isWhole = false): void {
+  const shown = isWhole ? lines : lines.slice(0, linesMax)
+  for (const text of shown) line(`  ${paint(text.startsWith('-') ? 'red' : 'green', text)}`)
+  if (shown.length < lines.length) line(`  … and ${lines.length - shown.length} more`)
+}
+
+/** Makes a change, and warns of the mistakes that it brings and of edges that lack it. */
+export async function changeZone(session: Session, note: string, edit: Edit): Promise<ChangeResult> {
+  const { zone, domain } = session
+  const known = zoneWarnings(domain, zone.log.recordSets())
+  const result = await zone.change(await session.author(), note, edit)
+  for (const warning of zoneWarnings(domain, zone.log.recordSets()))
+    if (!known.includes(warning)) printWarning(warning)
+  warnOfUnconfirmed(result)
+  return result
+}
+
+export function warnOfUnconfirmed({ unconfirmed }: ChangeResult): void {
+  if (unconfirmed.length === 0) return
+  printWarning(
+    `These edges did not confirm the change: ${unconfirmed.join(', ')}. ` +
+      'An edge that is down gets it when it is back. One of an earlier version never does.',
+  )
+}
+
+export function resultJson({ domain }: Session, { change, confirmed, unconfirmed }: ChangeResult): object {
+  return {
+    domain,
+    change: change?.id ?? null,
+    difference: differenceLines(change?.writes ?? []),
+    confirmed,
+    unconfirmed,
+  }
+}
+
+export function printOutcome({ terminal }: Session, { change, confirmed }: ChangeResult): void {
+  const edges = `${confirmed.length} ${confirmed.length === 1 ? 'edge' : 'edges'}`
+  if (change === undefined) terminal.line('  No change was necessary.')
+  else
+    terminal.line(`  ${terminal.paint('green', '✔')} change ${change.id.slice(0, 8)} is stored on ${edges}`)
+}
+
+export function printResult(
+  session: Session,
+  result: ChangeResult,
+  { json }: DnsOptions,
+  more: object = {},
+): void {
+  if (json) printJson({ ...resultJson(session, result), ...more })
+  printDifference(session.terminal, differenceLines(result.change?.writes ?? []))
+  printOutcome(session, result)
+}

@@ -1,0 +1,58 @@
+// Keeps a change of a claim from taking the records of its domain away.
+
+import { isFault } from '../../../base/fault.ts'
+import { askParent } from '../../../client/domains/ask-parent.ts'
+import { requireMailKept } from '../../../client/domains/guard-domain.ts'
+import { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
+import { type AccountOptions, findEdges } from '../../open-chain.ts'
+import { fileOnChain, keepFileInLog, servedRecords } from '../dns/served-records.ts'
+import { ownerAuthor } from '../dns/session.ts'
+
+interface Claimed {
+  readonly claim: ClaimEntry
+  readonly label?: string | undefined
+}
+
+/** The zone file on the chain belongs to the site, so a domain that moves to another site must name it in its log. */
+export async function keepZoneOf(
+  claimed: Claimed,
+  chain: OpenChain,
+  wallet: Wallet,
+  options: AccountOptions,
+) {
+  const zone = await zoneOf(claimed, chain, options)
+  const file = zone && (await fileOnChain(chain, zone.answering, claimed.label))
+  if (zone && file?.zone === claimed.claim.name)
+    await keepFileInLog(zone, ownerAuthor(wallet, zone.log.id), file)
+}
+
+/** Throws Fault `dns/drops-mail` if the edges are still the name servers of a domain with mail. */
+export async function requireMailMoved(
+  claimed: Claimed,
+  chain: OpenChain,
+  options: AccountOptions,
+): Promise<void> {
+  const zone = await zoneOf(claimed, chain, options)
+  if (zone === undefined) return
+  const { answering, log } = zone
+  const { sets } = await servedRecords(log.id.domain, log, answering, () =>
+    fileOnChain(chain, answering, claimed.label),
+  )
+  if (sets.some(({ type }) => type === 'MX') && (await askParent(answering, log.id)).isDelegated)
+    requireMailKept(log.id.domain, sets, [])
+}
+
+/** Returns undefined if no edge answers. A claim can be changed with the chain alone. */
+async function zoneOf({ claim }: Claimed, chain: OpenChain, options: AccountOptions) {
+  const id = { network: networkIdOf(chain.addresses), domain: claim.name, owner: claim.owner }
+  try {
+    return await RemoteZone.open(id, (await findEdges(options)).edges, 0)
+  } catch (error) {
+    if (isFault(error)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,49 @@
+// Prints what the owner of a domain enters at its registrar, or at its DNS provider.
+
+import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
+import { confirmationHost, type NameServer } from '../../../registry-contract/names/name-servers.ts'
+import type { Terminal } from '../../terminal.ts'
+
+export function printServers(
+  terminal: Terminal,
+  { name, token }: ClaimEntry,
+  servers: readonly NameServer[],
+): void {
+  terminal.line(`\n  Enter these name servers for ${name} at its registrar, with their addresses (glue):\n`)
+  terminal.table(
+    ['name server', 'addresses'],
+    servers.map(({ host, addresses }) => [host, addresses.join(', ')]),
+  )
+  if (servers.length < 2)
+    terminal.line('  Registries require at least two, but this network has fewer edges.')
+  terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
+}
+
+interface HostRecord {
+  readonly name: string
+  readonly type: string
+  readonly data: string
+}
+
+/** Returns the records that point one host to a site. A suffix without a dot is not in the public DNS. */
+export function hostRecords(
+  { name, token }: ClaimEntry,
+  siteHost: string,
+  servers: readonly NameServer[],
+): HostRecord[] {
+  const addresses = servers.flatMap(server => server.addresses)
+  const pointing =
+    siteHost.split('.').length > 2
+      ? [{ name, type: 'CNAME', data: `${siteHost}.` }]
+      : addresses.map(data => ({ name, type: data.includes(':') ? 'AAAA' : 'A', data }))
+  return [{ name: confirmationHost(name), type: 'TXT', data: token }, ...pointing]
+}
+
+export function printHostRecords(terminal: Terminal, records: readonly HostRecord[]): void {
+  terminal.line('\n  Add these records at your DNS provider. The TXT record comes first, and must stay:\n')
+  terminal.table(
+    ['name', 'type', 'data'],
+    records.map(({ name, type, data }) => [name, type, data]),
+  )
+  terminal.line()
+}

@@ -1,0 +1,290 @@
+// Where a zone file is published, and what it replaces there.
+//
+// The chain names one zone file for each site. A further domain of the site names its file in its own log, and so does
+// a domain that has a log with records. No publication takes the zone of another domain away.
+
+import { Fault, isFault } from '../../../base/fault.ts'
+import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
+import { keysAt } from '../../../client/domains/check-move.ts'
+import {
+  keyOctets,
+  requireMailKept,
+  requireStillValid,
+  zoneWarnings,
+} from '../../../client/domains/guard-domain.ts'
+import { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import type { NetworkEdge } from '../../../client/network-profile.ts'
+import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import { type ClaimEntry, domainHash } from '../../../registry-contract/names/domain-claims.ts'
+import { nameServersOf } from '../../../registry-contract/names/name-servers.ts'
+import { differenceLines } from '../../../resolver/changes/draft.ts'
+import {
+  isMadeByEdges,
+  type RecordSet,
+  recordsOfSet,
+  relativeName,
+  setKey,
+  setsOfRecords,
+} from '../../../resolver/changes/record-sets.ts'
+import { securityOf } from '../../../resolver/delegation/evaluate-claims.ts'
+import { keyTag } from '../../../resolver/dnssec/dnskey.ts'
+import { readSignature } from '../../../resolver/dnssec/rrsig.ts'
+import { types } from '../../../resolver/wire/codes.ts'
+import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '../../../resolver/wire/name.ts'
+import type { ResourceRecord } from '../../../resolver/wire/record.ts'
+import { printWarning, type Terminal } from '../../terminal.ts'
+import {
+  fileOnChain,
+  keepFileInLog,
+  mailElsewhere,
+  type PublishedFile,
+  type ServedRecords,
+  servedRecords,
+} from '../dns/served-records.ts'
+import { ownerAuthor, printDifference, warnOfUnconfirmed } from '../dns/session.ts'
+
+export interface TargetSite {
+  readonly name: string
+  readonly chain: OpenChain
+  readonly live: readonly NetworkEdge[]
+}
+
+interface Claimed {
+  readonly claim: ClaimEntry
+  /** It is undefined if the edges are of an earlier version. */
+  readonly zone: RemoteZone | undefined
+}
+
+export class PublicationTarget {
+  readonly #site: TargetSite
+  readonly #domain: string
+  readonly apex: Name
+  #claimed: Claimed | undefined
+  #onChain: PublishedFile | undefined
+  /** The zone file on the chain belongs to this other domain of the site. */
+  #displaced: Claimed | undefined
+  #served: ServedRecords = { sets: [], file: undefined }
+  #parent: Parent | undefined
+  /** The edges serve these DNSKEY records. They are undefined if no edge answers for the zone. */
+  #keys: readonly Uint8Array[] | undefined
+
+  private constructor(site: TargetSite, apex: Name) {
+    this.#site = site
+    this.apex = apex
+    this.#domain = nameText(apex).slice(0, -1)
+  }
+
+  /** Faults: chain/*, net/unreachable. */
+  static async open(site: TargetSite, apex: Name): Promise<PublicationTarget> {
+    const target = new PublicationTarget(site, apex)
+    await target.#read()
+    return target
+  }
+
+  /** Returns the CID of the zone file that is published now. */
+  get root(): string | undefined {
+    return this.#served.file?.root
+  }
+
+  /** Edges refuse a version with a lower serial than this one. */
+  get serial(): number | undefined {
+    const soa = this.#served.file?.sets.find(({ type }) => type === 'SOA')?.entries[0]
+    return soa && Number(soa.data.split(' ')[2])
+  }
+
+  /** Edges answer for a domain only when its claim is confirmed. */
+  get isServed(): boolean {
+    return this.#isOfSuffix(this.#domain) || this.#keys !== undefined || this.#parent?.isServed === true
+  }
+
+  /** Returns the served DNSKEY records, unless the parent is known to have no DS record for them. */
+  get trustedKeys(): readonly Uint8Array[] {
+    const isInsecure =
+      this.#isOfSuffix(this.#domain) || (this.#parent?.isClear && this.#parent.ds.length === 0)
+    return isInsecure ? [] : (this.#keys ?? [])
+  }
+
+  get usesLog(): boolean {
+    const log = this.#claimed?.zone?.log
+    const other = this.#onChain?.zone ?? this.#domain
+    const isTaken = other !== this.#domain && (this.#isOfSuffix(other) || this.#displaced !== undefined)
+    return !this.#isOfSuffix(this.#domain) && (isTaken || Boolean(log?.hasZone || log?.settings.published))
+  }
+
+  #isOfSuffix(zone: string): boolean {
+    return zone === `${this.#site.name}.${this.#site.chain.addresses.suffix}`
+  }
+
+  async #read(): Promise<void> {
+    const { chain, live, name } = this.#site
+    this.#onChain = await fileOnChain(chain, live, name)
+    this.#claimed = await this.#claimOf(this.#domain)
+    const other = this.#onChain?.zone
+    if (other !== undefined && other !== this.#domain) this.#displaced = await this.#claimOf(other)
+    this.#served = await servedRecords(
+      this.#domain,
+      this.#claimed?.zone?.log,
+      live,
+      async () => this.#onChain,
+    )
+  }
+
+  async #claimOf(domain: string): Promise<Claimed | undefined> {
+    const { chain, live, name } = this.#site
+    if (this.#isOfSuffix(domain) || domainHash(domain) === undefined) return undefined
+    const claims = (await listClaims(chain, domain))
+      .filter(({ label }) => label === name)
+      .map(({ claim }) => claim)
+    const { owner } = await readName(chain.reader, chain.addresses, name)
+    const claim = claims.find(one => one.owner === owner) ?? claims[0]
+    if (claim === undefined) return undefined
+    const id = { network: networkIdOf(chain.addresses), domain, owner: claim.owner }
+    const zone = await RemoteZone.open(id, live, 30_000).catch(error => {
+      if (!isFault(error, 'edge/failed')) throw error
+      return undefined
+    })
+    return { claim, zone }
+  }
+
+  /** Looks at what is served, and throws Fault `input/invalid` if the file has no place. */
+  async prepare(wallet: Wallet, replacesRecords: boolean): Promise<void> {
+    const { live, name } = this.#site
+    const log = this.#claimed?.zone?.log
+    if (log?.hasZone && !replacesRecords) {
+      throw new Fault('input/invalid', `${this.#domain} is served from the records of \`inxt dns\``, {
+        meaning: 'The file would replace them, and their keys would stop working.',
+        hint: 'Use `inxt domain import` to load the file into them, or --replace-records to publish it instead.',
+      })
+    }
+    const writer = this.usesLog ? this.#claimed : this.#displaced
+    if (
+      (this.usesLog || this.#displaced) &&
+      (writer?.zone === undefined || writer.claim.owner !== wallet.address)
+    ) {
+      throw new Fault(
+        'input/invalid',
+        `this zone would replace that of ${this.#onChain?.zone ?? this.#domain}`,
+        {
+          meaning: 'A second zone needs edges of this version, and domains that this wallet has claimed.',
+          hint: `Run \`inxt domain claim DOMAIN ${name}\` first, or use another name for this zone.`,
+        },
+      )
+    }
+    const asked = live
+      .slice(0, 4)
+      .map(({ address, dnsPort }) => keysAt({ address, port: dnsPort }, this.apex))
+    const answers = (await Promise.all(asked)).filter(keys => keys !== undefined)
+    this.#keys = answers.find(keys => keys.length > 0) ?? answers[0]
+    this.#parent = log && (await askParent(live, log.id))
+  }
+
+  /** Resolvers prefer the NS set of a zone to that of its parent, so an export would send them back to its provider. */
+  async nameServerFix(): Promise<(records: readonly ResourceRecord[]) => readonly ResourceRecord[]> {
+    const apex = this.apex
+    const claim = this.#claimed?.claim
+    if (claim === undefined) return records => records
+    const hosts = this.#parent?.isDelegated
+      ? this.#parent.hosts
+      : nameServersOf(claim, await listEdges(this.#site.chain))
+    const made = (name: string, type: string, data: string) =>
+      recordsOfSet({ name, type, entries: [{ ttlS: 3600, data }] }, apex)
+    return records => {
+      const foreign = this.#foreignServers(records)
+      if (foreign.length > 0)
+        printWarning(`The NS records ${foreign.join(', ')} are replaced by the name servers of the edges.`)
+      const isTop = ({ name, type }: ResourceRecord): boolean => type === types.NS && foldCase(name) === apex
+      const own =
+        foreign.length === 0
+          ? records
+          : [
+              ...records.filter(one => !isTop(one)),
+              ...hosts.flatMap(({ host }) => made('@', 'NS', `${host}.`)),
+            ]
+      const glue = hosts.flatMap(({ host, addresses }) => {
+        const name = parseName(host)
+        if (!isWithin(name, apex) || records.some(record => foldCase(record.name) === name)) return []
+        return addresses.flatMap(address =>
+          made(relativeName(name, apex), address.includes(':') ? 'AAAA' : 'A', address),
+        )
+      })
+      return [...own, ...glue]
+    }
+  }
+
+  /** Returns the NS set of the file if none of its hosts has the token of the claim. */
+  #foreignServers(records: readonly ResourceRecord[]): string[] {
+    const token = this.#claimed?.claim.token
+    const hosts = records.flatMap(({ name, type, data }) =>
+      type === types.NS && foldCase(name) === this.apex && data.kind === 'host' ? [foldCase(data.host)] : [],
+    )
+    return token === undefined || hosts.some(host => labelsOf(host).includes(token))
+      ? []
+      : hosts.map(nameText)
+  }
+
+  /** Shows what `records` change. Faults: dns/drops-mail, dns/bogus. */
+  async check(records: readonly ResourceRecord[], dropsMail: boolean, terminal: Terminal): Promise<void> {
+    const [domain, parent] = [this.#domain, this.#parent]
+    const after = setsOfRecords(records, this.apex)
+    const before = this.#served.sets
+    if (this.#served.file && before.length === 0)
+      printWarning('The published zone cannot be read, so it is not compared.')
+    if (before.length > 0) printDifference(terminal, differenceOf(before, after))
+    const foreign = this.#foreignServers(records)
+    if (foreign.length > 0)
+      printWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
+    for (const warning of zoneWarnings(domain, after)) printWarning(warning)
+    if (!dropsMail)
+      requireMailKept(domain, [...before, ...(parent ? await mailElsewhere(domain, parent) : [])], after)
+    if (parent === undefined) return
+    const keys = keyOctets(
+      after.find(({ name, type }) => name === '@' && type === 'DNSKEY')?.entries.map(({ data }) => data) ??
+        [],
+    )
+    const signatures = records
+      .filter(({ name, type }) => type === types.RRSIG && foldCase(name) === this.apex)
+      .map(({ data }) => readSignature(data))
+    const signersOf = (type: number): Uint8Array[] =>
+      keys.filter(key => signatures.some(({ covers, tag }) => covers === type && tag === keyTag(key)))
+    const entryKeys = signersOf(types.DNSKEY)
+    requireStillValid(domain, parent, { served: this.#keys ?? [], entryKeys, zoneKeys: signersOf(types.SOA) })
+    if (securityOf(this.apex, parent.ds, entryKeys) === 'bogus')
+      printWarning(
+        `No DS record of ${domain} matches this zone. \`inxt domain check ${domain}\` says what to do.`,
+      )
+  }
+
+  /** Runs before the chain is changed, or instead of it. Returns whether the chain is to name the file. */
+  async point(wallet: Wallet, root: string): Promise<boolean> {
+    const { zone } = (this.usesLog ? this.#claimed : this.#displaced) ?? {}
+    if (zone === undefined) return true
+    const author = ownerAuthor(wallet, zone.log.id)
+    if (!this.usesLog) return keepFileInLog(zone, author, this.#onChain!).then(() => true)
+    const result = await zone.change(author, 'publish a zone file', ({ log, extras }) => {
+      if (log.settings.published !== root) extras.published = root
+      if (log.settings.primary) extras.primary = null
+    })
+    warnOfUnconfirmed(result)
+    return false
+  }
+}
+
+/** Signatures and serials differ in every version, and are left out. */
+function differenceOf(before: readonly RecordSet[], after: readonly RecordSet[]): string[] {
+  const [old, now] = [before, after].map(sets => new Map(sets.map(set => [setKey(set), set.entries])))
+  const all = new Map([...before, ...after].map(set => [setKey(set), set]))
+  const shown = [...all].filter(([, set]) => set.type !== 'SOA' && (set.type === 'NS' || !isMadeByEdges(set)))
+  return differenceLines(
+    shown.map(([key, { name, type }]) => ({
+      name,
+      type,
+      before: old!.get(key) ?? [],
+      after: now!.get(key) ?? [],
+      seen: [],
+    })),
+  )
+}

@@ -1,0 +1,268 @@
+// `inxt domain` and `inxt dns`: domains of the DNS, and their records.
+
+import { type Command, Option } from 'commander'
+import {
+  collect,
+  dropMxOption,
+  example,
+  newKeyOption,
+  onChain,
+  spending,
+  wholeNumber,
+  withWallet,
+} from './options.ts'
+
+const domainWords = ['<domain>', 'the domain, such as example.com'] as const
+const rootsOption = [
+  '--roots <addresses>',
+  'root servers to query, separated by commas (default: the public ones)',
+] as const
+const edgesOption = [
+  '--edges <addresses>',
+  'edges that get secrets: IPv4 addresses with commas, or all (default: as before; all in a private network)',
+] as const
+const fromOption = [
+  '--from <address>',
+  'name server of the present provider (default: those at the parent)',
+] as const
+
+const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainWords)
+const withKey = (command: Command): Command =>
+  asOwner(command).option('--key <file>', 'key of `inxt dns key add`, in place of the wallet')
+
+function signing(command: Command): Command {
+  return command
+    .option(...edgesOption)
+    .option(
+      '--keys <folder>',
+      'folder of the DNSSEC keys (default: one for each zone in your settings folder)',
+    )
+    .option(
+      '--algorithm <name>',
+      'algorithm of new keys, as for `inxt zone sign` (default: that of the DS, or p256)',
+    )
+    .option(...newKeyOption)
+}
+
+export function addDomains(program: Command): void {
+  const domain = program
+    .command('domain')
+    .description('serve sites and records under a DNS domain of your own')
+  const claims = () => import('../commands/domain/domain.ts')
+  const moves = () => import('../commands/domain/import.ts')
+
+  example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
+    .description('claim a domain for a site, and print the name servers to enter at the registrar')
+    .argument(...domainWords)
+    .argument('<site>', 'name of the site, without suffix')
+    .option('--cname', 'the DNS stays with its provider: print the two records to add there', false)
+    .option('--watch', 'wait until the domain shows the site, and print what is missing', false)
+    .option(...rootsOption)
+    .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))
+
+  example(signing(asOwner(domain.command('import'))), 'inxt domain import example.com export.txt')
+    .description('replace the records of a domain by those of its present provider')
+    .argument('[file]', 'export of Cloudflare, Route 53 or BIND (default: ask the present name servers)')
+    .option(...fromOption)
+    .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
+    .option(
+      '--name <name>',
+      'further name to ask for if the servers do not list the zone; may be repeated',
+      collect,
+      [],
+    )
+    .option(
+      '--site <name>',
+      'host that shows the site instead; @ is the domain itself; may be repeated',
+      collect,
+      [],
+    )
+    .addOption(
+      new Option('--proxied <way>', "what hosts behind Cloudflare's proxy show").choices(['site', 'direct']),
+    )
+    .option('--unsigned', 'do not let the edges sign the zone', false)
+    .option(...dropMxOption)
+    .option('--dry-run', 'show all differences, and change nothing', false)
+    .action(async (domain, file, options) => (await moves()).domainImport(domain, file, options))
+
+  example(asOwner(domain.command('check')), 'inxt domain check example.com')
+    .description('compare the answers of the present name servers with those of the edges, and check DNSSEC')
+    .option(...fromOption)
+    .action(async (domain, options) => (await moves()).domainCheck(domain, options))
+
+  example(spending(domain.command('release')), 'inxt domain release example.com')
+    .description('withdraw the claim')
+    .argument(...domainWords)
+    .option(...dropMxOption)
+    .action(async (domain, options) => (await claims()).domainRelease(domain, options))
+
+  example(onChain(domain.command('show')), 'inxt domain show example.com')
+    .description('show the claims, the delegation at the parent zone, and whether edges serve the domain')
+    .argument(...domainWords)
+    .option(...rootsOption)
+    .action(async (domain, options) => (await claims()).domainShow(domain, options))
+}
+
+function naming(command: Command): Command {
+  return withKey(command)
+    .argument('<name>', 'name below the domain, such as www or *; @ is the domain itself')
+    .argument('<type>', 'type of the record; SITE shows a site, and ALIAS has the addresses of another host')
+}
+
+function writing(command: Command): Command {
+  return naming(command)
+    .argument('<data...>', 'data as in a zone file; put text in quotes')
+    .option(
+      '--ttl <seconds>',
+      'how long resolvers keep it (default: 300, or 30 with the next options)',
+      wholeNumber,
+    )
+    .option('--weight <number>', 'share of the answers that name this server', wholeNumber)
+    .option('--check <check>', 'leave the server out while tcp:PORT or http:PORT/PATH fails')
+    .option('--backup', 'name this server only while all others fail', false)
+    .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
+}
+
+export function addDns(program: Command): void {
+  const dns = program.command('dns').description('change the records of a domain, without a transaction')
+  const records = () => import('../commands/dns/records.ts')
+  const signatures = () => import('../commands/dns/sign.ts')
+
+  example(withKey(dns.command('list')), 'inxt dns list example.com')
+    .description('list the records')
+    .argument('[name]', 'list only those of this name')
+    .action(async (domain, name, options) => (await records()).dnsList(domain, name, options))
+
+  example(writing(dns.command('add')), 'inxt dns add example.com @ MX 10 mail.example.com')
+    .description('add a record beside those of the same name and type')
+    .action(async (domain, name, type, data, options) =>
+      (await records()).dnsAdd([domain, name, type, data], options),
+    )
+
+  example(writing(dns.command('set')), 'inxt dns set example.com blog SITE myblog')
+    .description('replace the records of a name and type')
+    .action(async (domain, name, type, data, options) =>
+      (await records()).dnsSet([domain, name, type, data], options),
+    )
+
+  example(naming(dns.command('remove')), 'inxt dns remove example.com old A')
+    .description('remove a record')
+    .argument('[data...]', 'data of the record (default: all records of the type)')
+    .action(async (domain, name, type, data, options) =>
+      (await records()).dnsRemove([domain, name, type, data], options),
+    )
+
+  example(withKey(dns.command('export')), 'inxt dns export example.com')
+    .description('print the records as a zone file')
+    .action(async (domain, options) => (await records()).dnsExport(domain, options))
+
+  example(withKey(dns.command('history')), 'inxt dns history example.com')
+    .description('show who changed what, newest first')
+    .option('--count <changes>', 'number of changes', wholeNumber, 20)
+    .action(async (domain, options) => (await records()).dnsHistory(domain, options))
+
+  example(withKey(dns.command('undo')), 'inxt dns undo example.com')
+    .description('take a change of records back')
+    .argument('[change]', 'id from the history (default: the latest that is not undone)')
+    .option(...dropMxOption)
+    .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
+
+  example(signing(asOwner(dns.command('sign'))), 'inxt dns sign example.com')
+    .description('let edges sign the zone and renew its signatures; the key-signing key stays here')
+    .option('--days <count>', 'validity of your signature of the keys (default: ten years)', wholeNumber)
+    .addOption(
+      new Option('--with <address>', 'publish the keys of the provider with this name server too').conflicts(
+        'alone',
+      ),
+    )
+    .option('--alone', 'stop publishing the keys of another provider', false)
+    .action(async (domain, options) => (await signatures()).dnsSign(domain, options))
+
+  example(asOwner(dns.command('unsign')), 'inxt dns unsign example.com')
+    .description('stop signing the zone, after its DS record has left the caches')
+    .action(async (domain, options) => (await signatures()).dnsUnsign(domain, options))
+
+  addKeys(dns.command('key').description('keys that change some records, without a wallet or by RFC 2136'))
+  addTransfers(dns)
+
+  example(onChain(dns.command('bridge')), 'inxt dns bridge example.com --key acme.example.com.key')
+    .description(
+      'accept dynamic updates (RFC 2136) on this machine, and send them to the edges as signed changes',
+    )
+    .argument(...domainWords)
+    .requiredOption('--key <file>', 'key of `inxt dns key add`')
+    .option('--listen <address>', 'address and port for the updates', '127.0.0.1:5335')
+    .action(async (domain, options) => (await import('../commands/dns/bridge.ts')).dnsBridge(domain, options))
+}
+
+function addKeys(key: Command): void {
+  const keys = () => import('../commands/dns/keys.ts')
+
+  example(asOwner(key.command('add')), 'inxt dns key add example.com acme --name _acme-challenge --type TXT')
+    .description('make a key, and write it to a file')
+    .argument('<key>', 'name of the key')
+    .option(
+      '--name <name>',
+      'name that it may change; * stands for any text; may be repeated (default: all)',
+      collect,
+      [],
+    )
+    .option('--type <type>', 'type that it may change; may be repeated (default: all)', collect, [])
+    .option('--read-only', 'allow transfers only, for a secondary', false)
+    .addOption(new Option('--local', 'give its secret to no edge').default(false).conflicts('edges'))
+    .option(...edgesOption)
+    .option('--out <file>', 'file for the key (default: KEY.DOMAIN.key)')
+    .action(async (domain, name, options) => (await keys()).keyAdd(domain, name, options))
+
+  example(withKey(key.command('list')), 'inxt dns key list example.com')
+    .description('list the keys, and what each may change')
+    .action(async (domain, options) => (await keys()).keyList(domain, options))
+
+  example(asOwner(key.command('revoke')), 'inxt dns key revoke example.com acme')
+    .description('revoke a key; its earlier changes stay')
+    .argument('<key>', 'name of the key')
+    .action(async (domain, name, options) => (await keys()).keyRevoke(domain, name, options))
+}
+
+function addTransfers(dns: Command): void {
+  const transfers = () => import('../commands/dns/transfers.ts')
+  const address = ['<address>', 'its IP address, optionally with a port'] as const
+  const secondary = dns
+    .command('secondary')
+    .description('name servers of yours that transfer the zone from edges')
+  const primary = dns
+    .command('primary')
+    .description('a name server of yours from which edges transfer the zone')
+
+  example(
+    asOwner(secondary.command('add')),
+    'inxt dns secondary add example.com 192.0.2.53 --key-name second',
+  )
+    .description('send NOTIFY to a secondary for every change')
+    .argument(...address)
+    .requiredOption('--key-name <key>', 'name of the key that the secondary has')
+    .action(async (domain, server, options) => (await transfers()).secondaryAdd(domain, server, options))
+
+  example(asOwner(secondary.command('remove')), 'inxt dns secondary remove example.com 192.0.2.53')
+    .description('stop notifying a secondary')
+    .argument(...address)
+    .action(async (domain, server, options) => (await transfers()).secondaryRemove(domain, server, options))
+
+  example(
+    asOwner(primary.command('set')),
+    'inxt dns primary set example.com 192.0.2.53 --tsig-file main.example.com.key',
+  )
+    .description('replace the records by the zone of a primary, and follow its changes')
+    .argument(...address)
+    .requiredOption('--tsig-file <file>', 'key of `inxt dns key add` that the primary has')
+    .option(...dropMxOption)
+    .action(async (domain, server, options) => (await transfers()).primarySet(domain, server, options))
+
+  example(asOwner(primary.command('remove')), 'inxt dns primary remove example.com')
+    .description('stop following the primary, and keep its last records')
+    .action(async (domain, options) => (await transfers()).primaryRemove(domain, options))
+
+  example(withKey(dns.command('transfers')), 'inxt dns transfers example.com')
+    .description('list the primary and the secondaries')
+    .action(async (domain, options) => (await transfers()).transfersList(domain, options))
+}

@@ -1,0 +1,56 @@
+// What the parent zone says of a domain. Edges look it up, because they know the root servers of their network, and a
+// user's own network often blocks such queries.
+
+import { type DelegationResponse, domainApi } from '../../base/api/domains.ts'
+import { fromHex } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+
+export interface Parent {
+  /** It is false if no edge got an answer, or if the edges disagree. */
+  readonly isClear: boolean
+  readonly hosts: readonly NameServer[]
+  /** These are the RDATA of the DS records. */
+  readonly ds: readonly Uint8Array[]
+  /** One of the hosts has the token of the owner. */
+  readonly isDelegated: boolean
+  /** An edge answers for the domain, perhaps because of its TXT record. */
+  readonly isServed: boolean
+  /** These addresses belong to the name servers of another provider. */
+  readonly otherServers: readonly string[]
+}
+
+const askedMax = 3
+const timeoutMs = 30_000
+
+export async function askParent(
+  edges: readonly EdgeEndpoint[],
+  { domain, owner }: { readonly domain: string; readonly owner: string },
+): Promise<Parent> {
+  const ask = (edge: EdgeEndpoint) =>
+    callEdge(edge, domainApi.delegation, { params: { domain }, timeoutMs }).catch(withoutFault)
+  const answers = (await Promise.all(edges.slice(0, askedMax).map(ask))).filter(
+    answer => answer !== undefined,
+  )
+  const clear = answers.filter(({ isClear }) => isClear)
+  const textOf = ({ hosts, ds }: DelegationResponse): string =>
+    JSON.stringify([hosts.map(({ host }) => host), ds])
+  const isClear = new Set(clear.map(textOf)).size === 1
+  const { hosts = [], ds = [] } = isClear ? clear[0]! : {}
+  const token = tokenOf(domainHash(domain)!, owner)
+  const isOurs = ({ host }: NameServer): boolean => host.split('.').includes(token)
+  // One edge alone must not name the server from which a zone is imported.
+  const isAgreed = (address: string): boolean =>
+    clear.every(answer => answer.hosts.some(({ addresses }) => addresses.includes(address)))
+  const others = hosts.filter(host => !isOurs(host)).flatMap(({ addresses }) => addresses.filter(isAgreed))
+  return {
+    isClear,
+    hosts,
+    ds: ds.map(text => fromHex(text)!),
+    isDelegated: hosts.some(isOurs),
+    isServed: answers.some(({ servedFor }) => servedFor === owner),
+    otherServers: [...new Set(others)].sort((a, b) => Number(a.includes(':')) - Number(b.includes(':'))),
+  }
+}

@@ -1,0 +1,201 @@
+// Compares the answers of a domain's present name servers with those of the edges, and checks that validating
+// resolvers accept both while they use either (RFC 8901 §3).
+
+import { equalBytes } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
+import type { ListenAddress } from '../../base/io/listen.ts'
+import { dnskeyText } from '../../resolver/changes/change-key.ts'
+import {
+  choiceText,
+  isMadeByEdges,
+  type RecordSet,
+  setKey,
+  setsOfRecords,
+} from '../../resolver/changes/record-sets.ts'
+import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
+import { digestTypes, dsBytes, type PublicKey, readDnskey } from '../../resolver/dnssec/dnskey.ts'
+import { parseType, types } from '../../resolver/wire/codes.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import type { Parent } from './ask-parent.ts'
+import { hostOf } from './guard-domain.ts'
+import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
+
+export interface Move {
+  readonly domain: string
+  readonly parent: Parent
+  /** The edges have these record sets. */
+  readonly sets: readonly RecordSet[]
+  /** These DNSKEY records are the owner's. The list is empty for an unsigned zone. */
+  readonly ownKeys: readonly Uint8Array[]
+  readonly oldServers: readonly ListenAddress[]
+  /** These edges are, or will be, the name servers. */
+  readonly newServers: readonly ListenAddress[]
+  readonly isEdge: (address: string) => boolean
+}
+
+export interface MoveReport {
+  /** This many record sets were compared. */
+  readonly compared: number
+  /** Each problem would give resolvers a wrong answer, or none. */
+  readonly problems: readonly string[]
+  /** These differences follow from what the owner has set up. */
+  readonly notes: readonly string[]
+}
+
+type Question = Pick<RecordSet, 'name' | 'type'>
+
+/** Fault net/unreachable if none of the old servers answers. */
+export async function checkMove(move: Move): Promise<MoveReport> {
+  const apex = parseName(move.domain)
+  const keys = await Promise.all(move.newServers.map(server => keysAt(server, apex)))
+  const serving = move.newServers.filter((_, i) => keys[i] !== undefined)
+  const problems = move.newServers.flatMap(({ address }, i) => {
+    if (keys[i] === undefined) return `the edge ${address} does not answer for ${move.domain}`
+    const hasAll = move.ownKeys.every(key => includes(keys[i]!, key))
+    return hasAll ? [] : `the edge ${address} does not sign the zone: it is not admitted, or lacks the key`
+  })
+  if (move.oldServers.length === 0)
+    return { compared: 0, problems: [...problems, ...dsProblems(move, apex)], notes: [] }
+  const old = await answeringFirst(move.oldServers, apex)
+  const oldKeys = (await keysAt(old[0]!, apex)) ?? []
+  const report =
+    serving.length === 0 ? { compared: 0, problems: [], notes: [] } : await compare(move, old, serving)
+  const newKeys = keys.find(served => served !== undefined)
+  const signing = [...dsProblems(move, apex), ...signerProblems(move, apex, oldKeys, newKeys)]
+  return { ...report, problems: [...problems, ...report.problems, ...signing] }
+}
+
+/** Returns undefined if the server does not answer for the zone. */
+export async function keysAt(server: ListenAddress, apex: Name): Promise<Uint8Array[] | undefined> {
+  try {
+    const { records, referral } = await askServers([server], apex, types.DNSKEY)
+    return referral.length > 0 ? undefined : records.map(({ data }) => dataOctets(data))
+  } catch (error) {
+    if (isFault(error, 'net/unreachable')) return undefined
+    throw error
+  }
+}
+
+const includes = (keys: readonly Uint8Array[], key: Uint8Array): boolean =>
+  keys.some(other => equalBytes(other, key))
+
+const parsedKeys = (apex: Name, keys: readonly Uint8Array[]): PublicKey[] =>
+  keys.flatMap(octets => readDnskey(apex, octets) ?? [])
+
+/** Returns the keys that sign records: those that no DS can name, or else all. */
+function zoneKeysOf(keys: readonly Uint8Array[]): Uint8Array[] {
+  const zoneKeys = keys.filter(key => (key[1]! & 1) === 0)
+  return zoneKeys.length > 0 ? zoneKeys : [...keys]
+}
+
+/** Returns the DS records of the entry points among `keys`, as a zone file writes their data. */
+export function dsTextsOf(apex: Name, keys: readonly Uint8Array[]): string[] {
+  return parsedKeys(apex, keys)
+    .filter(({ flags }) => (flags & 1) === 1)
+    .map(key => dataText({ kind: 'raw', bytes: dsBytes(key, digestTypes.SHA256) }, types.DS))
+}
+
+function dsProblems({ domain, parent, ownKeys }: Move, apex: Name): string[] {
+  if (!parent.isClear)
+    return [`the parent zone of ${domain} gives no clear answer, so its DS records are unknown`]
+  if (securityOf(apex, parent.ds, ownKeys) !== 'bogus') return []
+  if (ownKeys.length === 0)
+    return [
+      `the parent has a DS record, but the zone at the edges is unsigned: run \`inxt dns sign ${domain}\``,
+    ]
+  return [`the parent has no DS record for the key of the edges' zone: add DS ${dsTextsOf(apex, ownKeys)[0]}`]
+}
+
+function signerProblems(
+  { domain, parent, ownKeys }: Move,
+  apex: Name,
+  oldKeys: readonly Uint8Array[],
+  newKeys: readonly Uint8Array[] | undefined,
+): string[] {
+  if (parent.ds.length === 0 || ownKeys.length === 0) return []
+  const unknown = zoneKeysOf(ownKeys).filter(key => !includes(oldKeys, key))
+  const problems = parsedKeys(apex, unknown).map(
+    key =>
+      `the other provider does not publish the key of the edges: add there ${domain} DNSKEY ${dnskeyText(key)}`,
+  )
+  const theirs = oldKeys.filter(key => !includes(ownKeys, key))
+  if (newKeys !== undefined && zoneKeysOf(theirs).some(key => !includes(newKeys, key)))
+    problems.push(`the edges lack a key of the other provider: run \`inxt dns sign ${domain} --with SERVER\``)
+  if (theirs.length > 0 && securityOf(apex, parent.ds, theirs) !== 'secure')
+    problems.push(
+      'the parent has no DS record for the key of the other provider, so its answers are rejected',
+    )
+  const algorithms = (keys: readonly Uint8Array[]): string =>
+    [...new Set(keys.map(key => key[3]))].sort().join()
+  if (theirs.length > 0 && algorithms(theirs) !== algorithms(ownKeys))
+    problems.push(
+      `the providers sign with different algorithms, ${algorithms(theirs)} and ${algorithms(ownKeys)}`,
+    )
+  return problems
+}
+
+async function compare(
+  move: Move,
+  old: readonly ListenAddress[],
+  edges: readonly ListenAddress[],
+): Promise<MoveReport> {
+  const { domain, sets } = move
+  const apex = parseName(domain)
+  const scan = await scanZone(old, apex, {})
+  // The edges make the link to the content, and the confirmation belongs to the other provider only.
+  const asked = [...sets, ...setsOfRecords(scan.records, apex)]
+    .filter(set => set.type !== 'SOA' && !isMadeByEdges(set) && !/^_(dnslink|inxt$)/.test(set.name))
+    .flatMap(({ name, type }) => (parseType(type) ? [type] : ['A', 'AAAA']).map(type => ({ name, type })))
+  const questions = [...new Map(asked.map(question => [setKey(question), question])).values()]
+  const chosen = new Set(
+    sets.flatMap(({ name, type, entries }) =>
+      !parseType(type) || entries.some(one => choiceText(one)) ? name : [],
+    ),
+  )
+  const [problems, notes] = [new Set<string>(), new Set<string>()]
+  await inParallel(questions, async question => {
+    const before = await answerOf(old, apex, question)
+    for (const edge of edges) {
+      const after = await answerOf([edge], apex, question)
+      if (
+        before.join().toLowerCase() === after.join().toLowerCase() &&
+        (question.type !== 'TXT' || before.join() === after.join())
+      )
+        continue
+      const isAddress = ['A', 'AAAA', 'CNAME', 'HTTPS'].includes(question.type)
+      const isSite = after.length > 0 && after.every(move.isEdge)
+      const what = `${hostOf(question.name, domain)} ${question.type}`
+      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== 'no answer')
+        notes.add(`${what} changes as set up, from ${shown(before)}`)
+      else problems.add(`${what} is ${shown(before)} now, and ${shown(after)} at the edges`)
+    }
+  })
+  if (!scan.isComplete)
+    notes.add('the present servers do not list the zone, so only known and common names were compared')
+  return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
+}
+
+const shown = (texts: readonly string[]): string =>
+  texts.length === 0 ? 'missing' : texts.join(', ').slice(0, 200)
+
+async function answerOf(
+  servers: readonly ListenAddress[],
+  apex: Name,
+  { name, type }: Question,
+): Promise<string[]> {
+  try {
+    const { records } = await askServers(servers, absoluteName(name, apex), parseType(type)!)
+    // Providers split long texts at different places, and readers join them.
+    const textOf = ({ data, type }: (typeof records)[number]): string =>
+      data.kind === 'text'
+        ? JSON.stringify(Buffer.concat(data.strings).toString('latin1'))
+        : dataText(data, type)
+    return records.map(textOf).sort()
+  } catch (error) {
+    if (isFault(error, 'net/unreachable')) return ['no answer']
+    throw error
+  }
+}

@@ -1,0 +1,86 @@
+// The edits of `inxt dns`, on a draft of a change.
+
+import { Fault } from '../../base/fault.ts'
+import type { Change, Entry } from '../../resolver/changes/change.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
+import {
+  addressKinds,
+  entriesBeyond,
+  isSameData,
+  type RecordSet,
+  withDifference,
+} from '../../resolver/changes/record-sets.ts'
+import { soaTimes } from '../../resolver/zone/suffix-zone.ts'
+import { hostOf } from './guard-domain.ts'
+
+/** A short time lets a new record, such as an ACME challenge, appear soon after somebody has asked for it. */
+const negativeTtlS = 60
+
+/** Gives a zone its SOA record if it has none. Its serial goes on from that of the previous provider. */
+export function beginZone(draft: Draft, serial = 0): void {
+  if (draft.entriesOf('@', 'SOA').length > 0) return
+  const { domain } = draft.log.id
+  const { refreshS, retryS, expireS } = soaTimes
+  const data = `${domain}. hostmaster.${domain}. ${serial} ${refreshS} ${retryS} ${expireS} ${negativeTtlS}`
+  draft.replace({ name: '@', type: 'SOA', entries: [{ ttlS: 3600, data }] })
+}
+
+/** Replaces a set. Records that would decide the addresses of the same host in another way are removed. */
+export function setRecords(draft: Draft, set: RecordSet): void {
+  const { name, type } = set
+  const isPlain = (other: string): boolean => other === 'A' || other === 'AAAA'
+  const rivals = addressKinds.includes(type)
+    ? addressKinds.filter(other => !(isPlain(type) && isPlain(other)))
+    : []
+  for (const other of rivals) if (other !== type) draft.replace({ name, type: other, entries: [] })
+  draft.replace(set)
+}
+
+/** Removes one record, or all of a type. Fault input/invalid if there is none. */
+export function removeRecords(draft: Draft, name: string, type: string, data: string | undefined): void {
+  const { domain } = draft.log.id
+  const isMeant = (entry: Entry): boolean => data === undefined || isSameData(type, entry.data, data)
+  if (!draft.entriesOf(name, type).some(isMeant)) {
+    throw new Fault(
+      'input/invalid',
+      `${hostOf(name, domain)} has no ${type} record${data ? ` ${data}` : ''}`,
+      {
+        hint: `\`inxt dns list ${domain}\` shows the records.`,
+      },
+    )
+  }
+  if (data === undefined) draft.replace({ name, type, entries: [] })
+  else draft.remove(name, type, data)
+}
+
+/** Finds a change by the beginning of its id, or else the latest that is not undone. Fault input/invalid. */
+export function changeToUndo({ changes, id: { domain } }: ChangeLog, prefix: string | undefined): Change {
+  const undone = new Set(changes.map(({ undoes }) => undoes))
+  const withRecords = changes.filter(({ writes }) =>
+    writes.some(({ before, type }) => before && type !== 'SOA'),
+  )
+  const found =
+    prefix === undefined
+      ? withRecords.filter(({ id, undoes }) => undoes === undefined && !undone.has(id)).slice(-1)
+      : withRecords.filter(({ id }) => id.startsWith(prefix))
+  if (found.length === 1) return found[0]!
+  const what =
+    found.length > 1 ? `several changes begin with ${prefix}` : `${domain} has no such change of records`
+  throw new Fault('input/invalid', what, { hint: `\`inxt dns history ${domain}\` lists the changes.` })
+}
+
+/** Takes back what a change did to records. Fault dns/conflict if a later change has replaced its result. */
+export function undoChange(draft: Draft, change: Change): void {
+  for (const { name, type, before, after, isWhole } of change.writes) {
+    if (before === undefined || (type === 'SOA' && before.length === 0)) continue
+    const now = draft.entriesOf(name, type)
+    if (isWhole && entriesBeyond(now, after).length > 0) {
+      throw new Fault('dns/conflict', `${name} ${type} has changed since ${change.id.slice(0, 8)}`, {
+        hint: 'Undo the later change first, or set the records that you want.',
+      })
+    }
+    draft.edit({ name, type, entries: withDifference(now, { before: after, after: before }) })
+  }
+  draft.extras.undoes = change.id
+}

@@ -1,0 +1,44 @@
+// Writes the records of a domain as a zone file, which other name servers load and `inxt domain import` reads back.
+
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { choiceText, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { compareNames } from '../../resolver/wire/name.ts'
+import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+
+/** Sorts by name as DNS does, with the SOA first. */
+export function sortedSets({ apex }: ChangeLog, sets: readonly RecordSet[]): RecordSet[] {
+  const rank = ({ type }: RecordSet): string => (type === 'SOA' ? '' : type)
+  return sets.toSorted(
+    (a, b) =>
+      compareNames(absoluteName(a.name, apex), absoluteName(b.name, apex)) || rank(a).localeCompare(rank(b)),
+  )
+}
+
+/** SITE and ALIAS records become comments, because other servers do not know them. */
+export function zoneFileOf(
+  log: ChangeLog,
+  sets: readonly RecordSet[],
+  servers: readonly NameServer[],
+): string {
+  const lines = sortedSets(log, sets).flatMap(({ name, type, entries }) =>
+    entries.map(entry => {
+      const choice = choiceText(entry)
+      if (type === 'SITE' || type === 'ALIAS')
+        return `; inxt: ${name} ${entry.ttlS} ${type} ${entry.data} ${choice}`.trim()
+      const data = type === 'SOA' && !log.settings.primary ? servedSoa(entry.data, log.count) : entry.data
+      return `${name}\t${entry.ttlS}\tIN\t${type}\t${data}${choice === '' ? '' : ` ; inxt ${choice}`}`
+    }),
+  )
+  const hasServers = sets.some(({ name, type }) => name === '@' && type === 'NS')
+  const hosts = (hasServers ? [] : servers).flatMap(({ host, addresses }) => [
+    `@\t3600\tIN\tNS\t${host}.`,
+    ...addresses.map(address => `${host}.\t3600\tIN\t${address.includes(':') ? 'AAAA' : 'A'}\t${address}`),
+  ])
+  return [`$ORIGIN ${log.id.domain}.`, ...lines, ...hosts, ''].join('\n')
+}
+
+function servedSoa(data: string, count: number): string {
+  const words = data.split(' ')
+  return words.with(2, `${(Number(words[2]) + count) % 2 ** 32}`).join(' ')
+}

@@ -1,0 +1,92 @@
+// Gives secrets to the edges that an owner admits: a zone-signing key, or the secret of a key for RFC 2136.
+
+import { fromHex } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { sealBox } from '../../overlay/io/sealed-box.ts'
+import { type PeerId, peerIdOf, publicKeyOf } from '../../overlay/peer-id.ts'
+import {
+  type LogId,
+  type Secret,
+  type Signing,
+  secretPurpose,
+  type ZoneSettings,
+} from '../../resolver/changes/change.ts'
+import { dnskeyText } from '../../resolver/changes/change-key.ts'
+import { dataOfEntry } from '../../resolver/changes/record-sets.ts'
+import { signSet } from '../../resolver/dnssec/rrsig.ts'
+import { defaultPlan, type KeyUse } from '../../resolver/dnssec/sign-zone.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
+import { provenEdges } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+export type Admission = NonNullable<ZoneSettings['edges']>
+
+/** The other admitted edges get the secret from these. */
+const recipientsMax = 16
+
+/** Returns the keys of admitted edges. Faults: input/invalid, net/unreachable, chain/*. */
+export async function recipientsOf(chain: OpenChain, domain: string, admitted: Admission): Promise<PeerId[]> {
+  const registered = await provenEdges(chain)
+  if (admitted === 'all')
+    return rendezvous(
+      domain,
+      registered.map(({ peerKey }) => peerIdOf(fromHex(peerKey)!)),
+      recipientsMax,
+    )
+  const unknown = admitted.find(address => !registered.some(({ addresses }) => addresses[0] === address))
+  if (unknown !== undefined)
+    throw new Fault('input/invalid', `no edge is registered at ${unknown}`, {
+      hint: '`inxt status` lists the edges.',
+    })
+  // Anybody can register any address, so the key must answer there.
+  const { PrivateEdges } = await import('../io/private-edges.ts')
+  await using channel = await PrivateEdges.open(chain)
+  const chosen = rendezvous(domain, admitted, recipientsMax)
+  const proofs = await Promise.all(chosen.map(address => channel.prove({ address }).catch(withoutFault)))
+  const peers = proofs.flatMap(proof => (proof === undefined || proof.isEarlier ? [] : proof.peer))
+  if (peers.length > 0) return peers
+  throw new Fault('net/unreachable', `none of the admitted edges answers: ${admitted.join(', ')}`)
+}
+
+export function sealSecret(
+  log: LogId,
+  id: string,
+  secret: Uint8Array,
+  recipients: readonly PeerId[],
+): Secret {
+  const boxes = recipients.map(peer => {
+    const box = sealBox(secret, publicKeyOf(peer), secretPurpose(log, id))
+    return { peer, box: Buffer.from(box).toString('base64') }
+  })
+  return { id, boxes }
+}
+
+export interface SigningRequest {
+  /** Only a zone-signing key has a secret here. Every other key stays with the owner. */
+  readonly keys: readonly (KeyUse & { readonly secret: Uint8Array | undefined })[]
+  readonly otherKeys: readonly string[]
+  readonly recipients: readonly PeerId[]
+  readonly ttlS: number
+  readonly lifetimeS: number
+  readonly nowS: number
+}
+
+/** Signs the DNSKEY set, and seals the keys that sign the zone. */
+export function signingOf(log: LogId, request: SigningRequest): Signing {
+  const { ttlS, nowS, lifetimeS, recipients } = request
+  const keys = request.keys.filter(({ isPublished }) => isPublished).map(({ key }) => dnskeyText(key))
+  const otherKeys = request.otherKeys.filter(text => !keys.includes(text))
+  const data = [...keys, ...otherKeys].map(text => dataOfEntry('DNSKEY', { ttlS, data: text }))
+  const set = { name: parseName(log.domain), type: types.DNSKEY, ttlS, data }
+  const validity = { inceptionAtS: nowS - defaultPlan.leadS, expirationAtS: nowS + lifetimeS }
+  const signatures = request.keys
+    .filter(({ signsKeys }) => signsKeys)
+    .map(({ key }) => dataText(signSet(set, key, validity), types.RRSIG))
+  const secrets = request.keys.flatMap(({ key, signsZone, secret }) =>
+    signsZone && secret !== undefined ? sealSecret(log, dnskeyText(key), secret, recipients) : [],
+  )
+  return { ttlS, keys, otherKeys, signatures, secrets }
+}

@@ -1,0 +1,253 @@
+// Reads the export of a DNS provider: a zone file of BIND, Cloudflare or cli53, or the JSON of Route 53.
+//
+// Providers have features that DNS lacks, and write them as types or comments of their own. Each becomes its closest
+// equivalent here, and everything that differs afterwards is listed.
+
+import { Fault, isFault } from '../../base/fault.ts'
+import { checkPattern, type Entry } from '../../resolver/changes/change.ts'
+import {
+  choiceText,
+  isMadeByEdges,
+  joinedSets,
+  type RecordSet,
+  setKey,
+  setsOfRecords,
+  typedData,
+  typedName,
+} from '../../resolver/changes/record-sets.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { foldCase, isWithin, type Name, nameText } from '../../resolver/wire/name.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import { checkZone } from '../../resolver/zone/check-zone.ts'
+import {
+  diagnosticText,
+  type IncludedText,
+  type MasterFile,
+  readMaster,
+} from '../../resolver/zone/parse-zone-file.ts'
+import { decodeZoneText } from '../../resolver/zone/zone-file-encoding.ts'
+import { route53Text } from './route53-json.ts'
+
+export interface ImportedZone {
+  /** The sets lack the SOA and everything that edges make themselves. */
+  readonly sets: readonly RecordSet[]
+  readonly serial: number | undefined
+  /** The provider answers for these names with the addresses of its own proxy. */
+  readonly proxied: readonly string[]
+  /** Each line names something that was changed. */
+  readonly changed: readonly string[]
+  /** Each line names something that the owner must look at. */
+  readonly warnings: readonly string[]
+}
+
+/** A record of the export, with the comment of its line. */
+interface Row {
+  readonly record: ResourceRecord
+  readonly comment: string
+}
+
+/** Cloudflare writes 1 for "automatic", and answers with this TTL. */
+const automaticTtlS = 300
+/** Route 53 gives an alias the TTL of its target, which is this for its load balancers. */
+const aliasTtlS = 60
+const aliasLine =
+  /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)[^;\r]*(.*)/i
+/** `inxt dns export` writes the types that other servers lack in comments. */
+const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
+
+/**
+ * `text` has one character for each octet of `file`. Throws Fault `config/invalid` with a line for each error, and the
+ * Faults of `include`.
+ */
+export function readExport(
+  { file, text }: IncludedText,
+  apex: Name,
+  include?: (path: string, from: string | undefined) => IncludedText,
+): ImportedZone {
+  const lines = new Map<string | undefined, string[]>()
+  const prepared = (source: IncludedText): IncludedText => {
+    const decoded = decodeZoneText(source.text)
+    const own = (/^\s*[[{]/.test(decoded) ? route53Text(decoded, source.file) : decoded).split('\n')
+    lines.set(
+      source.file,
+      own.map(line => line.replace(aliasLine, '$1CNAME $3 ; alias=$2 $4')),
+    )
+    return { file: source.file, text: lines.get(source.file)!.join('\n') }
+  }
+  // Some providers export bare records, with neither an SOA nor TTLs.
+  const isBare = !/\sSOA\s/i.test(decodeZoneText(text))
+  const master = readMaster(prepared({ file, text }).text, {
+    origin: apex,
+    file,
+    ...(isBare && { defaultTtlS: 3600 }),
+    ...(include && { include: (path, from) => prepared(include(path, from)) }),
+  })
+  requireZone(master, apex, file)
+  const rows = master.records.map((record, i) => {
+    const { file, line } = master.positions[i]!
+    return { record, comment: commentOf(lines.get(file)?.[line - 1] ?? '') }
+  })
+  const { warnings } = checkZone({ ...master, isWhole: false }, apex)
+  const notes = [...master.notes, ...warnings.filter(({ message }) => !/repeated|TTLs of/.test(message))]
+  const imported = new Import(
+    apex,
+    rows,
+    lines.get(file)!.flatMap(line => ownSet(line, apex, file)),
+  )
+  return { ...imported.result(), warnings: [...notes.map(diagnosticText), ...imported.warnings] }
+}
+
+/** Takes the records of a transfer, or of queries. */
+export function importRecords(records: readonly ResourceRecord[], apex: Name): ImportedZone {
+  return new Import(
+    apex,
+    records.map(record => ({ record, comment: '' })),
+    [],
+  ).result()
+}
+
+function requireZone({ errors, records }: MasterFile, apex: Name, file: string): void {
+  if (errors.length > 0) throw new Fault('config/invalid', errors.map(diagnosticText).join('\n'))
+  const other = records.find(({ name, type }) => type === types.SOA && foldCase(name) !== apex)
+  if (other !== undefined)
+    throw new Fault('config/invalid', `${file} is the zone ${nameText(other.name)}, not ${nameText(apex)}`)
+  if (!records.some(({ name }) => isWithin(foldCase(name), apex)))
+    throw new Fault('config/invalid', `${file} has no record of ${nameText(apex)}`)
+}
+
+function commentOf(line: string): string {
+  let isQuoted = false
+  for (let at = 0; at < line.length; at++) {
+    if (line[at] === '\\') at++
+    else if (line[at] === '"') isQuoted = !isQuoted
+    else if (line[at] === ';' && !isQuoted) return line.slice(at)
+  }
+  return ''
+}
+
+function ownSet(line: string, apex: Name, file: string): RecordSet[] {
+  const [, name, ttl, type, data, rest] = ownLine.exec(line) ?? []
+  if (name === undefined) return []
+  try {
+    const entry = { ttlS: Number(ttl), data: typedData(type!, data!, apex), ...choiceOf(`; inxt ${rest}`) }
+    return [{ name: typedName(name, apex), type: type!, entries: [entry] }]
+  } catch (cause) {
+    if (!isFault(cause)) throw cause
+    throw new Fault('config/invalid', `${file}: ${cause.message}`, { cause })
+  }
+}
+
+/** Reads the comments of cli53 and of `inxt dns export`. */
+function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
+  if (!/; (AWS routing=|inxt )/.test(comment)) return {}
+  const word = (name: string): string | undefined => new RegExp(`\\s${name}="?([^\\s"]+)`).exec(comment)?.[1]
+  const [weight, check, near] = [word('weight'), word('check'), word('near')]
+  return {
+    ...(/^\d{1,4}$/.test(weight ?? '') && { weight: Number(weight) }),
+    ...(checkPattern.test(check ?? '') && { check }),
+    ...(near !== undefined && { near }),
+    ...((word('failover') === 'SECONDARY' || /; inxt.* backup\b/.test(comment)) && { isBackup: true }),
+  }
+}
+
+class Import {
+  readonly warnings = new Set<string>()
+  readonly #changed = new Set<string>()
+  readonly #proxied = new Set<string>()
+  readonly #sets: RecordSet[]
+  readonly #serial: number | undefined
+
+  constructor(apex: Name, rows: readonly Row[], own: readonly RecordSet[]) {
+    const soa = rows.find(({ record }) => record.type === types.SOA)?.record.data
+    const isCloudflare =
+      rows.some(({ comment }) => comment.includes('cf_tags=')) ||
+      (soa?.kind === 'authority' && nameText(soa.primary).includes('cloudflare.com'))
+    this.#serial = soa?.kind === 'authority' ? soa.serial : undefined
+    const single = rows.flatMap(({ record, comment }) =>
+      setsOfRecords([record], apex).flatMap(set => this.#convert(set, comment, isCloudflare)),
+    )
+    const counts = Map.groupBy(joinedSets([...single, ...own]), ({ name }) => name)
+    this.#sets = joinedSets(
+      [...counts.values()].flatMap(sets => sets.map(set => this.#flatten(set, sets.length))),
+    )
+  }
+
+  result(): ImportedZone {
+    const sets = this.#sets.map(set => this.#withOneTtl(set))
+    const [proxied, changed, warnings] = [[...this.#proxied], [...this.#changed], [...this.warnings]]
+    return { sets, serial: this.#serial, proxied, changed, warnings }
+  }
+
+  #convert(set: RecordSet, comment: string, isCloudflare: boolean): RecordSet[] {
+    const { name } = set
+    let { type } = set
+    let entry = set.entries[0]!
+    if (type === 'SOA' || isMadeByEdges(set)) {
+      if (type === 'SOA') this.#changed.add('the SOA record is replaced by that of the edges')
+      else if (type === 'NS')
+        this.#changed.add(`the name server ${entry.data} is replaced by those of the edges`)
+      else this.#changed.add('the keys and signatures of the previous provider are left out')
+      return []
+    }
+    const [, aliased] = /; alias=(\w*)/.exec(comment) ?? []
+    if (aliased !== undefined && !['', 'A', 'AAAA', 'CNAME'].includes(aliased.toUpperCase())) {
+      this.warnings.add(
+        `${name} ${aliased} is not imported: it is an alias, so copy the records of ${entry.data}`,
+      )
+      return []
+    }
+    if (aliased !== undefined && aliased !== '') entry = { ...entry, ttlS: aliasTtlS }
+    if (
+      (aliased !== undefined && aliased.toUpperCase() !== 'CNAME') ||
+      comment.includes('cf-flatten-cname')
+    ) {
+      type = 'ALIAS'
+      this.#changed.add(`${name} is an ALIAS: edges answer with the addresses of ${entry.data}`)
+    }
+    if (isCloudflare && entry.ttlS === 1) {
+      entry = { ...entry, ttlS: automaticTtlS }
+      this.#changed.add(`the TTL 1, which means "automatic", is ${automaticTtlS}`)
+    }
+    if (comment.includes('cf-proxied:true')) this.#proxied.add(name)
+    return [{ name, type, entries: [{ ...entry, ...this.#routing({ name, type }, comment) }] }]
+  }
+
+  #routing({ name, type }: Omit<RecordSet, 'entries'>, comment: string): Omit<Entry, 'ttlS' | 'data'> {
+    const [, policy] = /; AWS routing="(\w+)"/.exec(comment) ?? []
+    const key = setKey({ name, type })
+    const isAddress = ['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type)
+    if (comment.includes('healthCheckId='))
+      this.warnings.add(
+        `${key} had a health check, which the export lacks: add it with \`inxt dns add --check\``,
+      )
+    if (policy === undefined) return isAddress ? choiceOf(comment) : {}
+    if (isAddress && ['WEIGHTED', 'FAILOVER'].includes(policy)) {
+      this.#changed.add(
+        `${key} keeps its ${policy === 'WEIGHTED' ? 'weights' : 'primary and backup servers'}`,
+      )
+      return choiceOf(comment)
+    }
+    if (policy !== 'MULTIVALUE') {
+      const instead = isAddress ? ': `inxt dns add --near` chooses by distance' : ''
+      this.warnings.add(
+        `${key} was chosen by ${policy.toLowerCase()} routing, and now has all its records${instead}`,
+      )
+    }
+    return {}
+  }
+
+  /** Providers resolve a CNAME themselves where DNS allows none. */
+  #flatten(set: RecordSet, setsAtName: number): RecordSet {
+    const isChosen = set.entries.length > 1 || choiceText(set.entries[0]!) !== ''
+    if (set.type !== 'CNAME' || (set.name !== '@' && setsAtName === 1 && !isChosen)) return set
+    this.#changed.add(`the CNAME of ${set.name} is an ALIAS: edges answer with the addresses of its target`)
+    return { ...set, type: 'ALIAS' }
+  }
+
+  #withOneTtl(set: RecordSet): RecordSet {
+    const ttlS = Math.min(...set.entries.map(entry => entry.ttlS))
+    if (set.entries.every(entry => entry.ttlS === ttlS)) return set
+    this.#changed.add(`${setKey(set)} had different TTLs, and has the lowest`)
+    return { ...set, entries: set.entries.map(entry => ({ ...entry, ttlS })) }
+  }
+}

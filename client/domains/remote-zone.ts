@@ -1,0 +1,201 @@
+// The zone of a domain as the edges have it: reads its changes, and sends new ones.
+//
+// The changes come from several edges and are verified here, so one edge can neither invent nor hide a change. A new
+// change goes to one edge first, the same for all clients, which refuses it if another change came in between. The
+// edit is then repeated on the new state.
+
+import { changeBytesMax, domainApi } from '../../base/api/domains.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { runToEnd } from '../../base/work-in-steps.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { type Change, type LogId, stampOf } from '../../resolver/changes/change.ts'
+import type { Author } from '../../resolver/changes/change-key.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { Draft } from '../../resolver/changes/draft.ts'
+
+export interface ChangeResult {
+  /** It is undefined if the zone was as wanted already. */
+  readonly change: Change | undefined
+  /** These edges have stored the change. */
+  readonly confirmed: readonly string[]
+  /** These are down or run an earlier version. An edge that was down fetches the change when it is back. */
+  readonly unconfirmed: readonly string[]
+}
+
+export type Edit = (draft: Draft) => void | Promise<void>
+
+const readFromMax = 8
+/** Edges pass a change on to all others. The client sends it to this many itself. */
+const sentToMax = 32
+const timeoutMs = 15_000
+/** Once one edge has answered, the others get this long. */
+const graceMs = 1500
+const attemptsMax = 10
+/** Above this many changes or bytes, the owner's next change states the whole zone. */
+const compactAbove = { changes: 300, bytes: changeBytesMax }
+
+export class RemoteZone {
+  #log: ChangeLog
+  readonly #edges: readonly EdgeEndpoint[]
+  /** These edges answered the last read, with the ids of their changes. */
+  #held = new Map<EdgeEndpoint, readonly string[]>()
+
+  private constructor(id: LogId, edges: readonly EdgeEndpoint[]) {
+    const byAddress = new Map(edges.map(edge => [edge.address, edge]))
+    this.#log = new ChangeLog(id)
+    this.#edges = rendezvous(id.domain, [...byAddress.keys()], sentToMax).map(
+      address => byAddress.get(address)!,
+    )
+  }
+
+  /** Edges may take `claimMs` to see a new claim. Faults: name/invalid, net/unreachable, edge/failed. */
+  static async open(id: LogId, edges: readonly EdgeEndpoint[], claimMs = 0): Promise<RemoteZone> {
+    const zone = new RemoteZone(id, edges)
+    for (const endsAt = performance.now() + claimMs; ; await delay(500)) {
+      try {
+        await zone.read()
+        return zone
+      } catch (error) {
+        if (!isFault(error, 'name/invalid') || performance.now() > endsAt) throw error
+      }
+    }
+  }
+
+  get log(): ChangeLog {
+    return this.#log
+  }
+
+  /** These edges answered the last read. */
+  get answering(): EdgeEndpoint[] {
+    return this.#edges.filter(edge => this.#held.has(edge))
+  }
+
+  async read(): Promise<void> {
+    const { domain, owner } = this.#log.id
+    const held = new Map<EdgeEndpoint, readonly string[]>()
+    const failures: Fault[] = []
+    const body = { owner, known: this.#log.ids() }
+    await withGrace(this.#edges.slice(0, readFromMax), async (edge, signal) => {
+      try {
+        const { ids, changes } = await callEdge(edge, domainApi.read, {
+          params: { domain },
+          body,
+          timeoutMs,
+          signal,
+        })
+        this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now()))
+        held.set(edge, ids)
+      } catch (error) {
+        if (isFault(error)) failures.push(error)
+        throw error
+      }
+    })
+    if (held.size === 0) throw readFailure(domain, failures)
+    this.#held = held
+  }
+
+  /** Faults: those of `edit` and of `Draft.sign`, dns/conflict, and those of the edge that refused the change. */
+  async change(author: Author, note: string, edit: Edit): Promise<ChangeResult> {
+    const abandoned: string[] = []
+    for (let attempt = 1; ; attempt++) {
+      const draft = new Draft(this.#log)
+      await edit(draft)
+      if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
+      const change = await draft.sign({ author, note, date: Date.now(), abandoned })
+      if (change === undefined) return { change, confirmed: [], unconfirmed: [] }
+      try {
+        return await this.#spread(change, await this.#propose(change))
+      } catch (error) {
+        if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
+      }
+      abandoned.push(stampOf(change))
+      await delay(Math.random() * 50 * attempt)
+      await this.read()
+    }
+  }
+
+  /** A complete change ends all earlier writes, so no edge may have one that is unknown here. */
+  #isToCompact(draft: Draft): boolean {
+    const { changes, bytes } = this.#log
+    if (changes.length <= compactAbove.changes && bytes <= compactAbove.bytes) return false
+    const hasAll = this.#held.size === Math.min(readFromMax, this.#edges.length)
+    return hasAll && JSON.stringify(draft.recordSets()).length < changeBytesMax / 4
+  }
+
+  /** Returns the edge that accepted the change. */
+  async #propose({ signed }: Change): Promise<EdgeEndpoint> {
+    let failure: unknown
+    for (const edge of this.answering) {
+      try {
+        await this.#send(edge, { changes: this.#log.beyond(this.#held.get(edge)!), proposed: signed })
+        return edge
+      } catch (error) {
+        const isOfEdge =
+          isEdgeFailure(error) || isFault(error, 'store/full') || isFault(error, 'state/unwritten')
+        if (!isOfEdge) throw error
+        failure = error
+      }
+    }
+    throw failure
+  }
+
+  async #spread(change: Change, first: EdgeEndpoint): Promise<ChangeResult> {
+    const before = this.#log
+    const confirmed = new Set([first])
+    this.#log = new ChangeLog(before.id, [...before.changes, change])
+    await withGrace(
+      this.#edges,
+      async (edge, signal) => {
+        if (edge === first) return
+        const changes = [...before.beyond(this.#held.get(edge) ?? before.ids()), change.signed]
+        const { ids } = await this.#send(edge, { changes }, signal)
+        if (ids.includes(change.id)) confirmed.add(edge)
+      },
+      3 * graceMs,
+    )
+    for (const edge of confirmed) this.#held.set(edge, this.#log.ids())
+    const addresses = (isConfirmed: boolean): string[] =>
+      this.#edges.flatMap(edge => (confirmed.has(edge) === isConfirmed ? edge.address : [])).sort()
+    return { change, confirmed: addresses(true), unconfirmed: addresses(false) }
+  }
+
+  #send(edge: EdgeEndpoint, body: Omit<ChangeBody, 'owner'>, signal?: AbortSignal) {
+    const { domain, owner } = this.#log.id
+    const call = { params: { domain }, body: { owner, ...body }, timeoutMs, ...(signal && { signal }) }
+    return callEdge(edge, domainApi.change, call)
+  }
+}
+
+type ChangeBody = { owner: string; changes: readonly Change['signed'][]; proposed?: Change['signed'] }
+
+/** Runs `ask` for all edges, and aborts those that take much longer than the first success. Faults are ignored. */
+async function withGrace(
+  edges: readonly EdgeEndpoint[],
+  ask: (edge: EdgeEndpoint, signal: AbortSignal) => Promise<void>,
+  waitMs = graceMs,
+): Promise<void> {
+  const over = new AbortController()
+  const asked = edges.map(edge => ask(edge, over.signal))
+  const all = Promise.all(asked.map(one => one.catch(withoutFault)))
+  const late = Promise.any(asked).then(
+    () => delay(waitMs, over.signal),
+    () => {},
+  )
+  await Promise.race([all, late]).finally(() => over.abort())
+  await all
+}
+
+function readFailure(domain: string, failures: readonly Fault[]): Fault {
+  const telling = failures.find(failure => !isEdgeFailure(failure))
+  if (telling !== undefined) return telling
+  if (!failures.some(({ code }) => code === 'edge/failed'))
+    return failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
+  return new Fault('edge/failed', `no edge answers with the records of ${domain}`, {
+    meaning: 'Edges of an earlier version do not store changes of records.',
+    hint: '`inxt status` shows the version of each edge. `inxt zone publish` works with all versions.',
+  })
+}

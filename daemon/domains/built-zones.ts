@@ -1,0 +1,240 @@
+// Keeps the zones that this edge builds from change logs up to date. A zone is built again when its log or its
+// surroundings differ from those of the last build.
+
+import { realClock } from '../../base/io/clock.ts'
+import { memoize } from '../../base/memoize.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/changes/build-served-zone.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
+import { checkedMax } from '../../resolver/changes/draft.ts'
+import {
+  aliasTargets,
+  isPresigned,
+  type Server,
+  type Surroundings,
+} from '../../resolver/changes/zone-records.ts'
+import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
+import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import { createOnlineSigner, type OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
+import type { Validity } from '../../resolver/dnssec/rrsig.ts'
+import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import { classes, types } from '../../resolver/wire/codes.ts'
+import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import { createUnavailableZone } from '../../resolver/zone/zone.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import { type LiveEdge, siteAlpn, tlsPortOf } from '../live-edges.ts'
+import type { Network } from '../live-network.ts'
+import type { AliasTargets } from './alias-targets.ts'
+import type { ZoneSecrets } from './zone-secrets.ts'
+
+export interface BuiltZonesOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly names: Names
+  readonly secrets: ZoneSecrets
+  readonly aliases: AliasTargets
+  readonly knowledge: ServerKnowledge
+  /** It is called for a domain whose build was put off, when its time has come. */
+  readonly onDue: (domain: string) => void
+}
+
+export interface Built extends BuiltZone {
+  readonly log: ChangeLog
+  readonly targets: readonly string[]
+  /** These servers have a health check. */
+  readonly checked: readonly Server[]
+  /** The edge lacks the key of a signed zone. */
+  readonly lacksKey: boolean
+}
+
+interface Kept extends Built {
+  readonly fingerprint: string
+  readonly spans: readonly Validity[]
+  readonly signing: { keys: string; signer: OnlineSigner; cacheMax: number } | undefined
+  /** The next build waits until this time. */
+  readonly restsUntil: number
+}
+
+/** Secondaries keep working for this long without their primaries. */
+const signatureLifetimeS = 21 * 86_400
+/** A large zone that changes all the time takes at most a tenth of the CPU time. */
+const restPerWork = 10
+const restMinMs = 100
+const restMaxMs = 1500
+const fixedEdgesMax = 4
+/** The serial of a zone with secondaries counts the hours since 2026, so that they fetch new signatures and edges. */
+const hoursFrom = Date.UTC(2026, 0)
+
+/** What a log needs of its surroundings does not change with them. */
+const needs = new WeakMap<ChangeLog, { sites: string[]; targets: string[] }>()
+
+export class BuiltZones {
+  readonly #options: BuiltZonesOptions
+  readonly #zones = new Map<string, Kept>()
+  readonly #wanted = new Map<string, readonly string[]>()
+  readonly #timers = new Map<string, () => void>()
+  readonly #allEdges: () => readonly EdgeAddress[]
+
+  constructor(options: BuiltZonesOptions) {
+    this.#options = options
+    this.#allEdges = memoize(options.network.liveEdges, live => fixedEdges(live, tlsPortOf(live)))
+    options.context.stack.defer(() => {
+      for (const cancel of this.#timers.values()) cancel()
+    })
+  }
+
+  get(domain: string): Built | undefined {
+    return this.#zones.get(domain)
+  }
+
+  all(): Built[] {
+    return [...this.#zones.values()]
+  }
+
+  /** Returns the targets of ALIAS records, also those of logs that wait for their build. */
+  wantedTargets(): Set<string> {
+    return new Set([...this.#wanted.values()].flat())
+  }
+
+  delete(domain: string): boolean {
+    this.#wanted.delete(domain)
+    return this.#zones.delete(domain)
+  }
+
+  /** Returns whether the zone was replaced. */
+  update(log: ChangeLog, confirmed: ConfirmedClaim<ClaimEntry>): boolean {
+    const { domain } = log.id
+    const found = this.#zones.get(domain)
+    const before = found?.log.id.owner === log.id.owner ? found : undefined
+    const { around, isComplete } = this.#surroundings(log, confirmed)
+    this.#wanted.set(domain, needs.get(log)!.targets)
+    const keys =
+      log.settings.signing && !isPresigned(log) ? (this.#options.secrets.zoneKeys(log) ?? []) : undefined
+    // Without a DS record, nobody misses the signatures.
+    const isRefused = keys?.length === 0 && confirmed.delegation.ds?.length !== 0
+    const fingerprint = JSON.stringify([log.digest, around, keys?.length, isRefused])
+    // The last zone stays until the target of a new ALIAS has been looked up.
+    if (before !== undefined && (before.fingerprint === fingerprint || !isComplete)) return false
+    const restMs = (before?.restsUntil ?? 0) - realClock.now()
+    if (restMs > restMinMs) return this.#putOff(domain, restMs)
+    this.#zones.set(domain, { ...this.#build(log, around, keys, isRefused, before), fingerprint })
+    return true
+  }
+
+  problemsOf(domain: string): string[] {
+    const kept = this.#zones.get(domain)
+    if (kept === undefined) return []
+    const problems = [...kept.problems]
+    if (kept.lacksKey)
+      problems.push('is signed, but this edge has not been given the key: see `inxt domain check`')
+    const { freshness, endsAtS } = lifetimeOf(kept.spans, Math.floor(Date.now() / 1000))
+    if (freshness !== 'fresh') {
+      const what = isPresigned(kept.log) ? 'check its primary' : `run \`inxt dns sign ${domain}\``
+      problems.push(`has signatures that expire at ${new Date(endsAtS * 1000).toISOString()}: ${what}`)
+    }
+    const failed = kept.targets.filter(host => !this.#options.aliases.get(host).addresses?.length)
+    return [...problems, ...failed.map(host => `has an ALIAS to ${host}, for which no address is found`)]
+  }
+
+  #putOff(domain: string, restMs: number): false {
+    const due = (): void => {
+      this.#timers.delete(domain)
+      this.#options.onDue(domain)
+    }
+    if (!this.#timers.has(domain)) this.#timers.set(domain, realClock.after(restMs, due))
+    return false
+  }
+
+  #build(
+    log: ChangeLog,
+    around: Surroundings,
+    keys: readonly SigningKey[] | undefined,
+    isRefused: boolean,
+    before: Kept | undefined,
+  ): Omit<Kept, 'fingerprint'> {
+    const { names, knowledge } = this.#options
+    const startedAt = realClock.now()
+    let signing = before?.signing
+    const signerFor = (records: number): OnlineSigner => {
+      const ids = log.settings.signing!.secrets.map(({ id }) => id).join()
+      if (signing?.keys === ids && signing.cacheMax >= 3 * records) return signing.signer
+      const options = { keys: keys!, lifetimeS: signatureLifetimeS, leadS: 3600, cacheMax: 256 + 4 * records }
+      signing = { keys: ids, signer: createOnlineSigner(options), cacheMax: options.cacheMax }
+      return signing.signer
+    }
+    const nowS = (): number => Math.floor(Date.now() / 1000)
+    const built = buildServedZone(log, around, {
+      names,
+      knowledge,
+      nowS,
+      signerFor: keys?.length ? signerFor : undefined,
+    })
+    const servers = [...built.chosen.values()].flatMap(host => (host.kind === 'servers' ? host.servers : []))
+    const isSigned = !built.zone.isUnavailable && built.zone.denial !== undefined
+    const soa = isSigned && isPresigned(log) ? built.zone.soa(log.apex).signatures : []
+    const signatures = isSigned && !isPresigned(log) ? keyRecords(log) : []
+    const now = realClock.now()
+    return {
+      ...built,
+      zone: isRefused ? createUnavailableZone(log.apex) : built.zone,
+      log,
+      targets: needs.get(log)!.targets,
+      checked: servers.filter(({ entry }) => entry.check !== undefined).slice(0, 4 * checkedMax),
+      lacksKey: keys?.length === 0,
+      spans: spansOf([
+        ...signatures,
+        ...soa.map(data => ({ name: log.apex, type: types.RRSIG, class: classes.IN, ttlS: 0, data })),
+      ]),
+      signing,
+      restsUntil: now + Math.min(restMaxMs, restPerWork * (now - startedAt)),
+    }
+  }
+
+  #surroundings(log: ChangeLog, { claim, delegation }: ConfirmedClaim<ClaimEntry>) {
+    const { context, network, aliases } = this.#options
+    if (!needs.has(log)) {
+      const sites = log.recordSets().flatMap(({ type, entries }) => (type === 'SITE' ? entries[0]!.data : []))
+      needs.set(log, { sites: [...new Set(sites)], targets: aliasTargets(log) })
+    }
+    const needed = needs.get(log)!
+    const site = network.follower.registry.labelOf(claim.site)
+    const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
+      const name = network.name(label)
+      const mayShow = name !== undefined && (label === site || name.owner === claim.owner)
+      return mayShow ? [[label, network.rootOf(name) ?? ''] as const] : []
+    })
+    const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
+    const live = network.liveEdges()
+    const { edges, secondaries = [] } = log.settings
+    const around: Surroundings = {
+      site,
+      sites: Object.fromEntries(sites),
+      hosts: delegation.hosts,
+      hostsTtlS: delegation.ttlS,
+      edges: Array.isArray(edges)
+        ? fixedEdges(
+            live.filter(({ address }) => log.admits(address)),
+            tlsPortOf(live),
+          )
+        : this.#allEdges(),
+      addressTtlS: context.settings['dns.addressTtlS'],
+      alpn: siteAlpn,
+      aliases: Object.fromEntries(
+        targets.flatMap(({ host, found }) => (found.addresses ? [[host, found.addresses]] : [])),
+      ),
+      serialOffset:
+        secondaries.length === 0 ? 0 : Math.max(0, Math.floor((Date.now() - hoursFrom) / 3_600_000)),
+    }
+    return { around, isComplete: targets.every(({ found }) => found.isTried) }
+  }
+}
+
+/** Edges with IPv6 come first, so that the zone has AAAA records if any edge has such an address. */
+function fixedEdges(edges: readonly LiveEdge[], httpsPort: number): EdgeAddress[] {
+  return edges
+    .toSorted((a, b) => Number(a.ipv6 === '') - Number(b.ipv6 === ''))
+    .slice(0, fixedEdgesMax)
+    .map(({ address, ipv6 }) => ({ ipv4: address, ipv6: ipv6 || undefined, httpsPort }))
+}

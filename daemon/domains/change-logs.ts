@@ -1,0 +1,198 @@
+// The change logs of all claimed domains on this edge, each in a file of its own.
+//
+// A log is the only copy of a zone beside those on other edges, so none is evicted while its claim lasts. Anybody can
+// claim a domain, so logs of unconfirmed claims may use only half of the space.
+
+import { hash } from 'node:crypto'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { fileLimits, readTextFile, unreadable, writeWhole } from '../../base/io/file.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import { parseJson } from '../../base/schema.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { type Change, type LogId, readChange } from '../../resolver/changes/change.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keyRefused } from '../../resolver/changes/draft.ts'
+import type { EdgeContext } from '../edge-context.ts'
+
+export type Claimant = Omit<LogId, 'network'>
+
+export interface ChangeLogsOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'meter'> {
+  readonly network: string
+  /** Returns how far the claim has come, or undefined if there is none. */
+  readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
+}
+
+const stored = v.object({
+  version: v.literal(1),
+  domain: v.string(),
+  owner: v.string(),
+  changes: v.array(signedChange),
+})
+
+/** A served domain always gets this much, whatever others have stored. */
+const assuredBytes = 64 * 1024
+/** Keys may fill this share of a log, so that the owner can always revoke one. */
+const keyShare = 0.75
+
+export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
+
+export class ChangeLogs {
+  readonly #options: ChangeLogsOptions
+  readonly #logs = new Map<string, ChangeLog>()
+  /** These logs exist, but this edge has no room for them. */
+  readonly #unstored = new Set<string>()
+  readonly #subscribers: ((claimant: Claimant) => void)[] = []
+  readonly #mutex = createKeyedMutex()
+
+  private constructor(options: ChangeLogsOptions) {
+    this.#options = options
+  }
+
+  /** Fault config/unreadable. */
+  static async open(options: ChangeLogsOptions): Promise<ChangeLogs> {
+    const logs = new ChangeLogs(options)
+    const folder = join(options.folder, 'domains')
+    const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === 'ENOENT') return []
+      throw unreadable(folder, cause)
+    })
+    for (const name of names) if (name.endsWith('.json')) await logs.#restore(join(folder, name))
+    return logs
+  }
+
+  /** A claim without changes has an empty log. */
+  get(claimant: Claimant): ChangeLog {
+    const { domain, owner } = claimant
+    return (
+      this.#logs.get(logKey(claimant)) ?? new ChangeLog({ network: this.#options.network, domain, owner })
+    )
+  }
+
+  find(claimant: Claimant): ChangeLog | undefined {
+    return this.#logs.get(logKey(claimant))
+  }
+
+  all(): ChangeLog[] {
+    return [...this.#logs.values()]
+  }
+
+  isClaimed(claimant: Claimant): boolean {
+    return this.#options.standingOf(claimant) !== undefined
+  }
+
+  isUnstored(claimant: Claimant): boolean {
+    return this.#unstored.has(logKey(claimant))
+  }
+
+  onChange(subscriber: (claimant: Claimant) => void): void {
+    this.#subscribers.push(subscriber)
+  }
+
+  /** Fault name/invalid. */
+  requireClaim(claimant: Claimant): void {
+    if (this.isClaimed(claimant)) return
+    throw new Fault('name/invalid', `${claimant.domain} is not claimed by ${claimant.owner}`, {
+      meaning: 'The edge knows no such claim.',
+      hint: 'Claim the domain with `inxt domain claim`. An edge sees a new claim with the next block.',
+    })
+  }
+
+  /**
+   * Resolves when the changes are on disk. `proposed` is refused unless its author knew the present state. Faults:
+   * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, bytes/*.
+   */
+  add(claimant: Claimant, changes: readonly SignedChange[], proposed?: SignedChange): Promise<ChangeLog> {
+    return this.#mutex(logKey(claimant), async () => {
+      this.requireClaim(claimant)
+      const before = this.get(claimant)
+      let after = await runInSlices(before.add(changes, signerOfText, Date.now()))
+      const change = proposed && readChange(proposed)
+      if (change !== undefined && !after.has(change.id)) {
+        requireAcceptable(after, change)
+        after = await runInSlices(after.add([change.signed], signerOfText, Date.now()))
+      }
+      if (after !== before) await this.#store(before, after)
+      return after
+    })
+  }
+
+  async #store(before: ChangeLog, after: ChangeLog): Promise<void> {
+    const { domain, owner } = after.id
+    const key = logKey(after.id)
+    try {
+      await this.#makeRoom(before, after)
+      const text = JSON.stringify({ version: 1, domain, owner, changes: after.beyond([]) })
+      await writeWhole(this.#fileOf(key), text)
+      this.#logs.set(key, after)
+      this.#unstored.delete(key)
+      this.#options.meter.count('domains.changes')
+    } catch (error) {
+      if (isFault(error) && !this.#logs.has(key)) this.#unstored.add(key)
+      throw error
+    } finally {
+      for (const subscriber of this.#subscribers) subscriber(after.id)
+    }
+  }
+
+  async #makeRoom(before: ChangeLog, after: ChangeLog): Promise<void> {
+    const { settings, standingOf } = this.#options
+    const { domain } = after.id
+    if (after.bytes <= before.bytes) return
+    const isByOwner = after.changes.some(({ id, by }) => by === 'owner' && !before.has(id))
+    const bytesMax = settings['zones.bytesMax'] * (isByOwner ? 1 : keyShare)
+    if (after.bytes > bytesMax) {
+      throw new Fault('bytes/too-large', `the changes of ${domain} would have more than ${bytesMax} bytes`, {
+        hint: "Any change with the owner's wallet lets edges forget removed records. Operators set zones.bytesMax.",
+      })
+    }
+    const isServed = standingOf(after.id) === 'served'
+    if (isServed && after.bytes <= assuredBytes) return
+    const totalMax = settings['zones.totalBytesMax']
+    const bytesOf = (logs: ChangeLog[]): number => logs.reduce((sum, { bytes }) => sum + bytes, 0)
+    const fits = (): boolean => {
+      const others = this.all().filter(log => log !== before)
+      const unserved = isServed ? [] : [after, ...others.filter(({ id }) => standingOf(id) !== 'served')]
+      return bytesOf(others) + after.bytes <= totalMax && bytesOf(unserved) <= totalMax / 2
+    }
+    if (fits()) return
+    for (const { id } of this.all().filter(({ id }) => standingOf(id) === undefined)) {
+      this.#logs.delete(logKey(id))
+      await rm(this.#fileOf(logKey(id)), { force: true }).catch(() => {})
+    }
+    if (fits()) return
+    throw new Fault('store/full', `this edge has no room for the records of ${domain}`, {
+      hint: 'Its operator can raise zones.totalBytesMax. A confirmed domain gets room first.',
+    })
+  }
+
+  /** A domain may be too long for the name of a file. */
+  #fileOf(key: string): string {
+    return join(this.#options.folder, 'domains', `${hash('sha256', key).slice(0, 32)}.json`)
+  }
+
+  /** Signatures were verified before the file was written. Other edges replace a damaged file. */
+  async #restore(file: string): Promise<void> {
+    try {
+      const text = await readTextFile(file, fileLimits.large)
+      const { domain, owner, changes } = parseJson(stored, text, 'state/broken', file)
+      const log = new ChangeLog({ network: this.#options.network, domain, owner }, changes.map(readChange))
+      this.#logs.set(logKey(log.id), log)
+    } catch (error) {
+      if (!isFault(error)) throw error
+      this.#options.log.warn({ file, what: error.message }, 'the saved changes of a domain cannot be used')
+    }
+  }
+}
+
+function requireAcceptable(log: ChangeLog, change: Change): void {
+  const refusal = log.refusalOf(change)
+  if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
+  const conflict = log.conflictOf(change)
+  if (conflict !== undefined)
+    throw new Fault('dns/conflict', `${conflict} of ${log.id.domain} was changed at the same time`)
+}

@@ -1,0 +1,54 @@
+// Serves the routes of base/api/domains.ts.
+
+import { domainApi } from '../../base/api/domains.ts'
+import { toHex } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import type { Domains } from './domains.ts'
+import type { LogExchange } from './log-exchange.ts'
+
+/** The edge looks up this many domains for callers at the same time. */
+const lookupsMax = 16
+const hostsMax = 8
+
+export function domainRoutes(domains: Domains, exchange: LogExchange): Routes {
+  const { logs, resolver } = domains
+  let running = 0
+  const lookUp = async (domain: string) => {
+    const finding = await domains.lookUp(domain)
+    const { hosts = [], ds = [] } = finding.kind === 'delegated' ? finding : {}
+    const withAddresses = hosts.slice(0, hostsMax).map(async ({ name, addresses }) => ({
+      host: nameText(name).slice(0, -1),
+      addresses: addresses.length > 0 ? addresses : ((await resolver.addresses(name))?.addresses ?? []),
+    }))
+    const isClear =
+      finding.kind === 'undelegated' || (finding.kind === 'delegated' && finding.ds !== undefined)
+    return { isClear, hosts: await Promise.all(withAddresses), ds: ds.map(toHex) }
+  }
+  return {
+    ...serve(domainApi.read, ({ params: { domain }, body: { owner, known } }) => {
+      const log = logs.find({ domain, owner })
+      if (log === undefined) logs.requireClaim({ domain, owner })
+      return { ids: log?.ids() ?? [], changes: log?.beyond(known) ?? [] }
+    }),
+    ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
+      const claimant = { domain, owner }
+      const log = await (proposed
+        ? exchange.propose(claimant, changes, proposed)
+        : logs.add(claimant, changes))
+      return { ids: log.ids() }
+    }),
+    ...serve(domainApi.delegation, async ({ params: { domain } }) => {
+      if (domains.statusOf(domain) === undefined)
+        throw new Fault('name/invalid', `${domain} is not claimed`, {
+          meaning: 'The edge knows no such claim.',
+        })
+      if (running >= lookupsMax) throw new Fault('net/limited', 'the edge is looking up too many domains')
+      running++
+      const found = await lookUp(domain).finally(() => running--)
+      return { ...found, servedFor: domains.confirmedOf(domain)?.claim.owner ?? null }
+    }),
+  }
+}

@@ -1,0 +1,256 @@
+// Decides which zone answers for each domain, and connects the parts that keep it current.
+//
+//   1. the zone file that the domain's log names      3. the zone file that the chain names for its site
+//   2. the record sets of its log                     4. the generated zone (served-domains.ts)
+//
+// The first that the owner has set up counts. While an edge cannot serve that one, or cannot know yet whether it
+// exists, the domain gets SERVFAIL: an answer from a later one would deny the owner's records.
+
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { memoize } from '../../base/memoize.ts'
+import { createGuard } from '../../edge/io/origin/public-address.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
+import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
+import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
+import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import { AliasTargets } from './alias-targets.ts'
+import { BuiltZones } from './built-zones.ts'
+import { logKey } from './change-logs.ts'
+import type { Domains } from './domains.ts'
+import { LogExchange } from './log-exchange.ts'
+import { ServerHealth } from './server-health.ts'
+import { ZoneProtocols } from './zone-protocols.ts'
+import { ZoneSecrets } from './zone-secrets.ts'
+
+export interface DomainZonesOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly names: Names
+  readonly domains: Domains
+  readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
+  readonly rttMs: (peer: string, client: ClientPrefix) => number | undefined
+}
+
+const roundIntervalMs = 1000
+/** Missing secrets are asked for this often. */
+const repairIntervalMs = 5000
+
+export class DomainZones {
+  readonly exchange: LogExchange
+  readonly protocols: ZoneProtocols
+  readonly #options: DomainZonesOptions
+  readonly #built: BuiltZones
+  readonly #secrets: ZoneSecrets
+  readonly #aliases: AliasTargets
+  readonly #health: ServerHealth
+  readonly #permits: (address: string) => boolean
+  #unavailable = new Map<Name, Zone>()
+  #zones: readonly Zone[] = []
+  #isStale = true
+  #updateAt = 0
+
+  private constructor(options: DomainZonesOptions, secrets: ZoneSecrets, aliases: AliasTargets) {
+    const { context, network, names, domains, rttMs } = options
+    const { logs } = domains
+    const guard = memoize(
+      () => context.settings['origin.privateNetworks'],
+      allowed => createGuard({ allowed: allowed === '' ? [] : allowed.split(','), isOurs: () => false }),
+    )
+    const permits = (address: string): boolean => guard().permits(address)
+    const peers = memoize(
+      network.members,
+      edges => new Map(edges.map(({ address, peer }) => [address, peer])),
+    )
+    this.#options = options
+    this.#permits = permits
+    this.#secrets = secrets
+    this.#aliases = aliases
+    this.#health = new ServerHealth(
+      context,
+      network,
+      () => this.#built.all().flatMap(({ checked }) => checked),
+      permits,
+    )
+    this.#built = new BuiltZones({
+      context,
+      network,
+      names,
+      secrets,
+      aliases,
+      knowledge: {
+        healthy: this.#health.healthy,
+        rttMs: (edge, client) => (peers().has(edge) ? rttMs(peers().get(edge)!, client) : undefined),
+      },
+      onDue: domain => this.#update(domain),
+    })
+    this.exchange = new LogExchange(context, network, logs, () => this.#invalidate())
+    const { exchange } = this
+    this.protocols = new ZoneProtocols({
+      context,
+      network,
+      logs,
+      exchange,
+      secrets,
+      permits,
+      built: this.#built,
+    })
+  }
+
+  /** Fault config/unreadable. */
+  static async open(options: DomainZonesOptions): Promise<DomainZones> {
+    const { context, network, domains, published } = options
+    const aliases = await AliasTargets.open(context, domains.resolver, () => zones.#postpone())
+    const zones: DomainZones = new DomainZones(
+      options,
+      await ZoneSecrets.open(context, network, domains.logs),
+      aliases,
+    )
+    zones.#updateAll()
+    domains.logs.onChange(({ domain }) => {
+      zones.#invalidate()
+      zones.#update(domain)
+    })
+    domains.onChange(() => zones.#updateAll())
+    network.onChange(() => zones.#postpone())
+    published.onChange(() => zones.#postpone())
+    const onBug = (err: unknown): void => context.log.error({ err }, 'updating the zones of domains failed')
+    context.stack.defer(startInterval(roundIntervalMs, async () => zones.#round(), onBug))
+    context.stack.defer(startInterval(repairIntervalMs, () => zones.#repair(), onBug))
+    return zones
+  }
+
+  /** Returns the zones of owners, as the same array until one changes. */
+  zones(): readonly Zone[] {
+    if (!this.#isStale) return this.#zones
+    this.#isStale = false
+    const next = this.#choose()
+    const isSame = next.length === this.#zones.length && next.every((zone, i) => zone === this.#zones[i])
+    return isSame ? this.#zones : (this.#zones = next)
+  }
+
+  problems(): EdgeStatus['domains']['problems'] {
+    const { domains } = this.#options
+    return this.#built.all().flatMap(({ log, checked }) => {
+      const { domain } = log.id
+      const unchecked = checked
+        .filter(({ address }) => !this.#permits(address))
+        .map(({ address }) => `has the server ${address}, which is not checked: see origin.privateNetworks`)
+      const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
+      return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
+    })
+  }
+
+  #invalidate(): void {
+    this.#isStale = true
+  }
+
+  /** The next round updates all domains. */
+  #postpone(): void {
+    this.#invalidate()
+    this.#updateAt = 0
+  }
+
+  #choose(): Zone[] {
+    const { context, domains, published } = this.#options
+    const zones = new Map(published.zones().map(zone => [zone.apex, zone]))
+    const unavailable = new Map<Name, Zone>()
+    const refuse = (apex: Name): void => {
+      unavailable.set(apex, this.#unavailable.get(apex) ?? createUnavailableZone(apex))
+      zones.set(apex, unavailable.get(apex)!)
+    }
+    for (const { claim } of domains.confirmed()) {
+      const apex = parseName(claim.name)
+      const zone = this.#zoneOf(claim.name, zones.get(apex))
+      if (zone === 'unavailable') refuse(apex)
+      else if (zone !== undefined) zones.set(apex, zone)
+    }
+    for (const label of published.awaited()) {
+      const apex = /^[a-z0-9-]+$/.test(label)
+        ? parseName(`${label}.${context.settings['edge.suffix']}`)
+        : undefined
+      if (apex !== undefined && !reservedLabels.has(label) && published.awaits(label, apex)) refuse(apex)
+    }
+    this.#unavailable = unavailable
+    return [...zones.values()]
+  }
+
+  /** `file` is a zone file that is loaded for the domain. Returns undefined if the zone may be generated. */
+  #zoneOf(domain: string, file: Zone | undefined): Zone | 'unavailable' | undefined {
+    const { network, domains, published } = this.#options
+    const { claim } = domains.confirmedOf(domain)!
+    const claimant = { domain, owner: claim.owner }
+    const log = domains.logs.find(claimant)
+    const built = this.#built.get(domain)?.zone
+    if (log?.settings.published) return published.zoneOf(logKey(claimant)) ?? built ?? file ?? 'unavailable'
+    if (log?.hasZone) return built ?? 'unavailable'
+    if (domains.logs.isUnstored(claimant)) return 'unavailable'
+    if (file !== undefined) return file
+    const { registry } = network.follower
+    const label = registry.labelOf(claim.site)
+    // No term has ended at time 0.
+    const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
+    const isAwaited =
+      hasFile && (network.name(label) === undefined || published.awaits(label, parseName(domain)))
+    return isAwaited || !this.exchange.hasCaughtUp ? 'unavailable' : undefined
+  }
+
+  #updateAll(): void {
+    const { domains } = this.#options
+    this.#invalidate()
+    // Names expire, and serials count hours.
+    this.#updateAt = realClock.now() + 60_000
+    for (const { log } of this.#built.all())
+      if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
+    for (const { claim } of [...domains.confirmed()]) this.#update(claim.name)
+  }
+
+  #update(domain: string): void {
+    const { domains, published } = this.#options
+    const confirmed = domains.confirmedOf(domain)
+    const log = confirmed && domains.logs.find({ domain, owner: confirmed.claim.owner })
+    const label = confirmed && this.#options.network.follower.registry.labelOf(confirmed.claim.site)
+    const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
+    if (log?.hasZone) {
+      if (this.#built.update(log, confirmed!)) this.#replaced(log)
+    } else {
+      // The last records stay until the zone file that replaces them is loaded.
+      const isAwaited = Boolean(log?.settings.published) && ownFile === undefined
+      const isOwn = this.#built.get(domain)?.log.id.owner === confirmed?.claim.owner
+      if (!(isAwaited && isOwn) && this.#built.delete(domain)) {
+        this.#invalidate()
+        this.protocols.forget(domain)
+      }
+    }
+    const file = ownFile ?? (label === undefined ? undefined : published.zoneOf(label))
+    const isOfDomain = file !== undefined && nameText(file.apex) === `${domain}.`
+    domains.setSites(domain, this.#built.get(domain)?.sites ?? (isOfDomain ? siteHostsOf(file) : undefined))
+  }
+
+  #replaced(log: ChangeLog): void {
+    this.#invalidate()
+    this.protocols.zoneChanged(log.id.domain)
+  }
+
+  #round(): void {
+    if (realClock.now() >= this.#updateAt) this.#updateAll()
+    this.#aliases.round(this.#built.wantedTargets())
+    this.#health.round()
+    this.protocols.round()
+  }
+
+  async #repair(): Promise<void> {
+    const { domains } = this.#options
+    for (const log of domains.logs.all()) {
+      if (domains.logs.isClaimed(log.id) && (await this.#secrets.fetchMissing(log)))
+        this.#update(log.id.domain)
+    }
+  }
+}

@@ -1,0 +1,163 @@
+// Spreads the changes of domains between edges.
+//
+// The edge that accepts a change sends it to all others at once. Each edge also compares its logs with one other edge
+// at intervals, and with every edge that appears, so it catches up after a restart or a partition. Every receiver
+// verifies the signatures itself.
+
+import { hash } from 'node:crypto'
+import * as v from 'valibot'
+import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { shuffle } from '../../base/random.ts'
+import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
+import { type Ask, openJsonRequests } from './json-requests.ts'
+
+const claimant = { domain: v.string(), owner: v.string() }
+const request = v.variant('kind', [
+  v.object({ kind: v.literal('take'), ...claimant, changes: v.array(signedChange) }),
+  v.object({ kind: v.literal('compare'), digest: v.string() }),
+  v.object({ kind: v.literal('give'), ...claimant, known: v.array(v.string()) }),
+])
+const response = v.object({
+  logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
+  changes: v.optional(v.array(signedChange)),
+})
+
+const roundIntervalMs = 5000
+const firstRoundsMs = 500
+/** One round compares with at most this many edges that have just appeared. */
+const partnersMax = 4
+/** A registered edge that reaches nobody for this long relies on its own files. */
+const aloneMs = 15_000
+/** The sender of a change waits this long for the other edges. */
+const spreadMs = 2000
+
+export class LogExchange {
+  readonly #network: Network
+  readonly #logs: ChangeLogs
+  readonly #context: EdgeContext
+  readonly #onCaughtUp: () => void
+  readonly #ask: Ask<typeof request, typeof response>
+  /** These members were alive at the last round. */
+  #known: ReadonlySet<PeerId> = new Set()
+  #summary: { digest: string; logs: (Claimant & { digest: string })[] } | undefined
+  #aloneSince: number | undefined
+  #hasCaughtUp: boolean
+
+  constructor(context: EdgeContext, network: Network, logs: ChangeLogs, onCaughtUp: () => void) {
+    this.#context = context
+    this.#network = network
+    this.#logs = logs
+    this.#onCaughtUp = onCaughtUp
+    const address = context.settings['edge.address']
+    this.#hasCaughtUp = network.follower.registry.edges().every(edge => edge.address === address)
+    this.#ask = openJsonRequests(network.overlay.channel, context.log, {
+      name: 'domain-changes',
+      request,
+      response,
+      bytesMax: 3 * context.settings['zones.bytesMax'] + 2 ** 20,
+      timeoutMs: 20_000,
+      answer: async asked => {
+        if (asked.kind === 'give') return { changes: logs.find(asked)?.beyond(asked.known) ?? [] }
+        if (asked.kind === 'compare') {
+          const { digest, logs } = this.#summarize()
+          return digest === asked.digest ? {} : { logs }
+        }
+        await logs.add(asked, asked.changes)
+        return {}
+      },
+    })
+    logs.onChange(() => {
+      this.#summary = undefined
+    })
+    const pauseMs = (): number => (this.#hasCaughtUp ? roundIntervalMs : firstRoundsMs)
+    const onBug = (err: unknown): void =>
+      context.log.error({ err }, 'comparing the changes of domains failed')
+    context.stack.defer(startInterval(pauseMs, () => this.round(), onBug))
+  }
+
+  /** It is false after a start, until this edge knows which domains have changes. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp
+  }
+
+  /** Stores a new change and sends it to the other edges. Throws the Faults of `ChangeLogs.add`. */
+  async propose(
+    claimant: Claimant,
+    changes: readonly SignedChange[],
+    proposed: SignedChange,
+  ): Promise<ChangeLog> {
+    const log = await this.#logs.add(claimant, changes, proposed)
+    const { domain, owner } = claimant
+    const take = { kind: 'take', domain, owner, changes: [...changes, proposed] } as const
+    const sent = Promise.all(this.#others().map(peer => this.#ask(peer, take).catch(withoutFault)))
+    const over = new AbortController()
+    await Promise.race([sent, delay(spreadMs, over.signal)]).finally(() => over.abort())
+    return log
+  }
+
+  async round(): Promise<void> {
+    // A network without claims has no logs, and the changes of a later claim are sent to this edge.
+    if (this.#network.follower.registry.claims().length === 0) {
+      this.#hasCaughtUp = true
+      return
+    }
+    const others = shuffle(realRandom, this.#others())
+    const appeared = others.filter(peer => !this.#known.has(peer) || !this.#hasCaughtUp)
+    this.#known = new Set(others)
+    const partners = appeared.length > 0 ? appeared.slice(0, partnersMax) : others.slice(0, 1)
+    const results = await Promise.all(partners.map(peer => this.#catchUpWith(peer)))
+    if (this.#hasCaughtUp) return
+    if (this.#network.self() !== undefined) this.#aloneSince ??= realClock.now()
+    const isAlone = realClock.now() - (this.#aloneSince ?? Number.POSITIVE_INFINITY) > aloneMs
+    this.#hasCaughtUp = isAlone || (results.length > 0 && results.every(Boolean))
+    if (this.#hasCaughtUp) this.#onCaughtUp()
+  }
+
+  /** Returns whether this edge now has what the other one has. */
+  async #catchUpWith(peer: PeerId): Promise<boolean> {
+    try {
+      const { logs = [] } = await this.#ask(peer, { kind: 'compare', digest: this.#summarize().digest })
+      for (const { domain, owner, digest } of logs) {
+        const own = this.#logs.find({ domain, owner })
+        if (own?.digest === digest || !this.#logs.isClaimed({ domain, owner })) continue
+        const { changes = [] } = await this.#ask(peer, {
+          kind: 'give',
+          domain,
+          owner,
+          known: own?.ids() ?? [],
+        })
+        await this.#logs.add({ domain, owner }, changes).catch(error => {
+          // One log without room must not keep the others back. A forged one ends the exchange.
+          if (!isFault(error) || error.code === 'access/denied') throw error
+          this.#context.meter.count('domains.unstored')
+        })
+      }
+      return true
+    } catch (error) {
+      if (!isFault(error)) throw error
+      this.#context.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
+      return error instanceof EarlierEdgeFault
+    }
+  }
+
+  #summarize() {
+    if (this.#summary !== undefined) return this.#summary
+    const logs = this.#logs.all().map(({ id: { domain, owner }, digest }) => ({ domain, owner, digest }))
+    const lines = logs.map(log => `${logKey(log)} ${log.digest}`).sort()
+    return (this.#summary = { digest: hash('sha256', lines.join()), logs })
+  }
+
+  #others(): PeerId[] {
+    const self = this.#network.overlay.peer
+    return this.#network.members().flatMap(({ peer }) => (peer === self ? [] : peer))
+  }
+}

@@ -1,0 +1,173 @@
+// The DNS messages with a TSIG for the zones of domains: dynamic updates, NOTIFY from a primary, and transfers to
+// secondaries. All other messages go to the responder.
+
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { isFault } from '../../base/fault.ts'
+import { bareReply } from '../../resolver/authoritative/check-header.ts'
+import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { keyAuthor } from '../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { Draft } from '../../resolver/changes/draft.ts'
+import type { RespondLater } from '../../resolver/io/serve-options.ts'
+import type { Transfer } from '../../resolver/io/stream.ts'
+import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
+import { createTransferHandler } from '../../resolver/transfer/answer-transfers.ts'
+import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
+import type { TsigKey } from '../../resolver/transfer/tsig.ts'
+import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
+import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
+import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
+import { foldCase, nameText, parentOf, readName, rootName } from '../../resolver/wire/name.ts'
+import { Reader } from '../../resolver/wire/reader.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import type { Built, BuiltZones } from './built-zones.ts'
+import type { ChangeLogs } from './change-logs.ts'
+import { PrimaryFollower } from './follow-primary.ts'
+import type { LogExchange } from './log-exchange.ts'
+import { Secondaries } from './serve-secondaries.ts'
+import type { ZoneSecrets } from './zone-secrets.ts'
+
+export interface ZoneProtocolsOptions {
+  readonly context: EdgeContext
+  readonly network: Network
+  readonly logs: ChangeLogs
+  readonly exchange: LogExchange
+  readonly secrets: ZoneSecrets
+  readonly built: BuiltZones
+  /** Whether this edge may connect to an address. */
+  readonly permits: (address: string) => boolean
+}
+
+export interface DnsHandlers {
+  readonly respond: RespondLater
+  readonly transfer: Transfer
+}
+
+/** Further updates get SERVFAIL, and their senders try again. */
+const waitingMax = 256
+const attemptsMax = 5
+
+export class ZoneProtocols {
+  readonly #options: ZoneProtocolsOptions
+  readonly #secondaries: Secondaries
+  readonly #follower: PrimaryFollower
+  readonly #mutex = createKeyedMutex()
+  #waiting = 0
+
+  constructor(options: ZoneProtocolsOptions) {
+    this.#options = options
+    this.#secondaries = new Secondaries(options)
+    this.#follower = new PrimaryFollower({ ...options, change: (...args) => this.#change(...args) })
+  }
+
+  wrap(respond: Respond): DnsHandlers {
+    const transfersOf = (built: Built) =>
+      createTransferHandler({
+        ...this.#secondaries.transferOptions(built),
+        keys: [...this.#keysOf(built).values()],
+        respond,
+        now: Date.now,
+        meter: this.#options.context.meter,
+      })
+    return {
+      respond: (packet, client, transport) => {
+        const built = isForPrimary(packet) ? this.#zoneOf(packet) : undefined
+        if (built === undefined) return respond(packet, client, transport)
+        const opcode = opcodeOf(packet[2]! << 8)
+        if (opcode === opcodes.QUERY) return transfersOf(built).respond(packet, client, transport)
+        if (opcode !== opcodes.UPDATE && opcode !== opcodes.NOTIFY) return respond(packet, client, transport)
+        return this.#answerLater(Uint8Array.from(packet), built, opcode)
+      },
+      transfer: (packet, client) => {
+        const built = isForPrimary(packet) ? this.#zoneOf(packet) : undefined
+        return built && transfersOf(built).transfer(packet, client)
+      },
+    }
+  }
+
+  zoneChanged(domain: string): void {
+    this.#secondaries.notify(this.#options.built.get(domain)!)
+  }
+
+  forget(domain: string): void {
+    this.#secondaries.forget(domain)
+  }
+
+  round(): void {
+    this.#follower.round()
+  }
+
+  problemsOf(domain: string): string[] {
+    return [...this.#follower.problemsOf(domain), ...this.#secondaries.problemsOf(domain)]
+  }
+
+  /** The log may be newer than its zone, and a revoked key must fail at once. */
+  #keysOf({ log }: Built): Map<string, TsigKey> {
+    return this.#options.secrets.tsigKeys(this.#options.logs.get(log.id))
+  }
+
+  #zoneOf(packet: Uint8Array): Built | undefined {
+    try {
+      const reader = new Reader(packet)
+      reader.at = headerBytes
+      for (let name = foldCase(readName(reader)); name !== rootName; name = parentOf(name)) {
+        const built = this.#options.built.get(nameText(name).slice(0, -1))
+        if (built !== undefined) return built
+      }
+    } catch (error) {
+      if (!isFault(error)) throw error
+    }
+    return undefined
+  }
+
+  async #answerLater(packet: Uint8Array, built: Built, opcode: number): Promise<Uint8Array> {
+    const { log, meter } = this.#options.context
+    const { domain } = built.log.id
+    if (this.#waiting >= waitingMax) return bareReply(packet, rcodes.SERVFAIL)
+    this.#waiting++
+    try {
+      const keys = this.#keysOf(built)
+      const known = { keys: [...keys.values()], date: Date.now }
+      if (opcode === opcodes.NOTIFY) {
+        const { primary } = built.log.settings
+        return await answerSigned(packet, known, async (_, key) => {
+          if (!primary || keys.get(primary.key) !== key) return rcodes.REFUSED
+          this.#follower.notified(domain)
+          return rcodes.NOERROR
+        })
+      }
+      meter.count('dns.updates')
+      return await answerUpdate(packet, {
+        ...known,
+        apex: built.log.apex,
+        change: (key, edit) => this.#change(built.log, key, 'dynamic update', edit),
+        onRefused: what => log.info({ domain, what }, 'a dynamic update was refused'),
+      })
+    } catch (error) {
+      if (isFault(error, 'bytes/malformed')) return bareReply(packet, rcodes.FORMERR)
+      log.error({ err: error, domain }, 'a dynamic update or NOTIFY failed because of a bug')
+      return bareReply(packet, rcodes.SERVFAIL)
+    } finally {
+      this.#waiting--
+    }
+  }
+
+  /** Signs a change with a key that the owner gave to the edges, and spreads it. */
+  #change({ id }: ChangeLog, { secret }: TsigKey, note: string, edit: (draft: Draft) => void): Promise<void> {
+    const { logs, exchange } = this.#options
+    return this.#mutex(id.domain, async () => {
+      for (let attempt = 1; ; attempt++) {
+        const draft = new Draft(logs.get(id))
+        edit(draft)
+        const change = await draft.sign({ author: keyAuthor(secret), note, date: Date.now() })
+        try {
+          if (change !== undefined) await exchange.propose(id, [], change.signed)
+          return
+        } catch (error) {
+          if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
+        }
+      }
+    })
+  }
+}

@@ -1,0 +1,68 @@
+// Keys that sign changes. One secret serves both protocols: it is the TSIG secret for RFC 2136 and transfers, and the
+// Ed25519 key follows from it. So a bridge or an edge that checks a TSIG can sign the change in the name of that key.
+
+import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto'
+import { isFault } from '../../base/fault.ts'
+import { isSupported } from '../dnssec/algorithms.ts'
+import { type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
+import type { TsigKey } from '../transfer/tsig.ts'
+import { type Name, parseName } from '../wire/name.ts'
+import type { Grant } from './change.ts'
+
+/** Signs changes, as the owner or as a key. */
+export interface Author {
+  /** It is `owner`, or the id of a key. */
+  readonly by: string
+  sign(text: string): Promise<string>
+}
+
+/** This DER precedes the seed of an Ed25519 key (RFC 8410 §7). */
+const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
+
+export function keyAuthor(secret: Uint8Array): Author {
+  const seed = Buffer.from(hkdfSync('sha256', secret, '', 'inxt key for changes of DNS records', 32))
+  const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, seed]), format: 'der', type: 'pkcs8' })
+  const { x } = createPublicKey(key).export({ format: 'jwk' })
+  return {
+    by: Buffer.from(x!, 'base64url').toString('hex'),
+    sign: async text => sign(null, Buffer.from(text), key).toString('hex'),
+  }
+}
+
+export function isSignedByKey(id: string, text: string, signature: string): boolean {
+  const key = publicKeyOf(id)
+  return key !== undefined && verify(null, Buffer.from(text), key, Buffer.from(signature, 'hex'))
+}
+
+function publicKeyOf(id: string): KeyObject | undefined {
+  const x = Buffer.from(id, 'hex').toString('base64url')
+  try {
+    return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+  } catch {
+    return undefined // the octets are no point of the curve
+  }
+}
+
+export const keyAlgorithm = 'hmac-sha256'
+
+/** Throws Fault `name/invalid` if the name of the key does not fit below the domain. */
+export function tsigKeyOf({ name }: Pick<Grant, 'name'>, domain: string, secret: Uint8Array): TsigKey {
+  return { name: parseName(`${name}.${domain}`), algorithm: parseName(keyAlgorithm), secret }
+}
+
+/** Returns the data of the DNSKEY record. It is also the id of the secret of a zone-signing key. */
+export function dnskeyText({ flags, algorithm, bytes }: PublicKey): string {
+  return `${flags} 3 ${algorithm} ${Buffer.from(bytes).toString('base64')}`
+}
+
+/** Returns undefined unless `secret` is the private part of the zone-signing key `id`. */
+export function zoneKeyOf(id: string, apex: Name, secret: Uint8Array): SigningKey | undefined {
+  const algorithm = Number(id.split(' ')[2])
+  try {
+    const key = isSupported(algorithm) ? signingKey(apex, false, algorithm, secret) : undefined
+    return key && dnskeyText(key) === id ? key : undefined
+  } catch (error) {
+    if (isFault(error)) return undefined
+    throw error
+  }
+}

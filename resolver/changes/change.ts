@@ -1,0 +1,153 @@
+// The format of a signed change to the zone of a domain. docs/internals/zones.md explains how changes combine.
+//
+// A change travels as the JSON text that was signed, so no canonical form is needed.
+
+import { hash } from 'node:crypto'
+import * as v from 'valibot'
+import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
+import { Fault } from '../../base/fault.ts'
+import { isIpAddress } from '../../base/ip-address.ts'
+import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
+
+/** A write lists this many of the writes to its record set that its author knew. */
+export const seenMax = 16
+
+const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
+const list = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
+  v.pipe(v.array(item), v.maxLength(lengthMax))
+const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
+const address = v.pipe(v.string(), v.check(isIpAddress))
+/** RFC 2181 §8 gives a TTL 31 bits. */
+const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
+
+/** A health check is `tcp:PORT` or `http:PORT/PATH`. */
+export const checkPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
+
+const entry = v.object({
+  ttlS,
+  /** The data is written as in a zone file, with absolute names. */
+  data: v.string(),
+  weight: v.optional(v.pipe(wholeNumber, v.maxValue(65_535))),
+  check: v.optional(v.pipe(v.string(), v.regex(checkPattern))),
+  isBackup: v.optional(v.literal(true)),
+  /** The server is near the edge with this address. */
+  near: v.optional(address),
+})
+
+const write = v.object({
+  /** The name is relative to the domain and in lower case. The domain itself is `@`. */
+  name: text(1024),
+  type: text(16),
+  /** It is absent if it equals `after`. */
+  before: v.optional(v.array(entry)),
+  after: v.array(entry),
+  /** The write replaces the set. Without this, a concurrent write keeps the records that it added. */
+  isWhole: v.optional(v.literal(true)),
+  seen: list(v.pipe(v.string(), v.regex(/^\d{1,16}\.[0-9a-f]{12}$/)), seenMax),
+})
+
+/** Each box contains the secret, sealed for one edge. */
+const boxes = list(v.object({ peer: text(64), box: text(4096) }), 64)
+
+const server = v.object({
+  address,
+  port: v.pipe(wholeNumber, v.minValue(1), v.maxValue(65_535)),
+  key: digest,
+})
+
+const signing = v.object({
+  ttlS,
+  /** These DNSKEY records are the owner's. */
+  keys: list(text(1024), 16),
+  /** These DNSKEY records belong to another provider that signs the zone too (RFC 8901). */
+  otherKeys: list(text(1024), 16),
+  /** The key-signing keys made these RRSIG records over all DNSKEY records. */
+  signatures: list(text(2048), 8),
+  /** Edges sign with these keys. The id is the DNSKEY record. */
+  secrets: list(v.object({ id: text(1024), boxes }), 4),
+})
+
+const grant = v.object({
+  /** The id is the public key. */
+  id: digest,
+  name: v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/)),
+  /** A `*` in a name or type stands for any text. */
+  names: list(text(256), 32),
+  types: list(text(16), 32),
+  /** A key without boxes is known to no edge. */
+  boxes,
+})
+
+const settings = {
+  /** These edges get secrets, and only they are named for the sites of the domain. */
+  edges: v.optional(v.union([v.literal('all'), list(address, 256)])),
+  signing: v.optional(v.nullable(signing)),
+  /** The zone with this CID (`inxt zone publish`) is served in place of the records. */
+  published: v.optional(v.nullable(text(200))),
+  primary: v.optional(v.nullable(server)),
+  secondaries: v.optional(list(server, 16)),
+}
+
+const body = v.object({
+  version: v.literal(1),
+  /** It is higher than that of every change that the author knew. */
+  sequence: v.pipe(wholeNumber, v.minValue(1)),
+  /** The author's clock is shown in the history and decides nothing. */
+  at: v.pipe(wholeNumber, v.maxValue(8.64e15)),
+  by: v.union([v.literal('owner'), digest]),
+  note: text(200),
+  undoes: v.optional(digest),
+  /** The change states every record set, so that edges can forget all earlier writes. */
+  isComplete: v.optional(v.literal(true)),
+  writes: v.array(write),
+  ...settings,
+  grant: v.optional(grant),
+  /** Of the changes of the key, only those in `kept` still count. */
+  revoke: v.optional(v.object({ id: digest, kept: v.array(digest) })),
+})
+
+export type Entry = Infer<typeof entry>
+export type Write = Infer<typeof write>
+export type Grant = Infer<typeof grant>
+export type Signing = Infer<typeof signing>
+export type Secret = Signing['secrets'][number]
+export type ChangeBody = Infer<typeof body>
+
+export const settingNames = Object.keys(settings) as (keyof typeof settings)[]
+export type ZoneSettings = Pick<ChangeBody, (typeof settingNames)[number]>
+
+export interface Change extends ChangeBody {
+  /** The id is the SHA-256 of the signed JSON text. */
+  readonly id: string
+  readonly signed: SignedChange
+}
+
+/** Each claimant of a domain has a log of its own. */
+export interface LogId {
+  readonly network: string
+  readonly domain: string
+  readonly owner: string
+}
+
+/** Checks the format, but not the signature. Faults: bytes/malformed, bytes/too-large. */
+export function readChange(signed: SignedChange): Change {
+  if (signed.body.length > changeBytesMax)
+    throw new Fault('bytes/too-large', `a change may have ${changeBytesMax} bytes, not ${signed.body.length}`)
+  return { ...parseJson(body, signed.body, 'bytes/malformed', 'the change'), id: idOf(signed.body), signed }
+}
+
+export const idOf = (bodyText: string): string => hash('sha256', bodyText)
+
+/** Returns the text that a wallet (EIP-191) or a key signs. */
+export function changeText({ network, domain, owner }: LogId, id: string): string {
+  return `INXT change of DNS records\nnetwork: ${network}\ndomain: ${domain}\nowner: ${owner}\nchange: ${id}`
+}
+
+/** A box opens for one log only, so that another claimant cannot copy it and ask an edge for its content. */
+export function secretPurpose({ network, domain, owner }: LogId, id: string): string {
+  return `secret of a zone ${network} ${domain} ${owner} ${id}`
+}
+
+/** Returns the short form by which later writes name a change. */
+export const stampOf = ({ sequence, id }: Pick<Change, 'sequence' | 'id'>): string =>
+  `${sequence}.${id.slice(0, 12)}`

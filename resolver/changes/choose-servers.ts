@@ -1,0 +1,74 @@
+// Chooses the addresses of a host for each query: the edges of a site, or the owner's servers by health, distance and
+// weight. Distances and weights count as for the instances of a service (distance-bands.ts).
+
+import type { ClientPrefix } from '../selection/client-subnet.ts'
+import { bandsOf, inProportion } from '../selection/distance-bands.ts'
+import { types } from '../wire/codes.ts'
+import type { Name } from '../wire/name.ts'
+import type { EdgeAddress } from '../zone/edge-name-servers.ts'
+import type { HostChoice, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
+import type { HostAddresses, Server } from './zone-records.ts'
+
+export interface ServerKnowledge {
+  /** Returns the servers that pass their health checks. A server without a check passes. */
+  healthy<T extends Server>(servers: readonly T[]): readonly T[]
+  /** Returns the round trip from a client to the edge at an address, or undefined if it is unknown. */
+  rttMs(edge: string, client: ClientPrefix): number | undefined
+}
+
+/** `admitted` limits the edges of sites to these IPv4 addresses. */
+export function withChosenAddresses(
+  zone: Zone,
+  chosen: ReadonlyMap<Name, HostAddresses>,
+  knowledge: ServerKnowledge,
+  admitted: ReadonlySet<string> | undefined,
+): Zone {
+  const setOf = (host: HostAddresses, type: number): NodeSet => {
+    if (host.kind === 'unknown') return { kind: 'unavailable' }
+    if (host.kind === 'site') return { kind: 'site', site: host.site, admitted }
+    const servers = host.servers.filter(({ address }) => address.includes(':') === (type === types.AAAA))
+    return { kind: 'site', site: '', hosts: choiceOf(servers, host.ttlS, knowledge) }
+  }
+  const nodes = new Map<Name, ZoneNode>()
+  for (const [name, host] of chosen) {
+    const node = zone.node(name, zone.apex)
+    if (node?.cut !== undefined) continue
+    // A site has A records even while no edge is alive, because their absence would be cached.
+    const [ipv4, ipv6] = [types.A, types.AAAA].map(type =>
+      host.kind === 'unknown' || node?.rrset(type) || (host.kind === 'site' && type === types.A)
+        ? setOf(host, type)
+        : undefined,
+    )
+    nodes.set(name, {
+      empty: false,
+      sets: node?.sets ?? [],
+      rrset: type => (type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node?.rrset(type)),
+    })
+  }
+  return { ...zone, node: (name, apex) => nodes.get(name) ?? zone.node(name, apex) }
+}
+
+function choiceOf(all: readonly Server[], ttlS: number, { healthy, rttMs }: ServerKnowledge): HostChoice {
+  const servers = all.map(server => {
+    const { address } = server
+    const answer: EdgeAddress = address.includes(':') ? { ipv6: address } : { ipv4: address }
+    return { ...server, answer }
+  })
+  const isUsual = ({ entry }: Server): boolean => !entry.isBackup && entry.weight !== 0
+  const [usual, spare] = [servers.filter(isUsual), servers.filter(server => !isUsual(server))]
+  const isWeighted = servers.some(({ entry }) => entry.weight !== undefined)
+  let turn = 0
+  return {
+    ttlS,
+    near(client, countMax) {
+      // If every server fails, the checks are more likely wrong than an empty answer is useful.
+      const pool = [healthy(usual), healthy(spare), usual, spare].find(({ length }) => length > 0)!
+      const nearest = bandsOf(pool, ({ entry }) => (entry.near ? rttMs(entry.near, client) : undefined))[0]!
+      // Resolvers shuffle an answer, so weights have an effect only on a single address.
+      const count = isWeighted ? 1 : countMax
+      return inProportion([nearest], turn++, count, ({ entry }) => entry.weight || 1).map(
+        ({ answer }) => answer,
+      )
+    },
+  }
+}

@@ -1,0 +1,223 @@
+// A change in the making: commands, RFC 2136, transfers and imports all edit a draft, and then sign it.
+
+import { Fault } from '../../base/fault.ts'
+import { dataOctets } from '../wire/rdata.ts'
+import { zoneLimits } from '../zone/zone-limits.ts'
+import {
+  type Change,
+  type ChangeBody,
+  changeText,
+  type Entry,
+  idOf,
+  readChange,
+  type Write,
+} from './change.ts'
+import type { Author } from './change-key.ts'
+import { type ChangeLog, latestStamps } from './change-log.ts'
+import {
+  choiceText,
+  dataOfEntry,
+  entriesBeyond,
+  entryLine,
+  isMadeByEdges,
+  isSameData,
+  type RecordSet,
+  setKey,
+  singleTypes,
+} from './record-sets.ts'
+
+/** A change may state these beside its records. */
+export type Extras = {
+  -readonly [Key in Exclude<
+    keyof ChangeBody,
+    'version' | 'sequence' | 'at' | 'by' | 'note' | 'writes'
+  >]?: ChangeBody[Key]
+}
+
+export interface Signature {
+  readonly author: Author
+  readonly note: string
+  readonly date: number
+  /** An edge refused the attempts with these stamps. It cannot make them count later. */
+  readonly abandoned?: readonly string[]
+}
+
+/** The edges check this many servers of one domain. */
+export const checkedMax = 32
+/** In a message, a record has this many octets before its data. */
+const recordHeadBytes = 12
+const besideAlias = ['CNAME', 'RRSIG', 'NSEC', 'KEY']
+
+export class Draft {
+  readonly log: ChangeLog
+  readonly extras: Extras = {}
+  readonly #edited = new Map<string, RecordSet & { readonly isWhole: boolean }>()
+  #isTransfer = false
+
+  constructor(log: ChangeLog) {
+    this.log = log
+  }
+
+  entriesOf(name: string, type: string): readonly Entry[] {
+    return this.#edited.get(setKey({ name, type }))?.entries ?? this.log.entriesOf(name, type)
+  }
+
+  /** Returns the sets that have records after the change. */
+  recordSets(): RecordSet[] {
+    const all = new Map<string, RecordSet>([...this.log.sets, ...this.#edited])
+    return [...all.values()].filter(({ entries }) => entries.length > 0)
+  }
+
+  typesAt(name: string): string[] {
+    return this.recordSets().flatMap(set => (set.name === name ? set.type : []))
+  }
+
+  /** The other records of the set get the TTL of the new one (RFC 2181 §5.2). */
+  add(name: string, type: string, entry: Entry): void {
+    const others = this.entriesOf(name, type).filter(({ data }) => !isSameData(type, data, entry.data))
+    this.edit({ name, type, entries: [...others.map(other => ({ ...other, ttlS: entry.ttlS })), entry] })
+  }
+
+  remove(name: string, type: string, data: string): void {
+    const entries = this.entriesOf(name, type).filter(entry => !isSameData(type, entry.data, data))
+    this.edit({ name, type, entries })
+  }
+
+  /** Gives a set these entries. Records that a concurrent change adds stay. */
+  edit(set: RecordSet): void {
+    const isWhole = this.#edited.get(setKey(set))?.isWhole ?? singleTypes.includes(set.type)
+    this.#edited.set(setKey(set), { ...set, isWhole })
+  }
+
+  replace(set: RecordSet): void {
+    this.#edited.set(setKey(set), { ...set, isWhole: true })
+  }
+
+  replaceAll(sets: readonly RecordSet[]): void {
+    for (const { name, type } of this.recordSets()) this.replace({ name, type, entries: [] })
+    for (const set of sets) this.replace(set)
+  }
+
+  /** Takes the zone of a primary server as it is, with its NS set and signatures. */
+  transfer(sets: readonly RecordSet[]): void {
+    this.#isTransfer = true
+    this.replaceAll(sets)
+  }
+
+  /** Returns the sets that differ from those of the log. */
+  writes(): Write[] {
+    return [...this.#edited.values()].flatMap(({ name, type, entries: after, isWhole }) => {
+      const before = this.log.entriesOf(name, type)
+      if (before.length === after.length && entriesBeyond(after, before).length === 0) return []
+      const seen = this.log.sets.get(setKey({ name, type }))?.stamps ?? []
+      return { name, type, before, after, seen, ...(isWhole && { isWhole }) }
+    })
+  }
+
+  /** Throws Fault `input/invalid` unless the records form a zone that edges can serve. */
+  requireValid(): void {
+    const writes = this.writes()
+    if (writes.length === 0) return
+    this.#requireEditable()
+    const sets = this.recordSets()
+    const byName = Map.groupBy(sets, ({ name }) => name)
+    for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
+      if (!this.#isTransfer && isMadeByEdges({ name, type }))
+        throw invalid(`the edges make ${name} ${type} themselves`, 'The NS set follows the registrar.')
+      const problem = setProblem({ name, type, entries: after }) ?? nameProblem(name, byName.get(name)!)
+      if (problem !== undefined) throw problem
+    }
+    if (sets.flatMap(({ entries }) => entries).filter(({ check }) => check).length > checkedMax)
+      throw invalid(`a domain may have ${checkedMax} records with a health check`, 'Remove one first.')
+  }
+
+  #requireEditable(): void {
+    const { domain } = this.log.id
+    const { published, primary } = { ...this.log.settings, ...this.extras }
+    if (published) {
+      const hint = `Edit that file and publish it again, or move it in: inxt domain import ${domain} FILE`
+      throw invalid(`${domain} is served from a published zone file`, hint)
+    }
+    if (primary && !this.#isTransfer)
+      throw invalid(`the records of ${domain} come from ${primary.address}`, 'Change them at that server.')
+    if (this.entriesOf('@', 'SOA').length === 0)
+      throw invalid(
+        `${domain} would have no SOA record`,
+        `Its owner begins with: inxt domain import ${domain}`,
+      )
+  }
+
+  /** Returns undefined if nothing changes. Faults: input/invalid, access/denied, bytes/too-large. */
+  async sign({ author, note, date, abandoned = [] }: Signature): Promise<Change | undefined> {
+    this.requireValid()
+    const { log, extras } = this
+    const changed = this.writes()
+    if (changed.length === 0 && Object.keys(extras).every(key => key === 'isComplete')) return undefined
+    const writes = [...changed, ...(extras.isComplete ? this.#unchanged(changed) : [])].map(write => ({
+      ...write,
+      seen: latestStamps([...write.seen, ...abandoned]),
+    }))
+    const { by } = author
+    const content = { version: 1, sequence: log.count + 1, at: date, by, note, writes, ...extras } as const
+    const body = JSON.stringify(content)
+    const id = idOf(body)
+    const refusal = log.refusalOf({ ...content, id })
+    if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
+    return readChange({ body, signature: await author.sign(changeText(log.id, id)) })
+  }
+
+  #unchanged(changed: readonly Write[]): Write[] {
+    const keys = new Set(changed.map(setKey))
+    return [...this.log.sets.values()]
+      .filter(set => set.entries.length > 0 && !keys.has(setKey(set)))
+      .map(({ name, type, entries, stamps }) => ({ name, type, after: entries, isWhole: true, seen: stamps }))
+  }
+}
+
+export function keyRefused(why: string, domain: string): Fault {
+  return new Fault('access/denied', why, {
+    meaning: 'A key changes only the names and types that the owner allowed.',
+    hint: `\`inxt dns key list ${domain}\` shows what each key may change.`,
+  })
+}
+
+/** Returns the lines of a change: `-` before each removed record, and `+` before each added one. */
+export function differenceLines(writes: readonly Write[]): string[] {
+  return writes.flatMap(write => {
+    const { after, before = after } = write
+    return [
+      ...entriesBeyond(before, after).map(entry => `- ${entryLine(write, entry)}`),
+      ...entriesBeyond(after, before).map(entry => `+ ${entryLine(write, entry)}`),
+    ]
+  })
+}
+
+function invalid(what: string, hint: string): Fault {
+  return new Fault('input/invalid', what, { meaning: 'The records were not changed.', hint })
+}
+
+function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
+  if (type === 'SOA' && name !== '@')
+    return invalid(`${name} cannot have an SOA record`, 'Delegate it with NS.')
+  if (singleTypes.includes(type) && entries.length > 1)
+    return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt dns set`.')
+  if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(entry => choiceText(entry) !== ''))
+    return invalid(`${name} ${type} cannot have weights, checks or places`, 'Use A, AAAA or ALIAS records.')
+  if (type === 'SITE') return undefined
+  const sizes = entries.map(entry => recordHeadBytes + dataOctets(dataOfEntry(type, entry)).length)
+  if (sizes.reduce((sum, size) => sum + size) <= zoneLimits.setBytesMax) return undefined
+  return invalid(`the records of ${name} ${type} do not fit into an answer`, 'Use fewer or shorter records.')
+}
+
+function nameProblem(name: string, sets: readonly RecordSet[]): Fault | undefined {
+  const types = sets.map(({ type }) => type)
+  if (types.includes('CNAME')) {
+    if (name === '@') return invalid('the domain itself cannot have a CNAME record', 'Use the type ALIAS.')
+    const other = types.find(type => !besideAlias.includes(type))
+    if (other !== undefined)
+      return invalid(`${name} would have CNAME and ${other} records`, 'Remove one of them, or use ALIAS.')
+  }
+  const other = types.includes('SITE') ? types.find(type => ['A', 'AAAA', 'ALIAS'].includes(type)) : undefined
+  if (other === undefined) return undefined
+  return invalid(`${name} would have SITE and ${other} records`, '`inxt dns set` replaces one by the other.')
+}

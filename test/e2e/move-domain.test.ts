@@ -1,0 +1,186 @@
+// Follows the guide "Move a domain" with a signed zone of 200 records, while a validating Unbound is asked for every
+// record each second. test/domain-tools.ts tests further tools.
+
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { delay } from '../../base/io/clock.ts'
+import { labMissing } from '../conformance/tools.ts'
+import { projectRoot, until } from './devnet.ts'
+import { DomainLab, delegationIn, oldDelegation, recordIn, resolverAddress, ttlS } from './domain-lab.ts'
+
+const laterResolver = '10.0.0.2'
+const twoMonthsMs = 61 * 86_400_000
+const named = [
+  '@ A 192.0.2.1',
+  '@ MX 10 mail',
+  '@ MX 20 mx.backup.example.',
+  '@ TXT "v=spf1 mx -all"',
+  '@ CAA 0 issue "letsencrypt.org"',
+  'www CNAME @',
+  'mail A 192.0.2.25',
+  'mail AAAA 2001:db8::25',
+  `s1._domainkey TXT "v=DKIM1; k=rsa; p=${'A'.repeat(230)}" "${'B'.repeat(162)}"`,
+  '_dmarc TXT "v=DMARC1; p=reject"',
+  '_submission._tcp SRV 0 1 587 mail',
+  '*.apps A 192.0.2.80',
+]
+const lines = [
+  ...named,
+  ...Array.from({ length: 200 - named.length }, (_, i) => `h${i}.lan A 198.51.100.${i}`),
+]
+const records = `${lines.join('\n')}\n`
+const questions = [
+  ...new Set(lines.map(line => line.replace('*', 'any').replace(/^(\S+) (\S+).*/, '$1.example.com $2'))),
+  'missing.example.com A',
+  'mail.example.com TXT',
+  'any.apps.example.com AAAA',
+].map(question => question.replace('@.', ''))
+
+/** Asks all questions each second, and keeps every answer that differs from the first or is not validated. */
+class Watcher {
+  readonly wrong: string[] = []
+  rounds = 0
+  readonly #lab: DomainLab
+  #first: readonly string[] | undefined
+  #stop = new AbortController()
+  #running: Promise<void> | undefined
+
+  constructor(lab: DomainLab) {
+    this.#lab = lab
+  }
+
+  start(resolver: string): void {
+    this.#stop = new AbortController()
+    this.#running = this.#watch(resolver, this.#stop.signal)
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /** Resolves when the caches have been filled anew, and all answers so far were right. */
+  async passed(): Promise<void> {
+    const wanted = this.rounds + ttlS + 2
+    await until('further answers', 120_000, async () => this.rounds >= wanted || undefined)
+    const failures = (await this.#lab.try('grep -h -m5 -E "SERVFAIL|failure" 10.0.0.*.log')).stdout
+    assert.deepEqual(this.wrong.splice(0).slice(0, 5), [], failures)
+  }
+
+  async #watch(resolver: string, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const second = delay(1000, signal)
+      // Like any client, dig asks again after two seconds: a resolver needs that long to notice a stopped edge.
+      const shown = ['+noall', '+comments', '+question', '+answer', '+nottlid', '+noedns', '+tries=5']
+      const text = await this.#lab.dig(resolver, ...shown, '-f', 'questions')
+      const answers = text.split(';; Got answer:').slice(1).map(normalized)
+      this.#first ??= answers
+      if (answers.length !== questions.length) this.wrong.push(`${answers.length} answers`)
+      this.wrong.push(...answers.filter((answer, i) => answer !== this.#first![i] || !/ ad;/.test(answer)))
+      this.rounds++
+      await second
+    }
+  }
+}
+
+function normalized(answer: string): string {
+  return answer
+    .replace(/id: \d+|AUTHORITY: .*|;; communications error .*/g, '')
+    .split('\n')
+    .filter(Boolean)
+    .sort()
+    .join('\n')
+}
+
+describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
+  const stack = new AsyncDisposableStack()
+  let lab: DomainLab
+  let watcher: Watcher
+  let guide: string
+  /** Returns the line of the guide that begins with these words. */
+  const step = (words: string): string => new RegExp(`^ *(inxt ${words}.*)`, 'm').exec(guide)![1]!
+
+  before(async () => {
+    const page = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
+    guide = page.slice(page.indexOf('\n## Move a domain\n'))
+    lab = await DomainLab.open(stack, records, [laterResolver])
+    await lab.setParent(`${oldDelegation}${await lab.dsOf('example.com')}`)
+    await lab.namespace.file('questions', `${questions.join('\n')}\n`)
+    await lab.startResolver(resolverAddress)
+    watcher = new Watcher(lab)
+    stack.defer(() => watcher.stop())
+    watcher.start(resolverAddress)
+  })
+  after(() => stack.disposeAsync())
+
+  test('the steps of the guide give no wrong answer', async () => {
+    await lab.type('mkdir mysite && echo home >mysite/index.html && inxt publish mysite mysite --yes')
+    await lab.type('cp example.com.zone.signed export.txt')
+    await lab.type(`${step('domain claim')} --yes`)
+    const imported = await lab.type(step('domain import'))
+    const confirmed = `${records}${recordIn(imported, 'TXT')}`
+    await lab.setProvider(confirmed)
+    await lab.type('inxt domain check example.com || true')
+    await lab.atEdges('example.com MX', /mail\.example\.com/)
+    const early = await lab.try(step('domain check'))
+    assert.equal(early.code, 1, early.stdout)
+    assert.match(early.stdout, /does not publish the key of the edges/)
+
+    await lab.setProvider(`${confirmed}${recordIn(imported, 'DNSKEY')}`)
+    const [oldDs, newDs] = [await lab.dsOf('example.com'), recordIn(imported, 'DS')]
+    await lab.setParent(`${oldDelegation}${oldDs}${newDs}`)
+    const checked = await lab.type(step('domain check'))
+    assert.match(checked, /\d{3} record sets were compared/)
+    await watcher.passed()
+
+    await lab.setParent(`${delegationIn(checked)}${oldDs}${newDs}`)
+    await watcher.passed()
+    await lab.stopProvider()
+    await lab.setParent(`${delegationIn(checked)}${newDs}`)
+    await lab.type(step('dns sign'))
+    await watcher.passed()
+  })
+
+  test('a second machine changes records, but cannot break the domain', async () => {
+    await lab.type('inxt dns set example.com "*.blog" SITE mysite', 'second')
+    await lab.atEdges('a.blog.example.com A', /IN\sA\s127/, 2000)
+    await lab.answered(resolverAddress, 'a.blog.example.com A', / ad;.*IN\sA\s127/s)
+    await lab.answered(resolverAddress, 'a.blog.example.com AAAA', /NOERROR.* ad;/s)
+    assert.match((await lab.try('inxt dns sign example.com', 'second')).stderr, /would reject the domain/)
+    await lab.namespace.file('few', '@ 60 A 192.0.2.1\n')
+    assert.match(
+      (await lab.try('inxt domain import example.com few', 'second')).stderr,
+      /would lose all MX records/,
+    )
+  })
+
+  test('nsupdate changes what its key allows, until the key is revoked', async () => {
+    await lab.type('inxt dns key add example.com acme --name _acme-challenge --type TXT')
+    const update = (record: string) => {
+      const script = `server ${lab.network.edges[0]!.address}\nzone example.com\nupdate add ${record}\nsend\n`
+      return lab.try(`echo '${script}' | nsupdate -k acme.example.com.key`)
+    }
+    assert.equal((await update('_acme-challenge.example.com 2 TXT token')).stderr, '')
+    await lab.atEdges('_acme-challenge.example.com TXT', /"token"/, 2000)
+    assert.match((await update('mail.example.com 2 A 203.0.113.1')).stderr, /REFUSED/)
+    await lab.type('inxt dns key revoke example.com acme')
+    assert.match((await update('_acme-challenge.example.com 2 TXT late')).stderr, /NOTAUTH/)
+  })
+
+  test('all edges restart', async () => {
+    for (const edge of lab.network.edges) await lab.restartEdge(edge)
+    await watcher.passed()
+  })
+
+  test('the signatures are valid two months later', async () => {
+    await watcher.stop()
+    await lab.namespace.file('clock', `${twoMonthsMs}`)
+    await lab.startResolver(laterResolver, twoMonthsMs)
+    const month = new Date(Date.now() + twoMonthsMs - 3_600_000).toISOString().replace(/\D/g, '').slice(0, 8)
+    await lab.atEdges('+dnssec example.com SOA', new RegExp(`RRSIG\\sSOA( \\d+){4} ${month}`))
+    watcher.start(laterResolver)
+    await watcher.passed()
+  })
+})
