@@ -1,0 +1,128 @@
+// `inxt proxy` on a network: purges, the shield, passwords and the log of requests.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, writeFile } from 'node:fs/promises'
+import { createServer, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { after, before, describe, test } from 'node:test'
+import type { NetworkEdge } from '../../client/network-profile.ts'
+import { type CommandProcess, startCommandProcess } from './command-process.ts'
+import { projectRoot, until } from './devnet.ts'
+import { shareDevnet } from './suite-devnet.ts'
+
+describe('a site that is nothing but its origin', () => {
+  const shared = shareDevnet('proxy')
+  let commands: CommandProcess
+  let origin: string
+  let folder: string
+  let version = 1
+  const requested: string[] = []
+  const server = createServer(({ url, headers }, to) => {
+    requested.push(url!)
+    to.writeHead(200, { 'Cache-Control': 'max-age=3600', 'Cache-Tag': 'news' })
+    to.end(`${version} ${headers.host} ${headers['x-key']}`)
+  })
+
+  const run = (...words: string[]) => commands.run([...words, '--data', shared.data])
+  async function json(...words: string[]) {
+    const { code, stdout, stderr } = await run(...words, '--json')
+    assert.equal(code, 0, stdout + stderr)
+    return JSON.parse(stdout)
+  }
+  async function send(edge: NetworkEdge, path: string, headers: object = {}, body?: string) {
+    const to = { host: edge.address, port: edge.httpPort, path, agent: false, method: body ? 'POST' : 'GET' }
+    const [response] = await once(request({ ...to, headers: { host: 'front.inxt', ...headers } }).end(body), 'response')
+    return { status: response.statusCode, text: await text(response) }
+  }
+  const versionsAt = async (path: string): Promise<string> => {
+    const pages = await Promise.all(shared.network.edges.map(edge => send(edge, path)))
+    return [...new Set(pages.map(page => page.text.split(' ')[0]))].join()
+  }
+
+  before(async () => {
+    commands = startCommandProcess()
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    folder = join(shared.folder, 'front')
+    await json('proxy', 'front', origin, '--folder', folder)
+  })
+  after(() => {
+    commands.stop()
+    server.closeAllConnections()
+    server.close()
+  })
+
+  test('gets the Host of the visitor, and is purged at every edge', async () => {
+    assert.equal((await send(shared.network.edges[0]!, '/a')).text, '1 front.inxt undefined')
+    assert.deepEqual([await versionsAt('/a'), await versionsAt('/b')], ['1', '1'])
+    version++
+    const { confirmed } = await json('purge', 'front', '/a')
+    assert.equal(confirmed.length, shared.network.edges.length)
+    assert.deepEqual([await versionsAt('/a'), await versionsAt('/b')], ['2', '1'])
+  })
+
+  test('is purged by an HTTP call with a key, also at an edge that was paused', async () => {
+    const [first, paused] = shared.network.edges as [NetworkEdge, NetworkEdge]
+    const { key } = await json('purge-key', 'front')
+    const purge = (name: string, bearer: string) =>
+      send(first, `/.well-known/inxt/purge/${name}`, { authorization: `Bearer ${bearer}` }, '{"tags": ["news"]}')
+    assert.deepEqual([(await purge('welcome', key)).status, (await purge('front', 'x')).status], [403, 403])
+    version++
+    process.kill(paused.pid, 'SIGSTOP')
+    try {
+      const { status, text } = await purge('front', key)
+      assert.equal(status, 200, text)
+      assert.ok(!JSON.parse(text).confirmed.includes(paused.address))
+    } finally {
+      process.kill(paused.pid, 'SIGCONT')
+    }
+    assert.equal(await versionsAt('/b'), '3')
+    await json('purge-key', 'front', '--revoke', '--yes')
+    await until('the key is refused', 60_000, async () => /revoked/.test((await purge('front', key)).text) || undefined)
+  })
+
+  test('has a shield, a secret header and a password after a change of its file', async () => {
+    const { edges } = shared.network
+    const secrets = join(shared.folder, 'secrets.env')
+    await writeFile(secrets, 'ORIGIN_KEY=proof\nUSERS=ann:right\n')
+    await json('secret', 'import', secrets, 'front', '--yes')
+    const file = JSON.parse(await readFile(join(folder, '_proxy.json'), 'utf8'))
+    file.origins[origin] = { shield: true, secretHeaders: { 'X-Key': 'ORIGIN_KEY' } }
+    file.access.push({ path: '/admin/*', passwordSecret: 'USERS' })
+    await writeFile(join(folder, '_proxy.json'), JSON.stringify(file))
+    await json('publish', folder, 'front')
+    const authorization = `Basic ${btoa('ann:right')}`
+    assert.equal((await send(edges[1]!, '/admin/')).status, 401)
+    assert.equal((await send(edges[1]!, '/admin/', { authorization })).text, '3 front.inxt proof')
+    // Edges that have just missed each other, or the shield, contact the origin themselves.
+    let round = 0
+    await until('one change costs the origin one request', 120_000, async () => {
+      const path = `/shielded-${round++}`
+      for (const edge of edges) assert.equal((await send(edge, path)).text, `${version} front.inxt proof`)
+      version++
+      await json('purge', 'front', '--prefix', path)
+      for (const edge of edges) assert.equal((await send(edge, path)).text, `${version} front.inxt proof`)
+      return requested.filter(url => url === path).length === 2 || undefined
+    })
+    assert.match((await run('proxy', 'front', origin)).stderr, /has a site already.*_proxy\.json/)
+  })
+
+  test('shows its requests at all edges, with shortened addresses', async t => {
+    const words = [join(projectRoot, 'cli/inxt.mjs'), 'logs', 'front', '--requests', '--data', shared.data]
+    const child = spawn(process.execPath, words)
+    t.after(() => child.kill())
+    let printed = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', part => (printed += part))
+    await until('the command follows', 120_000, async () => printed.includes('Following') || undefined)
+    await versionsAt('/a')
+    await until(`a line of each edge`, 60_000, async () => {
+      for (const { address } of shared.network.edges)
+        assert.match(printed, new RegExp(`${address} +127\\.\\d+\\.\\d+\\.0/24 +200 +(hit|miss) .* ms .* GET http://front`))
+      return true
+    })
+  })
+})
