@@ -3,7 +3,7 @@
 // Only limits that depend on the machine or on its clients are settings; the others are constants in
 // edge/io/http-limits.ts.
 
-import { kib, port, type SettingDefinition } from './setting-definition.ts'
+import { kib, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
 
 export const httpSettings = {
   'http.port': {
@@ -17,6 +17,26 @@ export const httpSettings = {
     default: 0,
     description: 'Port of HTTPS; 0 turns it off.',
     advice: 'Set 443 on a public edge, and certificates.authority.',
+  },
+  'http.http3Front': {
+    ...path,
+    description: 'Path of Caddy 2.11 or later, which the edge then runs for HTTP/3. Empty turns HTTP/3 off.',
+    advice: 'Open the port of HTTPS for UDP too.',
+  },
+  'http.trustedProxies': {
+    default: '',
+    unit: 'list',
+    pattern: /^$|^[0-9a-fA-F.:/]{1,50}(,[0-9a-fA-F.:/]{1,50}){0,255}$/,
+    expected: 'addresses and networks such as 10.0.0.5,10.1.0.0/16, or empty',
+    description: 'Load balancers that may name the visitor, by X-Forwarded-For or by the PROXY protocol.',
+    advice:
+      'A load balancer that passes TCP on needs http.proxyProtocol too, or visitors can claim any address.',
+  },
+  'http.proxyProtocol': {
+    ...onOff,
+    default: 'off',
+    description: 'Whether connections from http.trustedProxies begin with a header of the PROXY protocol.',
+    advice: 'Turn it on behind a load balancer that does not end TLS. Versions 1 and 2 are accepted.',
   },
   'http.workers': {
     default: 0,

@@ -33,6 +33,7 @@ const packages = {
   'ldns-verify-zone': 'ldnsutils',
   named: 'bind9',
   nft: 'nftables',
+  nginx: 'nginx',
   nsd: 'nsd',
   openssl: 'openssl',
   pdns_recursor: 'pdns-recursor',

@@ -241,6 +241,7 @@ export const edgeApi = defineRoutes({
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
         deniedRoots: about(withdrawn, 'The roots that it does not store.'),
+        hasHttp3: about(v.optional(v.boolean()), 'Its front for HTTP/3 is running.'),
       }),
     }),
   },

@@ -25,6 +25,8 @@ export interface ConnectionLimiterEvents {
 export interface LimitedConnection {
   /** It is undefined if the client has left. */
   readonly remoteAddress: string | undefined
+  /** The limit for one network does not apply to a load balancer. */
+  readonly hasManyClients?: boolean
   /** It is undefined while the connection is in use. */
   readonly idleSince: number | undefined
   destroy(): unknown
@@ -73,7 +75,7 @@ export class ConnectionLimiter {
     const network = networkOf(connection.remoteAddress, ipv4Bits)
     const neighbours = this.#networks.get(network)
     const full =
-      neighbours !== undefined && neighbours.size >= connectionsPerNetworkMax
+      neighbours !== undefined && neighbours.size >= connectionsPerNetworkMax && !connection.hasManyClients
         ? neighbours
         : this.#all.size >= connectionsMax && this.#all.keys()
     if (full && !this.#displace(full)) {

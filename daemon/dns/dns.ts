@@ -41,8 +41,10 @@ export async function createDnsResponder(edgeContext: EdgeContext, sources: DnsS
     const known = new Map<LiveEdge, EdgeAddress>()
     return (edge: LiveEdge): EdgeAddress => {
       let address = known.get(edge)
-      if (address === undefined)
-        known.set(edge, (address = { ipv4: edge.address, ipv6: edge.ipv6 || undefined, httpsPort }))
+      if (address === undefined) {
+        const hasHttp3 = network.withdrawals.of(edge.peer)?.hasHttp3
+        known.set(edge, (address = { ipv4: edge.address, ipv6: edge.ipv6 || undefined, httpsPort, hasHttp3 }))
+      }
       return address
     }
   })

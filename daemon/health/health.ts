@@ -48,6 +48,7 @@ export class Health {
   #isClockInDoubt = false
   #announcedAt = 0
   #isAnnounced = true
+  #hasHttp3 = false
   #published: Withdrawal
 
   private constructor({ folder, log }: EdgeContext, parts: Parts) {
@@ -97,6 +98,11 @@ export class Health {
   /** False from the moment at which the clock is set, until other edges have confirmed the new time. */
   isClockRight(): boolean {
     return !this.problems.has('clock') && !this.#wasClockSet()
+  }
+
+  setHttp3(isRunning: boolean): void {
+    this.#hasHttp3 = isRunning
+    this.#publish()
   }
 
   #wasClockSet(): boolean {
@@ -160,6 +166,7 @@ export class Health {
     return {
       hasWrongClock: this.problems.has('clock'),
       hasFullDisk: this.problems.has('disk'),
+      hasHttp3: this.#hasHttp3,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
       incompleteSites: incomplete.sort().slice(0, withdrawnMax),
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),

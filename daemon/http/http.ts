@@ -6,18 +6,14 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
-import type { Settings } from '../../config/all-settings.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { ServedVersion } from '../../content/replication/served-versions.ts'
 import type { Routes, Sites } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import { createIngress } from '../../edge/ingress.ts'
-import { defaultLimits, type HttpLimits } from '../../edge/io/http-limits.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
-import type { HttpServer } from '../../edge/io/server.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
@@ -42,6 +38,7 @@ import { countCountries } from '../usage/visitor-countries.ts'
 import { serveApiOverChannel } from './channel-api.ts'
 import { createRoutes } from './edge-api.ts'
 import { dagsOver } from './gateway-dags.ts'
+import { HttpListeners } from './http-listeners.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
 import { openOrigins } from './origins.ts'
 import { withLimitLog } from './refused-requests-log.ts'
@@ -53,7 +50,7 @@ export interface HttpSources {
   readonly network: Network
   readonly access: SiteAccess
   readonly content: ContentPart
-  readonly health: Pick<Health, 'guard'>
+  readonly health: Pick<Health, 'guard' | 'setHttp3'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
   /** The site that a domain is bound to. */
@@ -180,24 +177,19 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
 
 async function listen(
   context: EdgeContext,
-  { certificates, onRoundTrip }: HttpSources,
+  { certificates, onRoundTrip, health }: HttpSources,
   serve: ReturnType<typeof httpThreads>['serve'],
 ): Promise<void> {
-  const { settings, stack } = context
-  const servers: HttpServer[] = []
-  context.onReload(() => {
-    for (const server of servers) server.setLimits(limitsOf(settings))
-  })
-  stack.defer(async () => {
-    await Promise.all(servers.map(server => server.close(settings['http.drainMs'])))
-  })
-  const limits = limitsOf(settings)
+  const { settings } = context
+  const listeners = new HttpListeners(context, serve)
+  context.onReload(() => listeners.applySettings())
   const secure = certificates && { certificates, onHandshake: onRoundTrip }
   for (const address of listenAddresses(settings)) {
-    servers.push(await serve({ address, limits, port: settings['http.port'] }))
+    await listeners.open({ address, port: settings['http.port'] })
     if (secure === undefined || settings['http.tlsPort'] === 0) continue
-    servers.push(await serve({ address, limits, port: settings['http.tlsPort'], secure }))
+    await listeners.open({ address, port: settings['http.tlsPort'] }, secure)
   }
+  await listeners.openHttp3(isRunning => health.setHttp3(isRunning))
 }
 
 /** The root of each name, cached until the registry changes or the second ends, because names expire with time. */
@@ -225,37 +217,6 @@ function sitesOf(network: Network, { labelOf: bound, payments, content }: HttpSo
       known.set(detachedString(label), site)
       return site
     },
-  }
-}
-
-/** The limits that have a setting. */
-export function limitsOf(settings: Settings): Partial<HttpLimits> {
-  const [requests, handshakes] = [
-    settings['http.requestsPerClientPerS'],
-    settings['http.handshakesPerClientPerS'],
-  ]
-  return {
-    // Origins, blocks and peers need descriptors too.
-    connectionsMax: Math.min(
-      settings['http.connectionsMax'],
-      Math.max(4000, Math.floor(openFilesMax() / 1.5)),
-    ),
-    connectionsPerClientMax: settings['http.connectionsPerClientMax'],
-    requestsPerClientPerS: requests,
-    requestsPerClientBurst: requests * 5,
-    handshakesPerClientPerS: handshakes,
-    handshakesPerClientBurst: handshakes * 5,
-    answersMax: settings['http.activeResponsesMax'],
-    headBytesMax: settings['http.headBytesMax'],
-    headTimeoutMs: settings['http.headTimeoutMs'],
-    idleTimeoutMs: settings['http.idleTimeoutMs'],
-    keepAliveMs: settings['http.keepAliveMs'],
-    // The limits on origins decide, so this one must not end a request before them.
-    answerTimeoutMs: Math.max(
-      defaultLimits.answerTimeoutMs,
-      settings['origin.connectMs'] + settings['origin.headMs'] + 5000,
-    ),
-    rateMinBytesPerS: settings['http.rateMinBytesPerS'],
   }
 }
 

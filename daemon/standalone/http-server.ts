@@ -15,7 +15,7 @@ import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { followCertificate, readCertificate } from '../certificates/certificate-files.ts'
-import { limitsOf } from '../http/http.ts'
+import { HttpListeners } from '../http/http-listeners.ts'
 import { openProxy } from '../http/origins.ts'
 import { withLimitLog } from '../http/refused-requests-log.ts'
 import { httpThreads } from '../io/http-threads.ts'
@@ -53,22 +53,23 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   changed = threads.changed
   const http = options.http.length + options.https.length > 0 ? options.http : ['127.0.0.1']
   const listeners = [
-    ...http.map(text => ({ text, flag: '--http', standardPort: 8080, protocol: 'HTTP', tls: {} })),
+    ...http.map(text => ({ text, flag: '--http', standardPort: 8080, protocol: 'HTTP', tls: undefined })),
     ...options.https.map(text => ({
       text,
       flag: '--https',
       standardPort: 8443,
       protocol: 'HTTPS',
-      tls: { secure: secure! },
+      tls: secure,
     })),
   ]
+  const servers = new HttpListeners(context, threads.serve)
   const addresses: string[] = []
   for (const { text, flag, standardPort, protocol, tls } of listeners) {
     const address = parseListenAddress(flag, text, standardPort)
-    const server = await threads.serve({ ...address, ...tls, limits: limitsOf(settings) })
-    stack.defer(() => server.close(settings['http.drainMs']))
+    const server = await servers.open(address, tls)
     addresses.push(`${protocol} ${listenAddressText({ ...address, port: server.port })}`)
   }
+  await servers.openHttp3()
   printLine(`ready: ${addresses.join(', ')}`)
   log.info({ why: await stopped, counts: meter.read() }, 'the HTTP server stops')
 }

@@ -1,13 +1,12 @@
 // What all connections of the HTTP server share, and how much of it each client may use.
 
-import type { Socket } from 'node:net'
 import type { Clock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
-import { networkOf } from '../../base/ip-address.ts'
+import { isInNetworks, isIpAddress, networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
-import type { Handler, IngressResponse } from '../semantics/message.ts'
+import { type Field, fieldValue, type Handler, type IngressResponse } from '../semantics/message.ts'
 import { createFileSender, type FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
 
@@ -70,9 +69,15 @@ export function clientNetwork(address: string): string {
   return networkOf(address, 32)
 }
 
-export interface Client {
+/** The other end of a connection. */
+export interface Remote {
   /** IP address as text. */
   readonly address: string
+  /** It is a trusted load balancer, whose requests name their own clients. */
+  readonly isForwarder: boolean
+}
+
+export interface Client extends Remote {
   /** Limits count the client under this network. */
   readonly network: string
   readonly isSecure: boolean
@@ -81,11 +86,34 @@ export interface Client {
 
 export function clientOf(
   context: ServerContext,
-  socket: Pick<Socket, 'remoteAddress'>,
+  { address, isForwarder }: Remote,
   isSecure: boolean,
 ): Client {
-  const address = socket.remoteAddress ?? ''
   const network = clientNetwork(address)
   const isLocal = address.startsWith('127.') || address === '::1'
-  return { address, network, isSecure, requests: isLocal ? context.localRequests : context.requests }
+  return {
+    address,
+    isForwarder,
+    network,
+    isSecure,
+    requests: isLocal ? context.localRequests : context.requests,
+  }
+}
+
+/** The client is the last address that no trusted load balancer has. It may have invented all before that. */
+export function forwardedClient(context: ServerContext, forwarder: Client, fields: readonly Field[]): Client {
+  const scheme = fieldValue(fields, 'x-forwarded-proto')?.split(',').at(-1)?.trim().toLowerCase()
+  let { address } = forwarder
+  for (const text of fieldValue(fields, 'x-forwarded-for')?.split(',').reverse() ?? []) {
+    // Some load balancers add the port.
+    const hop = text.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')
+    if (!isIpAddress(hop)) break
+    address = hop
+    if (!isInNetworks(hop, context.limits.trustedProxies)) break
+  }
+  return clientOf(
+    context,
+    { address, isForwarder: false },
+    scheme === undefined ? forwarder.isSecure : scheme === 'https',
+  )
 }

@@ -12,7 +12,7 @@ import { areValid } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { isNamed, preparedPart } from '../semantics/message.ts'
-import type { Client, ServerContext } from './client-limits.ts'
+import { type Client, forwardedClient, type ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
   Pick<IngressRequest, 'method' | 'target' | 'version' | 'fields' | 'body' | 'trailers' | 'interim'>
@@ -35,8 +35,9 @@ export class Exchange {
   /** This is a promise only if the handler has to wait. It never rejects. */
   readonly response: IngressResponse | Promise<IngressResponse>
 
-  constructor(context: ServerContext, client: Client, request: ReceivedRequest) {
+  constructor(context: ServerContext, remote: Client, request: ReceivedRequest) {
     const { limits, clock } = context
+    const client = remote.isForwarder ? forwardedClient(context, remote, request.fields) : remote
     const now = clock.now()
     this.#context = context
     this.begunAt = now
@@ -143,8 +144,12 @@ export class Exchange {
   #checked(response: IngressResponse, request: IngressRequest): IngressResponse {
     this.#settle()
     this.#final = response
-    if (areValid(response.fields, preparedPart(response)?.fields.length)) return response
-    return this.#serverError(new Error('a header field of the response is not valid'), request)
+    if (!areValid(response.fields, preparedPart(response)?.fields.length))
+      return this.#serverError(new Error('a header field of the response is not valid'), request)
+    const { http3Port } = this.#context.limits
+    if (http3Port === 0 || !request.secure) return response
+    // RFC 7838. Browsers forget the offer within an hour after the front has ended.
+    return { ...response, fields: [...response.fields, ['Alt-Svc', `h3=":${http3Port}"; ma=3600`]] }
   }
 
   #serverError(error: unknown, { target }: IngressRequest): IngressResponse {

@@ -3,6 +3,8 @@
 // The defaults suit an edge on a public address. Everything has a limit, and so has the memory of the whole server:
 // connections with their buffers, and bytes that wait for slow clients.
 
+import type { IpNetwork } from '../../base/ip-address.ts'
+
 export interface HttpLimits {
   /** Request line and header fields together. Beyond it the response is 431. */
   readonly headBytesMax: number
@@ -40,6 +42,12 @@ export interface HttpLimits {
   readonly waitingBytesMax: number
   /** HTTP/2 streams that are open on one connection. */
   readonly streamsMax: number
+  /** The limits count the clients that these load balancers name, instead of the load balancers. */
+  readonly trustedProxies: readonly IpNetwork[]
+  /** They name a client by the PROXY protocol, instead of X-Forwarded-For. */
+  readonly usesProxyProtocol: boolean
+  /** Responses over TLS offer HTTP/3 at this port, unless it is 0. */
+  readonly http3Port: number
 }
 
 export const defaultLimits: HttpLimits = {
@@ -65,4 +73,7 @@ export const defaultLimits: HttpLimits = {
   answersMax: 8_192,
   waitingBytesMax: 256 * 1024 * 1024, // a thousand clients that are one chunk behind
   streamsMax: 100, // the minimum that RFC 9113 §6.5.2 recommends
+  trustedProxies: [],
+  usesProxyProtocol: false,
+  http3Port: 0,
 }

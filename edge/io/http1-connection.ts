@@ -11,7 +11,7 @@ import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse, Tunnel } from '../semantics/message.ts'
 import { BodyQueue } from './body-queue.ts'
-import { type Client, clientOf, type ServerContext } from './client-limits.ts'
+import type { Client, ServerContext } from './client-limits.ts'
 import type { ClientSocket, Receiver } from './connections/client-socket.ts'
 import { ConnectionTimeouts, counterOf, type Phase } from './connections/connection-timeouts.ts'
 import { linger } from './connections/lingering-close.ts'
@@ -51,10 +51,10 @@ export class Http1Connection implements Receiver {
   readonly #endsAt: number
   #state: 'open' | 'closing' | 'tunnel' = 'open'
 
-  constructor(context: ServerContext, socket: ClientSocket, isSecure: boolean) {
+  constructor(context: ServerContext, socket: ClientSocket, client: Client) {
     this.#context = context
     this.#socket = socket
-    this.#client = clientOf(context, socket, isSecure)
+    this.#client = client
     this.#parser = new Http1Parser(context.limits)
     this.#buffer = new WriteBuffer(socket.stream)
     this.#writer = new ResponseWriter(context, socket, this.#client, this.#buffer)

@@ -14,7 +14,7 @@ import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
 import { BodyQueue } from './body-queue.ts'
-import { type Client, clientOf, type ServerContext } from './client-limits.ts'
+import type { Client, ServerContext } from './client-limits.ts'
 import type { HttpConnection } from './connections/client-socket.ts'
 import { ConnectionTimeouts } from './connections/connection-timeouts.ts'
 import { lingerBytesMax } from './connections/lingering-close.ts'
@@ -58,11 +58,11 @@ export class Http2Connection implements HttpConnection {
   #isFlushing = false
   #isDraining = false
 
-  constructor(context: ServerContext, socket: Socket, isSecure: boolean) {
+  constructor(context: ServerContext, socket: Socket, client: Client) {
     const { limits, clock } = context
     this.#context = context
     this.#socket = socket
-    this.#client = clientOf(context, socket, isSecure)
+    this.#client = client
     const { streamsMax, headBytesMax, fieldsMax } = limits
     const now = clock.now()
     this.#endsAt = now + limits.lifetimeMs

@@ -4,16 +4,18 @@
 // fields; DATA on a closed stream) and hide the frames that a limit must count. The protocol is chosen by ALPN, and on
 // a plain connection by its first bytes (RFC 9113 §3.3).
 
-import { createServer } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { type ListenAddress, listenTcp } from '../../base/io/listen.ts'
 import type { Log } from '../../base/io/log.ts'
+import { isInNetworks } from '../../base/ip-address.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Handler } from '../semantics/message.ts'
-import { createServerContext, type ServerContext, setLimits } from './client-limits.ts'
+import { createServerContext, type Remote, type ServerContext, setLimits } from './client-limits.ts'
 import { AcceptedConnection } from './connections/accepted-connection.ts'
 import { streamOptions } from './connections/client-socket.ts'
 import { OpenConnections } from './connections/open-connections.ts'
+import { readProxyHeader } from './connections/proxy-protocol.ts'
 import { defaultLimits, type HttpLimits } from './http-limits.ts'
 import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
@@ -54,13 +56,31 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const open = new OpenConnections(context)
   const acceptor = secure && new TlsAcceptor(context, secure)
   const server = createServer({ ...streamOptions, noDelay: true })
-  server.on('connection', socket => {
-    socket.on('error', () => {}) // 'close' follows
-    const connection = new AcceptedConnection(context, socket)
+  const begin = (socket: Socket, remote: Remote): void => {
+    const connection = new AcceptedConnection(context, socket, remote)
     if (!open.add(connection)) return
     socket.on('close', () => open.remove(connection))
     if (acceptor === undefined) connection.beginPlain()
-    else acceptor.accept(socket, secured => connection.beginSecure(secured))
+    else acceptor.accept(socket, remote, secured => connection.beginSecure(secured))
+  }
+  const beginBehindHeader = (socket: Socket, balancer: string): void => {
+    const cancel = clock.after(limits.headTimeoutMs, () => socket.destroy())
+    readProxyHeader(socket, header => {
+      cancel()
+      if (header === 'invalid') meter.count('http.proxyHeaderInvalid')
+      if (header === 'invalid' || context.isClosing) return void socket.destroy()
+      begin(socket, { address: header.client ?? balancer, isForwarder: false })
+      socket.resume()
+    })
+  }
+  server.on('connection', socket => {
+    socket.on('error', () => {}) // 'close' follows
+    const address = socket.remoteAddress
+    // The client may have left while the connection waited in the kernel's queue.
+    if (address === undefined) return void socket.destroy()
+    const isForwarder = limits.trustedProxies.length > 0 && isInNetworks(address, limits.trustedProxies)
+    if (isForwarder && limits.usesProxyProtocol) beginBehindHeader(socket, address)
+    else begin(socket, { address, isForwarder })
   })
   const port = await listenTcp(server, secure ? 'HTTPS' : 'HTTP', options)
   server.on('error', error => log.error({ err: error }, 'HTTP server error'))

@@ -16,8 +16,11 @@ export interface Withdrawal {
   readonly incompleteSites: readonly string[]
   /** The roots that it does not store. */
   readonly deniedRoots: readonly string[]
+  /** Most edges lack HTTP/3, so the exception is stated. A wrong statement costs a browser one failed attempt. */
+  readonly hasHttp3?: boolean | undefined
 }
 
+const flags = ['hasWrongClock', 'hasFullDisk', 'hasHttp3'] as const
 const lists = ['deniedSites', 'incompleteSites', 'deniedRoots'] as const
 type List = (typeof lists)[number]
 type Edge = { readonly peer: PeerId }
@@ -89,10 +92,10 @@ export class Withdrawals {
 }
 
 function isAny(withdrawal: Withdrawal): boolean {
-  return withdrawal.hasWrongClock || withdrawal.hasFullDisk || lists.some(list => withdrawal[list].length > 0)
+  return flags.some(flag => withdrawal[flag]) || lists.some(list => withdrawal[list].length > 0)
 }
 
 function textOf(withdrawal: Withdrawal | undefined): string {
   if (withdrawal === undefined) return ''
-  return [withdrawal.hasWrongClock, withdrawal.hasFullDisk, ...lists.map(list => withdrawal[list])].join(' ')
+  return [...flags.map(flag => withdrawal[flag] === true), ...lists.map(list => withdrawal[list])].join(' ')
 }

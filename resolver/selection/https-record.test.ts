@@ -22,6 +22,8 @@ const rows: [what: string, given: EdgeAddress[], alpn: string[], text: string][]
   ['no address in one family', edges.slice(0, 1), ['h2'], '1 . alpn="h2" ipv4hint=192.0.2.2'],
   ['no address', edges.slice(2), ['h2'], '1 . alpn="h2"'],
   ['another port', [at(8443), at(8443)], ['h2'], '1 . alpn="h2" port=8443 ipv4hint=192.0.2.9'],
+  ['HTTP/3 at all edges', [{ httpsPort: 443, hasHttp3: true }], ['h2'], '1 . alpn="h3,h2"'],
+  ['HTTP/3 at some edges', [{ httpsPort: 443, hasHttp3: true }, { httpsPort: 443 }], ['h2'], '1 . alpn="h2"'],
   ['two ports', [at(443), at(8443)], ['h2'], ''],
   ['an edge without TLS', [at(443), at(0)], ['h2'], ''],
   ['an edge without port information', [at(undefined)], ['h2'], ''],

@@ -16,13 +16,14 @@ const usualPort = 443
 
 /**
  * Returns one record in ServiceMode with priority 1 for the owner itself, or none. `alpn` lists protocols (`h2`),
- * preferred first.
+ * preferred first. `h3` precedes them if all edges serve it.
  */
 export function httpsData(edges: readonly EdgeAddress[], alpn: readonly string[]): RecordData[] {
   assert(alpn.length > 0, 'an HTTPS record needs a protocol')
   const port = edges[0]?.httpsPort ?? 0
   if (port === 0 || edges.some(({ httpsPort }) => httpsPort !== port)) return []
-  const ids = alpn.map(id => Buffer.concat([Uint8Array.of(id.length), Buffer.from(id, 'latin1')]))
+  const offered = edges.every(({ hasHttp3 }) => hasHttp3) ? ['h3', ...alpn] : alpn
+  const ids = offered.map(id => Buffer.concat([Uint8Array.of(id.length), Buffer.from(id, 'latin1')]))
   const bytes = concatBytes([
     Uint8Array.of(0, 1, 0),
     parameter(keys.alpn, ids),

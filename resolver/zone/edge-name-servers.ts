@@ -6,6 +6,8 @@ export interface EdgeAddress {
   readonly ipv6?: string | undefined
   /** HTTPS port; absent or 0 if the edge has none. */
   readonly httpsPort?: number | undefined
+  /** The edge serves HTTP/3 at that port too. */
+  readonly hasHttp3?: boolean | undefined
 }
 
 export interface Server {

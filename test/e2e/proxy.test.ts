@@ -35,7 +35,10 @@ describe('a site that is nothing but its origin', () => {
   }
   async function send(edge: NetworkEdge, path: string, headers: object = {}, body?: string) {
     const to = { host: edge.address, port: edge.httpPort, path, agent: false, method: body ? 'POST' : 'GET' }
-    const [response] = await once(request({ ...to, headers: { host: 'front.inxt', ...headers } }).end(body), 'response')
+    const [response] = await once(
+      request({ ...to, headers: { host: 'front.inxt', ...headers } }).end(body),
+      'response',
+    )
     return { status: response.statusCode, text: await text(response) }
   }
   const versionsAt = async (path: string): Promise<string> => {
@@ -69,7 +72,12 @@ describe('a site that is nothing but its origin', () => {
     const [first, paused] = shared.network.edges as [NetworkEdge, NetworkEdge]
     const { key } = await json('purge-key', 'front')
     const purge = (name: string, bearer: string) =>
-      send(first, `/.well-known/inxt/purge/${name}`, { authorization: `Bearer ${bearer}` }, '{"tags": ["news"]}')
+      send(
+        first,
+        `/.well-known/inxt/purge/${name}`,
+        { authorization: `Bearer ${bearer}` },
+        '{"tags": ["news"]}',
+      )
     assert.deepEqual([(await purge('welcome', key)).status, (await purge('front', 'x')).status], [403, 403])
     version++
     process.kill(paused.pid, 'SIGSTOP')
@@ -82,7 +90,11 @@ describe('a site that is nothing but its origin', () => {
     }
     assert.equal(await versionsAt('/b'), '3')
     await json('purge-key', 'front', '--revoke', '--yes')
-    await until('the key is refused', 60_000, async () => /revoked/.test((await purge('front', key)).text) || undefined)
+    await until(
+      'the key is refused',
+      60_000,
+      async () => /revoked/.test((await purge('front', key)).text) || undefined,
+    )
   })
 
   test('has a shield, a secret header and a password after a change of its file', async () => {
@@ -121,7 +133,10 @@ describe('a site that is nothing but its origin', () => {
     await versionsAt('/a')
     await until(`a line of each edge`, 60_000, async () => {
       for (const { address } of shared.network.edges)
-        assert.match(printed, new RegExp(`${address} +127\\.\\d+\\.\\d+\\.0/24 +200 +(hit|miss) .* ms .* GET http://front`))
+        assert.match(
+          printed,
+          new RegExp(`${address} +127\\.\\d+\\.\\d+\\.0/24 +200 +(hit|miss) .* ms .* GET http://front`),
+        )
       return true
     })
   })

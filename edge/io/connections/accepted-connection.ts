@@ -3,22 +3,26 @@
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { preface } from '../../http2/frames.ts'
-import type { ServerContext } from '../client-limits.ts'
+import { clientOf, type Remote, type ServerContext } from '../client-limits.ts'
 import { Http1Connection } from '../http1-connection.ts'
 import { Http2Connection } from '../http2-connection.ts'
 import { ClientSocket, type HttpConnection } from './client-socket.ts'
 import type { OpenConnection } from './open-connections.ts'
 
 export class AcceptedConnection implements OpenConnection {
-  readonly remoteAddress: string | undefined
+  readonly remoteAddress: string
+  readonly hasManyClients: boolean
+  readonly #remote: Remote
   readonly #context: ServerContext
   readonly #socket: Socket
   readonly #acceptedAt: number
   #connection: HttpConnection | undefined
   #awaitsFirstBytes = false
 
-  constructor(context: ServerContext, socket: Socket) {
-    this.remoteAddress = socket.remoteAddress
+  constructor(context: ServerContext, socket: Socket, remote: Remote) {
+    this.remoteAddress = remote.address
+    this.hasManyClients = remote.isForwarder
+    this.#remote = remote
     this.#context = context
     this.#socket = socket
     this.#acceptedAt = context.clock.now()
@@ -42,10 +46,11 @@ export class AcceptedConnection implements OpenConnection {
   }
 
   #begin(stream: Socket, isHttp2: boolean, isSecure: boolean): void {
-    if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, isSecure)
+    const client = clientOf(this.#context, this.#remote, isSecure)
+    if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, client)
     else {
       const socket = new ClientSocket(stream)
-      socket.receiver = new Http1Connection(this.#context, socket, isSecure)
+      socket.receiver = new Http1Connection(this.#context, socket, client)
       this.#connection = socket
     }
   }

@@ -38,7 +38,6 @@ const nobody: Receiver = {
 
 export class ClientSocket implements HttpConnection {
   readonly stream: Socket
-  readonly remoteAddress: string | undefined
   receiver = nobody
   #hasEnded = false
   /** The kernel has sent these from files, so the stream has not counted them. */
@@ -46,7 +45,6 @@ export class ClientSocket implements HttpConnection {
 
   constructor(stream: Socket) {
     this.stream = stream
-    this.remoteAddress = stream.remoteAddress
     stream.on('data', (bytes: Buffer) => this.receiver.received(bytes))
     stream.on('drain', () => this.receiver.drained())
     stream.on('end', () => {

@@ -8,7 +8,7 @@ import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts
 import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
 import { alert, helloBytesMax, readHello } from '../../tls/client-hello.ts'
-import { type ClientRates, clientNetwork, type ServerContext } from '../client-limits.ts'
+import { type ClientRates, clientNetwork, type Remote, type ServerContext } from '../client-limits.ts'
 import { createTicketKeys } from './ticket-keys.ts'
 
 export interface SecureOptions {
@@ -23,6 +23,8 @@ export interface SecureOptions {
   /** Handshakes of each client. */
   readonly rates?: ClientRates
 }
+
+type OnSecured = (secured: TLSSocket, rttMs: number) => void
 
 const challengeProtocol = 'acme-tls/1'
 const protocols = ['h2', 'http/1.1']
@@ -51,14 +53,14 @@ export class TlsAcceptor {
   }
 
   /** Calls `accepted` once the connection is encrypted; closes it if that takes too long or fails. */
-  accept(socket: Socket, accepted: (secured: TLSSocket) => void): void {
+  accept(socket: Socket, remote: Remote, accepted: (secured: TLSSocket) => void): void {
     const { clock, limits, meter } = this.#context
     const cancel = clock.after(limits.headTimeoutMs, () => {
       meter.count('http.tls.slow')
       socket.destroy()
     })
     socket.once('close', cancel)
-    if (!this.#handshakes.take(clientNetwork(socket.remoteAddress ?? ''), clock.now())) {
+    if (!remote.isForwarder && !this.#handshakes.take(clientNetwork(remote.address), clock.now())) {
       meter.count('http.tls.limited')
       socket.destroy()
       return
@@ -74,7 +76,10 @@ export class TlsAcceptor {
         return
       }
       socket.unshift(received)
-      void this.#chooseCertificate(socket, hello, secured => {
+      void this.#chooseCertificate(socket, hello, (secured, rttMs) => {
+        if (!remote.isForwarder) this.#options.onHandshake?.(remote.address, rttMs)
+        // RFC 8737 §3: a challenge ends with its handshake.
+        if (secured.alpnProtocol === challengeProtocol) return void secured.end()
         cancel()
         accepted(secured)
       })
@@ -86,7 +91,7 @@ export class TlsAcceptor {
   async #chooseCertificate(
     socket: Socket,
     { serverName, protocols: offered }: { serverName: string | undefined; protocols: readonly string[] },
-    accepted: (secured: TLSSocket) => void,
+    accepted: OnSecured,
   ): Promise<void> {
     const { certificates } = this.#options
     const isChallenge = offered.includes(challengeProtocol)
@@ -107,10 +112,9 @@ export class TlsAcceptor {
   #handshake(
     socket: Socket,
     options: { secureContext: SecureContext; ALPNProtocols: string[] },
-    accepted: (secured: TLSSocket) => void,
+    accepted: OnSecured,
   ): void {
     const { clock, meter } = this.#context
-    const client = socket.remoteAddress ?? ''
     const secured = new TLSSocket(socket, { isServer: true, ...options })
     let flightAt = clock.now()
     // The library answers the ClientHello, including its signature, within this turn of the event loop.
@@ -122,10 +126,7 @@ export class TlsAcceptor {
     let done = false
     secured.once('secure', () => {
       done = true
-      this.#options.onHandshake?.(client, clock.now() - flightAt)
-      // RFC 8737 §3: a challenge ends with its handshake.
-      if (secured.alpnProtocol === challengeProtocol) secured.end()
-      else accepted(secured)
+      accepted(secured, clock.now() - flightAt)
     })
     secured.once('close', () => {
       if (!done) meter.count('http.tls.failed')

@@ -1,0 +1,164 @@
+// HTTP/3 by a front on the UDP port of HTTPS: Caddy, which the edge configures, starts and restarts.
+//
+//   visitor ─ QUIC ─► Caddy ─ HTTP/2 on loopback ─► a listener of the edge that trusts its X-Forwarded-For
+//                       └ asks the edge for the certificate of each handshake, so no key is written to a disk
+//
+// Node.js has no QUIC. docs/operating/load-balancers.md describes the front for operators.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { utf8 } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
+import { parseIpNetwork } from '../../base/ip-address.ts'
+import { createMeter } from '../../base/meter.ts'
+import type { HttpLimits } from '../../edge/io/http-limits.ts'
+import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
+import { bytesResponse, emptyResponse, type Handler } from '../../edge/semantics/message.ts'
+import type { Certificates } from '../../edge/tls/certificate-source.ts'
+import type { EdgeContext } from '../edge-context.ts'
+
+export interface FrontOptions {
+  readonly program: string
+  /** The edge serves HTTPS over TCP at these addresses. */
+  readonly addresses: readonly ListenAddress[]
+  readonly certificates: Certificates
+  /** Opens a listener of the edge, with these changes to its limits. */
+  readonly serve: (at: ListenAddress, limits: Partial<HttpLimits>) => Promise<HttpServer>
+  readonly onChange: (isRunning: boolean) => void
+}
+
+type Context = Pick<EdgeContext, 'log' | 'stack'>
+
+const loopback = { address: '127.0.0.1', port: 0 }
+/** The pause doubles while the front keeps failing. */
+const restartMs = { first: 1000, most: 300_000 }
+/** The shell ends the front when descriptor 3 closes, so that it does not outlive an edge that was killed. */
+const supervised = '(read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$0" run --config - 3<&-'
+
+/** A front that fails is logged and started again. The edge serves over TCP meanwhile. */
+export async function openHttp3Front(context: Context, options: FrontOptions): Promise<void> {
+  const { log, stack } = context
+  const trustedProxies = [parseIpNetwork(loopback.address)!]
+  const upstream = await options.serve(loopback, { trustedProxies, usesProxyProtocol: false, http3Port: 0 })
+  const secret = randomBytes(32).toString('hex')
+  const ingress = certificateHandler(secret, options.certificates)
+  const keys = await serveHttp({ ...loopback, ingress, log, meter: createMeter() })
+  stack.defer(() => keys.close(0))
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-http3-'))
+  stack.defer(() => rm(folder, { recursive: true, force: true }))
+  const config = caddyConfig(options.addresses, upstream.port, `http://127.0.0.1:${keys.port}/${secret}`)
+  stack.use(new Front(context, options, { config: JSON.stringify(config), folder, secret }))
+}
+
+/** Only the front knows `secret`. The format is that of Caddy's module `tls.get_certificate.http`. */
+function certificateHandler(secret: string, certificates: Certificates): Handler {
+  return async ({ target }) => {
+    const [path, query] = target.split('?')
+    if (path !== `/${secret}`) return emptyResponse(404, [])
+    const name = new URLSearchParams(query).get('server_name')?.toLowerCase().replace(/\.$/, '')
+    const found = await certificates.find(name || undefined)
+    if (found === undefined) return emptyResponse(204, [])
+    const pem = utf8(`${found.chain.trim()}\n${found.key.trim()}\n`)
+    return bytesResponse(200, [['Content-Length', `${pem.length}`]], pem)
+  }
+}
+
+function caddyConfig(
+  addresses: readonly ListenAddress[],
+  upstreamPort: number,
+  certificateUrl: string,
+): object {
+  const proxy = {
+    handler: 'reverse_proxy',
+    upstreams: [{ dial: `${loopback.address}:${upstreamPort}` }],
+    transport: { protocol: 'http', versions: ['h2c'], compression: false },
+    headers: { request: { delete: ['Via'] } },
+  }
+  const server = {
+    listen: addresses.map(listenAddressText),
+    protocols: ['h3'],
+    // Anybody could replay a request that arrives before the handshake has ended.
+    allow_0rtt: false,
+    automatic_https: { disable: true },
+    tls_connection_policies: [{}],
+    routes: [{ handle: [proxy] }],
+  }
+  return {
+    admin: { disabled: true, config: { persist: false } },
+    logging: { logs: { default: { encoder: { format: 'json' }, exclude: ['http.handlers', 'http.log'] } } },
+    apps: {
+      http: { servers: { front: server } },
+      tls: { automation: { policies: [{ get_certificate: [{ via: 'http', url: certificateUrl }] }] } },
+    },
+  }
+}
+
+interface Launch {
+  readonly config: string
+  readonly folder: string
+  readonly secret: string
+}
+
+class Front implements AsyncDisposable {
+  readonly #context: Context
+  readonly #options: FrontOptions
+  readonly #launch: Launch
+  #child: ChildProcess | undefined
+  #ended: Promise<void> = Promise.resolve()
+  #pauseMs = restartMs.first
+  #cancel = (): void => {}
+  #isStopping = false
+
+  constructor(context: Context, options: FrontOptions, launch: Launch) {
+    this.#context = context
+    this.#options = options
+    this.#launch = launch
+    this.#start()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isStopping = true
+    this.#cancel()
+    this.#child?.kill('SIGKILL')
+    await this.#ended
+  }
+
+  #start(): void {
+    const { log } = this.#context
+    const { program, onChange } = this.#options
+    const { config, folder, secret } = this.#launch
+    const env = { PATH: process.env['PATH'], HOME: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder }
+    const child = spawn('/bin/sh', ['-c', supervised, program], {
+      env,
+      stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
+    })
+    const startedAt = realClock.now()
+    let lastLine = ''
+    this.#child = child
+    child.stdin!.on('error', () => {}).end(config)
+    createInterface(child.stderr!).on('line', line => {
+      lastLine = line.replaceAll(secret, '').slice(0, 500)
+      if (!line.includes('"serving initial configuration"')) return
+      log.info('HTTP/3 is served')
+      onChange(true)
+    })
+    child.once('exit', () => child.stdio[3]!.destroy())
+    child.once('error', error => (lastLine = error.message))
+    this.#ended = new Promise<void>(resolve => child.once('close', () => resolve())).then(() => {
+      if (this.#isStopping) return
+      onChange(false)
+      if (realClock.now() - startedAt > restartMs.most) this.#pauseMs = restartMs.first
+      log.error(
+        { program, what: lastLine, retryMs: this.#pauseMs },
+        'HTTP/3 is off, because its front has ended',
+      )
+      this.#cancel = realClock.after(this.#pauseMs, () => this.#start())
+      this.#pauseMs = Math.min(2 * this.#pauseMs, restartMs.most)
+    })
+  }
+}
