@@ -82,6 +82,8 @@ export interface IngressOptions {
   readonly variants?: Variants
   /** `max-age` of Strict-Transport-Security in responses over TLS; 0 (default) sends none. */
   readonly hstsS?: number
+  /** Sites that want HTTPS only are redirected to this port. Without it, or with 0, they are served as they are. */
+  readonly httpsPort?: number
   /** Value of `X-Inxt-Edge`; printable ASCII. */
   readonly edgeName?: string
   /** Response for paths of the edge's own address that no route handles. */
@@ -104,7 +106,8 @@ export function createIngress(options: IngressOptions): Handler {
     : undefined
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
   const pull = pullByName(options.pull, { isByHash, suffixes, atEdge })
-  const access = { secretsOf: options.functions?.secretsOf, countryOf: options.countryOf, isByHash, atEdge }
+  const { countryOf, httpsPort } = options
+  const access = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
     options.homepage ?? edgeHomepage(suffixes[0]!),

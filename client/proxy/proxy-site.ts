@@ -23,7 +23,9 @@ export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<
       hint: 'Write it like https://origin.example.com, without a path, a user name or a password.',
     })
   }
-  const json = `${JSON.stringify({ origins: { [url]: settings }, cache: [], access: [] }, null, 2)}\n`
+  // An origin that is reached by HTTPS takes every visitor for one of HTTPS. Its cookies would not reach the others.
+  const file = { httpsOnly: url.startsWith('https:'), origins: { [url]: settings }, cache: [], access: [] }
+  const json = `${JSON.stringify(file, null, 2)}\n`
   const { errors } = parseProxyFile(json)
   if (errors.length > 0)
     throw new Fault(

@@ -127,6 +127,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     }),
     requestLog: services.proxy?.requestLog,
     countryOf: countries.awaited,
+    httpsPort: settings['http.tlsPort'],
     functions: services.functions,
     findTunnelled(host, client) {
       const answer = services.tunnels?.find(host, client)

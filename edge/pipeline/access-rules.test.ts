@@ -84,3 +84,13 @@ test('a rule that cannot be checked refuses, and HTTP threads do not learn a pro
   assert.deepEqual([await versionOf('/a.txt'), typeof (await versionOf('/b.txt'))], [undefined, 'string'])
   assert.equal((await send('/_proxy.json')).status, 404)
 })
+
+test('a site that wants HTTPS only redirects plain requests, if the edge has HTTPS', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end())
+  const files = { '_proxy.json': '{"httpsOnly": true}' }
+  const { send } = await startEdge(t, { origin, files, ingress: { httpsPort: 8443 } })
+  const { status, headers } = await send('//a%2Fb?c', { method: 'POST' })
+  assert.deepEqual([status, headers.location], [308, 'https://shop.example:8443//a%2Fb?c'])
+  assert.equal((await send('/.well-known/acme-challenge/token')).status, 200)
+  assert.equal((await (await startEdge(t, { origin, files })).send('/')).status, 200)
+})

@@ -1,4 +1,4 @@
-// Enforces the access rules of a site's `_proxy.json`: addresses and countries, rate limits, and passwords.
+// Enforces the access rules of a site's `_proxy.json`: HTTPS, addresses and countries, rate limits, and passwords.
 //
 // They apply before functions, files and origins. A rule that cannot be evaluated refuses the request. A password is
 // sent by Basic authentication (RFC 7617), and is not passed on.
@@ -13,7 +13,14 @@ import { errorPage } from '../error-page.ts'
 import { readSecrets } from '../proxy/origin-server.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
-import { type Answer, fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
+import {
+  type Answer,
+  emptyResponse,
+  fieldValue,
+  type IngressResponse,
+  isNamed,
+  withChanges,
+} from '../semantics/message.ts'
 import type { AccessRule } from '../sites/proxy-file.ts'
 import type { NumberedAccessRule } from '../sites/proxy-settings.ts'
 
@@ -24,6 +31,8 @@ export interface AccessSources {
   readonly secretsOf: SecretsOf | undefined
   readonly countryOf: CountryOf | undefined
   readonly isByHash: (host: string) => boolean
+  /** Without it, this server has no HTTPS to redirect to. */
+  readonly httpsPort: number | undefined
   /** Answers the requests that a rule applies to, in place of this server. */
   readonly atEdge: ((context: RequestContext) => Answer) | undefined
 }
@@ -39,7 +48,9 @@ export function accessRules(sources: AccessSources): IngressStep {
     const { proxy } = required(context, 'rules')
     if (proxy === undefined || context.request.isForFiles) return next(context)
     if (proxy.error !== undefined) return closed(`_proxy.json is invalid: ${proxy.error}`)
-    const { method } = context.request
+    const { method, secure } = context.request
+    const redirect = proxy.file.httpsOnly && !secure && toHttps(context, sources.httpsPort)
+    if (redirect) return redirect
     const rules = proxy
       .accessRulesFor(required(context, 'target').segments)
       .filter(
@@ -54,6 +65,18 @@ export function accessRules(sources: AccessSources): IngressStep {
       return next({ ...context, request: withChanges(context.request, { fields }) })
     })
   }
+}
+
+/** The origin may order its own certificate, and an authority asks over plain HTTP. */
+function toHttps(context: RequestContext, port: number | undefined): IngressResponse | undefined {
+  const { text } = required(context, 'target')
+  if (!port || text.startsWith('/.well-known/acme-challenge/')) return undefined
+  const { host } = required(context, 'authority')
+  const location = `https://${host}${port === 443 ? '' : `:${port}`}${text}`
+  return emptyResponse(308, [
+    ['Location', location],
+    ['Content-Length', '0'],
+  ])
 }
 
 type Rate = NonNullable<AccessRule['rate']>

@@ -196,6 +196,7 @@ const accessRule = v.pipe(
 
 const file = fields({
   $schema: v.optional(v.string()),
+  httpsOnly: v.optional(v.boolean(), false),
   origins: v.optional(
     v.pipe(
       v.unknown(),
