@@ -17,6 +17,7 @@ import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { inxtText } from '../../dashboard/format-amounts.ts'
 import { toolsMissing } from '../tools.ts'
+import { trusting } from './browser-trust.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
 import {
   collectEarnings,
@@ -332,19 +333,4 @@ async function openContext(browser: Browser, options: BrowserContextOptions = {}
   const context = await browser.newContext(options)
   context.setDefaultTimeout(120_000)
   return context
-}
-
-/** A home folder whose certificate store trusts this authority. */
-async function trusting(folder: string, authority: string): Promise<string> {
-  const home = join(folder, 'home')
-  const store = join(home, '.pki', 'nssdb')
-  await mkdir(store, { recursive: true })
-  for (const words of [
-    ['-N', '--empty-password'],
-    ['-A', '-n', 'devnet', '-t', 'C,,', '-i', authority],
-  ]) {
-    const { code, stderr } = await ran('certutil', [...words, '-d', `sql:${store}`])
-    assert.equal(code, 0, stderr)
-  }
-  return home
 }
