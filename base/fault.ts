@@ -157,6 +157,10 @@ export const faultCodes = {
     'Everybody could read this version, so nothing was sent.',
     'Keep the site closed with --encrypt and its key, or open it with --make-public.',
   ],
+  'publish/unsupported': [
+    'The site would lack these parts of the project, so nothing was sent.',
+    'Change the project as described above, or publish without these parts: --skip-unsupported',
+  ],
   'publish/locks-out': [
     'The present links and passphrases would not open this version, so nothing was sent.',
     'Use the key or passphrase of the last version, or change it on purpose with --new-key.',

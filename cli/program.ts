@@ -34,7 +34,10 @@ function throwUsageError(text: string): never {
     .trim()
     .replace(/^error: /, '')
     .replaceAll('\n', ' ')
-  throw new Fault('input/invalid', withoutKeys(what))
+  // On other hosts, `deploy` publishes a site.
+  const isForSite = program.args[0] === 'deploy' && !program.args.some(word => word.startsWith('--rpc'))
+  const hint = '`inxt deploy` sets up the contracts of a new network. To deploy a site, run `inxt publish`.'
+  throw new Fault('input/invalid', withoutKeys(what), isForSite ? { hint } : {})
 }
 
 export const program = new Command('inxt')

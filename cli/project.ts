@@ -2,8 +2,10 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { delimiter, resolve } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { readOptionalText } from '../base/io/file.ts'
+import type { Project } from '../client/project/project.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
@@ -27,10 +29,42 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
   return label
 }
 
-/** The output goes to standard error, because standard output may be JSON. Fault build/failed. */
-export async function runBuild(command: string): Promise<void> {
+export interface OpenedProject {
+  readonly file: ProjectFile
+  /** It is undefined for a folder of finished pages. */
+  readonly project: Project | undefined
+  /** It is undefined if the project decides after its build. */
+  readonly folder: string | undefined
+  /** It is undefined if there is nothing to build. Fault build/failed. */
+  readonly build: (() => Promise<void>) | undefined
+}
+
+/** A typed folder is taken as it is, without a build. Faults: input/invalid with `hint`, config/*. */
+export async function openProject(typed: string | undefined, hint: string): Promise<OpenedProject> {
+  const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
+  if (typed !== undefined)
+    return { file, project: await Project.around(typed), folder: typed, build: undefined }
+  const project = await Project.open('.')
+  if (file.folder === undefined && file.name === undefined && project.kind === undefined)
+    throw new Fault('input/invalid', 'the folder of the site is missing', {
+      hint: `${hint}. Or describe the project once: inxt init`,
+    })
+  const command = file.build ?? (file.folder === undefined ? project.build : undefined)
+  const build = command === undefined ? undefined : () => runBuild(command, project.buildVariables)
+  return { file, project, folder: file.folder, build }
+}
+
+/** The output goes to standard error, because standard output may be JSON. */
+async function runBuild(command: string, variables: Record<string, string>): Promise<void> {
   process.stderr.write(`\n  $ ${command}\n`)
-  const child = spawn(command, { shell: true, stdio: ['ignore', process.stderr, process.stderr] })
+  // Windows spells the name in any case.
+  const path = Object.keys(process.env).find(name => name.toUpperCase() === 'PATH') ?? 'PATH'
+  const env = {
+    ...variables,
+    ...process.env,
+    [path]: resolve('node_modules', '.bin') + delimiter + process.env[path],
+  }
+  const child = spawn(command, { shell: true, env, stdio: ['ignore', process.stderr, process.stderr] })
   const [code, signal] = await once(child, 'exit')
   if (code !== 0)
     throw new Fault('build/failed', `\`${command}\` ended with ${signal ?? `exit code ${code}`}`)

@@ -9,26 +9,26 @@ import { Fault, isFault } from '../base/fault.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import type { SelectionOptions } from '../content/io/excluded-files.ts'
 import { type FolderScan, scanFolder } from '../content/io/scan-folder.ts'
+import { optionsFile } from '../edge/sites/function-routes.ts'
 import { textResponse } from '../services/functions/binding-messages.ts'
 import { type FunctionProcess, startProcess } from '../services/functions/io/function-process.ts'
-import { openSandbox } from '../services/functions/io/sandbox.ts'
+import { openSandboxIfPossible } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
 import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
-import { optionsFile } from '../services/functions/options-file.ts'
 import type { SiteFiles } from '../services/site-files.ts'
 import { durationText, type Terminal } from './terminal.ts'
 
 const mib = 1024 * 1024
 
 /**
- * Does nothing for a folder without functions, and only reads the code where no sandbox is possible. Faults:
+ * Does nothing for a folder without functions, and only reads the code without their runtime. Faults:
  * config/invalid, bytes/too-large, function/failed.
  */
 export async function tryFunctions(
   { folder, ...selection }: SelectionOptions & { readonly folder: string },
   terminal: Terminal,
 ): Promise<void> {
-  if (!existsSync(join(folder, optionsFile))) return
+  if (!selection.generated?.has(optionsFile) && !existsSync(join(folder, optionsFile))) return
   const { signal } = new AbortController()
   const program = await loadProgram(filesOf(await scanFolder(folder, selection)), stripTypes, '', signal)
   if (program === undefined) return
@@ -39,7 +39,8 @@ export async function tryFunctions(
   }
   const startedAt = performance.now()
   const running = await start(program)
-  if (running === undefined) return
+  if (running === undefined)
+    return terminal.line('  The functions were not tried here. `inxt dev` installs their runtime.\n')
   const startMs = performance.now() - startedAt
   const usage = running.usage()
   running.end()
@@ -67,7 +68,7 @@ async function start(program: Program): Promise<FunctionProcess | undefined> {
   try {
     return await startProcess({
       program,
-      sandbox: await openSandbox(),
+      sandbox: await openSandboxIfPossible(),
       startCpuMs,
       heapMb: settingDefinitions['functions.memoryBytesMax'].default / mib,
       bindings: { kv: none, cache: none, assets: none, internet: none },

@@ -7,6 +7,9 @@ import { readSiteKey, withEncryptedFolder } from './encryption/io/encrypted-fold
 import { readerLinks } from './encryption/site-key.ts'
 import { openNetwork as findNetwork } from './io/network-list.ts'
 import type { Network } from './network-profile.ts'
+import { createSteps } from './progress.ts'
+import { prepareFolder } from './project/folder-request.ts'
+import { Project } from './project/project.ts'
 import { type Publication, type PublishRequest, publishFolder } from './publish/publish.ts'
 import { withRegisteredEdges } from './registry-from-edges.ts'
 import { type EdgeReport, edgeReports } from './status.ts'
@@ -19,7 +22,10 @@ export type { OnProgress, ProgressEvent } from './progress.ts'
 export type { Publication } from './publish/publish.ts'
 export type { EdgeReport } from './status.ts'
 
-export interface PublishOptions extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey'> {
+export interface PublishOptions
+  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted'> {
+  /** What edges cannot run is left out of a project of another host, instead of stopping the publication. */
+  readonly skipUnsupported?: boolean
   /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
   readonly encrypt?: boolean
 }
@@ -31,7 +37,9 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
 
 /** Publishes a folder under a name, and returns when every live edge answers with the new content. Throws Fault. */
 export async function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
-  const request = { ...options, folder, name }
+  const { notes, ...site } = await prepareFolder(await Project.around(folder), folder, options)
+  for (const note of notes) await createSteps(options.onProgress).step(`note: ${note}`, async () => {})
+  const request = { ...site, ...options, name }
   if (!options.encrypt) return publishFolder(request)
   const { label } = await normalizeLabel(name)
   const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined, options.newKey)

@@ -9,6 +9,15 @@ export const functionSettings = {
       'Whether this edge runs the functions of sites, each in a sandbox. It needs Linux, workerd and bubblewrap.',
     advice: 'Turn it off to serve files only.',
   },
+  'functions.sandbox': {
+    default: 'required',
+    unit: 'switch',
+    pattern: /^(required|optional)$/,
+    expected: 'required or optional',
+    description:
+      'With `optional`, functions run without a sandbox and without CPU limits where there is none.',
+    advice: 'Use `optional` only if you trust every publisher, as a devnet on macOS or Windows does.',
+  },
   'functions.processesMax': {
     default: 16,
     unit: 'count',

@@ -6,10 +6,12 @@ import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { openStateFile } from '../base/io/state-file.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
+import { siteOfVersionHost } from '../edge/sites/version-hosts.ts'
 import { distanceMs } from '../overlay/coordinates/coordinate.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
 import { createVerify } from '../overlay/signature.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { Host, HostedSites, Peers } from '../services/host.ts'
 import { SiteLogs } from '../services/site-logs.ts'
@@ -17,12 +19,7 @@ import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
-import {
-  admittedByZone,
-  createSiteAdmission,
-  labelBelow,
-  type SiteAdmissionSources,
-} from './dns/edge-authorization.ts'
+import { createSiteAdmission, labelBelow, type SiteAdmissionSources } from './dns/edge-authorization.ts'
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import type { Health } from './health/health.ts'
@@ -53,6 +50,7 @@ export interface HostParts {
   readonly zones: () => readonly Zone[]
   readonly ownerZones: SiteAdmissionSources['zones']
   readonly admittedTo: AdmittedTo
+  readonly countryOfClient: Host['countryOfClient']
   readonly countryOf: Peers['countryOf']
 }
 
@@ -80,6 +78,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     ),
     access: parts.access,
     origins: parts.origins,
+    countryOfClient: parts.countryOfClient,
     certificates: parts.certificates,
   }
 }
@@ -99,7 +98,7 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
       const name = network.name(label)
       return name && network.rootOf(name)
     },
-    labelOf: host => parts.labelOf(host) ?? labelBelow(suffix, host),
+    labelOf: host => parts.labelOf(host) ?? labelBelow(suffix, host) ?? siteOfVersionHost(host, suffix),
     isUnpaid(label) {
       const name = network.name(label)
       return name !== undefined && payments.isRefused(name.owner)

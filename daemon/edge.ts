@@ -31,6 +31,7 @@ import { createProofs, publishNames } from './chain/name-proofs.ts'
 import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
+import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
 import { createHost } from './create-host.ts'
@@ -66,6 +67,7 @@ import { openLoadRequests } from './selection/load-requests.ts'
 import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
 import { createStatus } from './status.ts'
+import { openCountries } from './usage/io/country-database.ts'
 import { openUsageStore } from './usage/io/usage-store.ts'
 import { openZones } from './zones/open-owner-zones.ts'
 
@@ -189,7 +191,8 @@ async function joinNetwork(context: ServiceContext) {
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
 async function openNaming(context: ServiceContext, { events, chain, network, content, clients }: Core) {
   const previews = await openPreviews(context, network, () => events.emit('network'))
-  const subdomains = createCidSubdomains(network, previews, context.settings)
+  const otherVersions = await openKeptVersions(context, network, content, networkIdOf(chain.addresses))
+  const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
   let serviceRecords: Names['service']
   let certificates: CertificatePart | undefined
@@ -228,6 +231,7 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
   const { labelOf } = domains
   return {
     previews,
+    otherVersions,
     subdomains,
     names,
     domains,
@@ -269,11 +273,20 @@ async function openSites(context: ServiceContext, core: Core, naming: Naming) {
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
   })
   const tenures = await followOwners(context, core)
-  const host = createHost(context, { ...core, ...naming, ...admission, payments, origins, tenures })
+  const countryOfClient = await openCountries(context.settings['clients.countries'], context.log)
+  const host = createHost(context, {
+    ...core,
+    ...naming,
+    ...admission,
+    payments,
+    origins,
+    tenures,
+    countryOfClient,
+  })
   const services = await openServices(host)
   await tenures.endMigration()
   naming.addRecordsOf(services)
-  return { ...admission, payments, origins, services, tenures, logs: host.sites.logs }
+  return { ...admission, payments, origins, services, tenures, countryOfClient, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
@@ -305,6 +318,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
       ...parts.health.routes,
       ...profileRoute(context.settings, chain),
       ...chain.builtIn?.routes,
+      ...parts.otherVersions.routes,
       ...reverseConnectionRoute(content.suppliers),
     },
     preview: parts.previews?.add,

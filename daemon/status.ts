@@ -72,6 +72,7 @@ export function createStatus(
         siteBytesMax,
         siteBlocksMax: siteBlocksMax(siteBytesMax),
         deniedSites: content.denied.sites().size,
+        opensPrivateCode: true,
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

@@ -25,6 +25,10 @@ export interface Sites {
   refusesPath?(label: string, root: string, segments: readonly string[]): boolean
   /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */
   pending?(label: string): Promise<void> | undefined
+  /** The preview or kept version that the first label of a host names (sites/version-hosts.ts). */
+  findVersion?(hostLabel: string): Site | undefined | Promise<Site | undefined>
+  /** The versions before `root` whose hashed files stay available, the newest first. */
+  earlierRoots?(label: string, root: string): readonly string[]
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
 }
@@ -71,8 +75,20 @@ type Secrets = { readonly values: Readonly<Record<string, string>> }
 /** Returns the secrets that the owner of a site has set, synchronously if they are known. Throws Faults. */
 export type SecretsOf = (label: string) => Secrets | Promise<Secrets>
 
+export interface Site {
+  readonly label: string
+  readonly root: string
+  readonly sequence: number
+  /** The functions of a preview have secrets and values of their own. */
+  readonly isPreview?: boolean | undefined
+}
+
+export type FunctionVersion = Omit<Site, 'sequence'>
+
 /** Programs of sites that answer requests. */
 export interface SiteFunctions {
+  /** Returns content that also has the private files of sites, for the requests of their own functions. */
+  withGuardedFiles?(content: Content): Content
   /** Called once with the pipeline, which answers the requests of functions for files of their site. */
   connect(pipeline: Handler): void
   /**
@@ -80,17 +96,13 @@ export interface SiteFunctions {
    * Faults of reading files.
    */
   find(
-    site: { readonly label: string; readonly root: string },
+    site: FunctionVersion,
     request: { readonly signal: AbortSignal },
   ): FunctionTable | undefined | Promise<FunctionTable | undefined>
   /** It is absent where the functions run elsewhere. */
   readonly secretsOf?: SecretsOf
   /** `route` is that of the match. Faults function/*; rejects with the reason of the signal. */
-  request(
-    site: { readonly label: string; readonly root: string },
-    route: string,
-    request: OriginRequest,
-  ): Promise<OriginAnswer>
+  request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer>
 }
 
 export interface FunctionTable {

@@ -5,10 +5,10 @@
 //   ├─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router
-//   └─ cidHosts/findSite ─ rulesAndSecurityHeaders ─ accessRules ─ functions ─ originForOtherMethods ─┐
-//   ┌─────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ allowedMethods ─ fileOrRedirect ─┬─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
-//                                       └─ the HTTP origin of a site (proxy/origin-pull.ts)
+//   └─ versionHosts/cidHosts/findSite ─ earlierFiles ─ rulesAndSecurityHeaders ─ accessRules ─ functions ─┐
+//   ┌─────────────────────────────────────────────────────────────────────────────────────────────────────┘
+//   └─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect ─ chooseCompression ─ preconditions ─ serveRange ─┐
+//                                               └─ the HTTP origin of a site (proxy/origin-pull.ts)     sendFile ─┘
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
@@ -35,6 +35,7 @@ import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
 import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
+import { earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
 import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
@@ -100,7 +101,7 @@ export function createIngress(options: IngressOptions): Handler {
   const read = readPart(content)
   const securityFields = securityFieldsWith(options.hstsS ?? 0)
   const ruleCache = createRuleCache(content, () => meter.count('http.rulesIgnored'))
-  const isByHash = (host: string): boolean => labelIn(host, suffixes) !== undefined
+  const isByHash = (host: string): boolean => labelIn(host, suffixes)?.label.includes('--') === false
   const byFunction = options.leavesProxyingToEdges
     ? answerByFunction(options.functions!, suffixes)
     : undefined
@@ -124,7 +125,8 @@ export function createIngress(options: IngressOptions): Handler {
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes),
       tunnelledService(options.findTunnelled),
-      cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes)),
+      versionHosts(sites, suffixes, cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))),
+      earlierFiles(sites, content),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
       accessRules(access),
       functions(options.functions, isByHash, suffixes),

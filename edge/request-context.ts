@@ -5,13 +5,14 @@
 
 import { assert } from '../base/fault.ts'
 import type { Step } from '../base/pipeline.ts'
+import type { Site } from './dependencies.ts'
 import type { Authority } from './semantics/host-and-port.ts'
 import type { Answer, IngressRequest, Representation } from './semantics/message.ts'
 import type { Target } from './semantics/request-target.ts'
 import type { Variant } from './sites/compressed-variants.ts'
 import type { RequestedAddress } from './sites/redirects.ts'
 import type { SiteRules } from './sites/rule-files.ts'
-import type { Site, SiteFile } from './sites/site-file.ts'
+import type { SiteFile } from './sites/site-file.ts'
 
 export interface RequestContext {
   readonly request: IngressRequest

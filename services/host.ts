@@ -68,6 +68,8 @@ export interface Host {
   readonly publishers: CallerCheck<'publisher', { readonly grant: Grant }>
   readonly access: Access
   readonly origins: OriginRules
+  /** Returns the two letters of the country of a visitor's address, if they are known. */
+  countryOfClient(address: string): string | undefined
   /** It is undefined if HTTPS is off. */
   readonly certificates: Certificates | undefined
 }
@@ -105,7 +107,7 @@ export interface HostedSites {
   publishersOf(label: string): readonly [owner: string, ...delegates: string[]] | undefined
   /** Returns the CID of the published version. */
   rootOf(label: string): string | undefined
-  /** Returns the site of a host below the suffix, or of a bound domain. */
+  /** Returns the site of a host below the suffix, of one of its versions, or of a bound domain. */
   labelOf(host: string): string | undefined
   /** Whether the owner of a name owes this edge too much. */
   isUnpaid(label: string): boolean

@@ -1,7 +1,7 @@
-// The routes for the owner of a site: uploads, statistics, logs and secrets.
+// The routes for the owner of a site: uploads, versions, statistics, logs and secrets.
 
 import * as v from 'valibot'
-import { about, nonNegative, wholeNumber } from '../schema.ts'
+import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
 /** A request names at most this many CIDs. */
@@ -10,6 +10,34 @@ export const askedCidsMax = 5000
 export const uploadBytesMax = 8 * 1024 * 1024
 /** The largest block has 2 MiB. */
 const lastBlockBytes = 2 * 1024 * 1024
+
+/** A name keeps this many versions, the live one included. */
+export const keptVersionsMax = 10
+export const messageLengthMax = 200
+
+const line = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax), v.regex(/^\P{Cc}+$/u))
+
+const versionNote = v.object({
+  at: about(v.pipe(wholeNumber, v.maxValue(8.64e15)), 'A later note replaces an earlier one.'),
+  isPreview: about(v.boolean(), 'A preview is one version. Otherwise the note lists all kept versions.'),
+  versions: v.pipe(
+    v.array(
+      v.object({
+        root: v.pipe(v.string(), v.regex(/^b[a-z2-7]{58}$/)),
+        branch: v.optional(line(255)),
+        commit: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{40,64}$/))),
+        isModified: about(v.optional(v.boolean()), 'The files had changes that were not committed.'),
+        message: v.optional(line(messageLengthMax)),
+      }),
+    ),
+    v.minLength(1),
+    v.maxLength(keptVersionsMax),
+  ),
+  signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
+})
+
+export type VersionNote = Infer<typeof versionNote>
+export type NotedVersion = VersionNote['versions'][number]
 
 export const publisherApi = defineRoutes({
   missing: {
@@ -63,6 +91,46 @@ export const publisherApi = defineRoutes({
     refusal: 'publish/refused',
     bytesMax: 1024,
     response: v.object({ expiresAt: wholeNumber }),
+  },
+  setCodeKey: {
+    method: 'POST',
+    path: '/inxt/uploads/key',
+    summary: 'Delivers the key of the private files of a version, sealed for this edge.',
+    caller: 'publisher',
+    grant: 'upload',
+    refusal: 'publish/refused',
+    bytesMax: 1024,
+    body: 'application/octet-stream',
+    response: v.object({}),
+  },
+  hasCodeKey: {
+    method: 'GET',
+    path: '/inxt/uploads/key/<id>',
+    summary: 'Says whether the edges of the granted name store the key with this id.',
+    caller: 'publisher',
+    grant: 'upload',
+    refusal: 'publish/refused',
+    response: v.object({ isStored: v.boolean() }),
+  },
+  keepVersions: {
+    method: 'POST',
+    path: '/inxt/versions/<name>',
+    summary:
+      'Serves a preview or the kept versions of a site at their own hosts. A publisher must have signed the note.',
+    caller: 'anybody',
+    refusal: 'publish/refused',
+    rate: { perS: 10, burst: 50 },
+    bytesMax: 32 * 1024,
+    body: versionNote,
+    response: v.object({ expiresAt: about(v.optional(wholeNumber), 'Only previews expire.') }),
+  },
+  keptVersions: {
+    method: 'GET',
+    path: '/inxt/versions/<name>',
+    summary: 'Returns the notes of the previews and kept versions that this edge serves, the newest first.',
+    caller: 'anybody',
+    rate: { perS: 50, burst: 200 },
+    response: v.object({ notes: v.pipe(v.array(versionNote), v.maxLength(100)) }),
   },
   usage: {
     method: 'GET',

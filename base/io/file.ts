@@ -11,6 +11,7 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileText, sizeText } from '../bytes.ts'
 import { Fault } from '../fault.ts'
+import { thisPlatform } from './platform.ts'
 
 export interface Modes {
   /** Without a mode, the umask of the process decides. */
@@ -58,6 +59,7 @@ export async function writeWhole(
 
 /** Makes created, renamed and removed files in `folder` survive a power failure. */
 export async function syncFolder(folder: string): Promise<void> {
+  if (!thisPlatform.flushesFolders) return
   const handle = await open(folder, 'r')
   try {
     await handle.sync()

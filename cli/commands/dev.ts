@@ -1,11 +1,13 @@
-// `inxt dev`: serves the site on this machine as edges will serve it, with its rules, and reloads open pages after each
-// change.
+// `inxt dev`: serves the site on this machine as edges will serve it, with its rules and functions. After each change
+// it builds the project again and reloads open pages.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import { prepareFolder } from '../../client/project/folder-request.ts'
+import { ProjectSources } from '../../client/project/project-sources.ts'
 import { readSettings } from '../../config/io/read-settings.ts'
 import { limitsOf } from '../../daemon/http/http-listeners.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
@@ -13,7 +15,7 @@ import { withLiveReload } from '../../daemon/standalone/live-reload.ts'
 import { openFolder } from '../../daemon/standalone/site-folder.ts'
 import { type HttpServer, type ServeOptions, serveHttp } from '../../edge/io/server.ts'
 import type { LogLine } from '../../services/functions/io/function-process.ts'
-import { readProject, runBuild } from '../project.ts'
+import { openProject } from '../project.ts'
 import { createTerminal, printFault } from '../terminal.ts'
 
 interface DevOptions {
@@ -30,25 +32,36 @@ const checkCost = 50
 
 /** Runs until a signal. Faults: input/invalid, config/*, build/failed, net/port-taken. */
 export async function dev(typed: string | undefined, options: DevOptions): Promise<void> {
-  const project = typed === undefined ? await readProject() : {}
-  const folder = typed ?? project.folder
-  if (folder === undefined) {
-    throw new Fault('input/invalid', 'the folder of the site is missing', {
-      hint: 'Name it: inxt dev ./site. Or describe the project once: inxt init',
-    })
-  }
-  if (options.build && project.build !== undefined) await runBuild(project.build)
-  const { settings } = await readSettings({ set: [] })
+  const { file, project, folder: named, build } = await openProject(typed, 'Name it: inxt dev ./site')
+  const rebuild = options.build ? build : undefined
+  const sources = project && (await ProjectSources.open(project.root, rebuild))
+  const { settings } = await readSettings({ set: ['functions.sandbox=optional'] })
   const stopped = shutdownSignal()
   await using stack = new AsyncDisposableStack()
   const [meter, log] = [createMeter(), silentLog]
-  const selection = { ignore: project.ignore ?? [] }
   const terminal = createTerminal()
   const onFunctionLog = ({ level, text }: LogLine): void =>
     terminal.line(
       `  ${terminal.paint(level === 'log' ? 'dim' : 'red', level.padEnd(5))} ${printableLines(text)}`,
     )
-  const site = await openFolder({ folder, settings, meter, log, stack, selection, onFunctionLog })
+  const shown = new Set<string>()
+  const onNotes = (notes: readonly string[]): void => {
+    for (const note of notes.filter(one => !shown.has(one))) {
+      shown.add(note)
+      terminal.line(`  ${terminal.paint('yellow', 'note')} ${note}`)
+    }
+  }
+  let folder = named ?? '.'
+  const prepare = async () => {
+    const prepared = await prepareFolder(project, named, { skipUnsupported: true })
+    onNotes(prepared.notes)
+    folder = prepared.folder
+    sources?.leaveOut(folder)
+    return { ...prepared, ignore: file.ignore ?? [] }
+  }
+  const served = { folder, prepare, reachesLocalhost: true, onNotes, onFunctionLog }
+  const site = await openFolder({ ...served, settings, meter, log, stack })
+  let built = await sources?.version()
   const { handler, changed } = withLiveReload(site.handler, site.root, realClock.after)
   const server = await listen(options.port, { ingress: handler, limits: limitsOf(settings), meter, log })
   stack.defer(() => server.close(0))
@@ -60,6 +73,10 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
   const reload = async (): Promise<void> => {
     const before = site.root()
     try {
+      const now = await sources?.version()
+      const isStale = now !== built
+      built = now
+      if (isStale) await rebuild?.()
       await site.reload()
     } catch (error) {
       if (!isFault(error)) throw error
@@ -69,7 +86,9 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     changed()
     terminal.line(`  ${new Date().toTimeString().slice(0, 8)}  changed`)
   }
-  stack.defer(followVersion(site.version, reload))
+  // A build that failed may have removed the folder of the site.
+  const version = async () => `${await sources?.version()} ${await site.version().catch(withoutFault)}`
+  stack.defer(followVersion(version, reload))
   await stopped
 }
 

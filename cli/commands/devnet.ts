@@ -6,8 +6,10 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { installPackage } from '../../base/io/optional-packages.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
 import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network-profile.ts'
 import { lockFolder } from '../../daemon/io/folder-lock.ts'
@@ -29,10 +31,11 @@ import {
   type DevnetOptions,
   type DevnetPlan,
   endpointsOf,
+  onOneAddress,
   planDevnet,
   publisherAccount,
 } from '../devnet/plan.ts'
-import { requireFree } from '../devnet/ports.ts'
+import { hasAddress, requireFree } from '../devnet/ports.ts'
 import { registerEdges } from '../devnet/register-edges.ts'
 import { startDevnetResolver } from '../devnet/resolver.ts'
 import { printGuide } from '../devnet/summary.ts'
@@ -47,7 +50,7 @@ type Stack = AsyncDisposableStack
 
 export async function devnet(options: DevnetOptions): Promise<void> {
   const terminal = createTerminal()
-  const plan = planDevnet(options)
+  const plan = await planForMachine(options, terminal)
   const interruption = new AbortController()
   const interrupted = new Promise<void>(resolve => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => resolve())
@@ -66,6 +69,17 @@ export async function devnet(options: DevnetOptions): Promise<void> {
   }
   terminal.line()
   await terminal.step('stopping', async () => stack.disposeAsync())
+}
+
+async function planForMachine(options: DevnetOptions, terminal: Terminal): Promise<DevnetPlan> {
+  const plan = planDevnet(options)
+  const addresses = plan.members.map(({ address }) => address)
+  if ((await Promise.all(addresses.map(hasAddress))).every(Boolean)) return plan
+  terminal.line(
+    '\n  This machine has only the loopback address 127.0.0.1, so the devnet has one edge. For more:',
+  )
+  terminal.line(`  for a in ${addresses.join(' ')}; do sudo ifconfig lo0 alias $a; done`)
+  return onOneAddress(plan)
 }
 
 /** The same terminal, but it starts no step after the signal is aborted. */
@@ -96,6 +110,8 @@ async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promis
   stack.defer(await lockFolder(plan.data))
   if (await endOrphan(plan.data)) terminal.line('  stopped the chain of an earlier devnet that was killed')
   await terminal.step('ports are free', () => requireFree(endpointsOf(plan)))
+  await installPackage('anvil')
+  await installPackage('workerd').catch(withoutFault)
   const { addressesFile } = plan
   await createAuthority(plan)
   const chain = await openChain(plan, terminal, stack)
@@ -104,7 +120,7 @@ async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promis
   const networkEdges = edges.map(({ plan: { number, address }, pid }) => {
     return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid }
   })
-  const local = await serveOnLocalhost(httpPort, suffix, networkEdges)
+  const local = await serveOnLocalhost(plan.localhostPort, suffix, networkEdges)
   if (local !== undefined) stack.use(local)
   const network: Network = {
     version: 1,
@@ -193,6 +209,7 @@ function settingsOf(plan: DevnetPlan, address: string): object {
     certificates: { authority: 'local', localFolder: resolve(plan.authorityFolder) },
     overlay: { port: plan.overlayPort, bootstrap: `${first!.address}:${plan.overlayPort}` },
     chain: { rpc: plan.rpc, addresses: plan.addressesFile },
+    ...(!thisPlatform.hasSandbox && { functions: { sandbox: 'optional' } }),
     // So that a visit of a small page is a visible amount.
     payments: { prices: 'gb=10,gb-month=1,million-requests=100,cpu-hour=1' },
   }

@@ -3,6 +3,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
+import { bestUrl } from '../../client/publish/site-urls.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
@@ -14,6 +15,7 @@ export interface PublishingOptions extends AccountOptions {
   copies?: number
   json: boolean
   makePublic?: boolean
+  dropEarlier?: boolean
 }
 
 export function sessionOptions(
@@ -28,6 +30,7 @@ export function sessionOptions(
     onProgress: terminal.onProgress,
     passphrase: promptFor(options),
     makePublic: options.makePublic,
+    dropEarlier: options.dropEarlier,
     confirm: cost =>
       confirmCost(cost, createTerminal(options.json ? process.stderr : process.stdout), options.yes),
   }
@@ -83,6 +86,21 @@ export function printAddresses(terminal: Terminal, urls: readonly string[], netw
   for (const url of localUrls(urls, network))
     terminal.line(`  ${terminal.paint('cyan', url)}  in a browser of this machine`)
   for (const url of urls) terminal.line(`  ${terminal.paint('cyan', url)}`)
+}
+
+/** Returns the URL that a browser of this machine can open. */
+export function browserUrl(urls: readonly string[], network: Network): string | undefined {
+  return localUrls(urls, network)[0] ?? bestUrl(urls)
+}
+
+export function printOneAddress(
+  terminal: Terminal,
+  what: string,
+  urls: readonly string[],
+  network: Network,
+): void {
+  const url = browserUrl(urls, network)
+  if (url !== undefined) terminal.line(`  ${what}: ${url}`)
 }
 
 /** Formats a time in the local time zone. */

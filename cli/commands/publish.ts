@@ -1,17 +1,22 @@
 // `inxt publish`: publishes a folder and prints the result, or one JSON object for scripts.
 
 import { setFlagsFromString } from 'node:v8'
+import { messageLengthMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
+import { prepareFolder } from '../../client/project/folder-request.ts'
+import { gitSource } from '../../client/project/git-source.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { requestStartPage, type StartPage } from '../../client/publish/start-page.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
 import { findEdges } from '../open-chain.ts'
-import { readProject, runBuild, siteLabel } from '../project.ts'
+import { openProject, siteLabel } from '../project.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import { printChanges } from './print-file-changes.ts'
@@ -20,6 +25,7 @@ import {
   listed,
   type PublishingOptions,
   printAddresses,
+  printOneAddress,
   sessionOptions,
   timeText,
 } from './publication-options.ts'
@@ -35,27 +41,44 @@ interface PublishOptions extends PublishingOptions {
   encrypt: boolean
   newKey: boolean
   readerPassphraseFile?: string
+  skipUnsupported: boolean
+  publicCode: boolean
+  publicValue: string[]
+  message?: string
+  branch?: string
 }
 
 /** Without a folder, the project in the working folder is built and published. */
 async function siteOf(
   typedFolder: string | undefined,
   typedName: string | undefined,
-  { build }: PublishOptions,
-): Promise<Pick<PublishRequest, 'folder' | 'name' | 'ignore'> & { readonly encrypt: boolean }> {
-  const project = await readProject()
-  const folder = typedFolder ?? project.folder
-  if (folder === undefined) {
-    throw new Fault('input/invalid', 'the folder of the site is missing', {
-      hint: 'Name it with the site: inxt publish ./site mysite. Or describe the project once: inxt init',
-    })
-  }
+  options: PublishOptions,
+) {
+  const { message, branch, skipUnsupported } = options
+  if (message !== undefined && (message.length > messageLengthMax || /\p{Cc}/u.test(message)))
+    throw new Fault('input/invalid', `--message takes one line of at most ${messageLengthMax} characters`)
+  const { file, project, folder, build } = await openProject(
+    typedFolder,
+    'Name it with the site: inxt publish ./site mysite',
+  )
   const name = await siteLabel(typedName)
   const encrypt =
-    project.encrypt === true && (project.name === undefined || name === (await siteLabel(undefined)))
-  if (typedFolder !== undefined) return { folder, name, encrypt }
-  if (build && project.build !== undefined) await runBuild(project.build)
-  return { folder, name, encrypt, ignore: project.ignore ?? [] }
+    options.encrypt ||
+    (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
+  if (options.build) await build?.()
+  const [prepared, git] = await Promise.all([
+    prepareFolder(project, folder, { skipUnsupported, encrypt }),
+    // Everybody can read the name of a branch.
+    encrypt ? {} : gitSource(project?.root ?? folder!),
+  ])
+  return {
+    ...prepared,
+    name,
+    encrypt,
+    ignore: file.ignore ?? [],
+    publicValues: [...(file.publicValues ?? []), ...options.publicValue],
+    source: { ...git, ...(branch && { branch }), ...(message && { message }) },
+  }
 }
 
 export async function publish(
@@ -64,8 +87,7 @@ export async function publish(
   options: PublishOptions,
 ): Promise<void> {
   const startedAt = performance.now()
-  const { encrypt: isProjectEncrypted, ...site } = await siteOf(typedFolder, typedName, options)
-  const encrypt = options.encrypt || isProjectEncrypted
+  const { encrypt, notes, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && options.makePublic)
     throw new Fault(
       'input/invalid',
@@ -76,8 +98,18 @@ export async function publish(
   setFlagsFromString('--semi-space-growth-factor=1')
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
-  const { hidden, include, newKey } = options
-  const request = { ...sessionOptions(options, network, terminal), ...site, hidden, include, newKey }
+  // Scripts read the standard output, and people read their logs.
+  const noted = options.json ? createTerminal(process.stderr) : terminal
+  for (const note of notes) noted.line(`  ${noted.paint('yellow', 'note')} ${note}`)
+  const { hidden, include, newKey, publicCode } = options
+  const request = {
+    ...sessionOptions(options, network, terminal),
+    ...site,
+    hidden,
+    include,
+    newKey,
+    publicCode,
+  }
   const run = (request: PublishRequest, openedBy?: SiteKey): Promise<void> => {
     if (options.dryRun) return dryRun(request, options, terminal)
     if (options.preview) return publishPreview(request, options, terminal, openedBy)
@@ -107,7 +139,8 @@ async function publishLive(
   const done = { ...published, urls: readerLinks(published.urls, openedBy) }
   warnOfExpiry(done.name, done)
   const receiptFile = await keepReceipts(done, request.network.suffix)
-  if (options.json) return printJson({ ...done, receiptFile })
+  const startPage = await startPageOf(request, done)
+  if (options.json) return printJson({ ...done, receiptFile, startPage })
   printNotes(terminal, done)
   terminal.line()
   terminal.table(
@@ -129,7 +162,12 @@ async function publishLive(
   terminal.line(`  ${counted(done.files, 'file')}, ${sizeText(done.bytes)}, ${served}`)
   terminal.line(`  root  ${done.root}`)
   printReceipts(terminal, done, receiptFile)
+  printServerCode(terminal, done)
+  printStartPage(terminal, startPage, done.name)
   printAddresses(terminal, done.urls, request.network)
+  printOneAddress(terminal, 'this version', done.versionUrls, request.network)
+  if (done.droppedEarlier)
+    terminal.line('  The earlier versions are no longer served at their own addresses.')
   terminal.line()
 }
 
@@ -144,14 +182,50 @@ async function publishPreview(
   const preview = { ...published, urls, ...(openedBy && { url: urls[0]! }) }
   const { name, cid, expiresAt, files, bytes } = preview
   await rememberPreview({ suffix: request.network.suffix, name, cid, publishedAt: Date.now() })
-  if (options.json) return printJson(preview)
+  const startPage = await startPageOf(request, published)
+  if (options.json) return printJson({ ...preview, startPage })
   printNotes(terminal, { ...preview, failedEdges: [] })
   terminal.line(
     `\n  ${counted(files, 'file')}, ${sizeText(bytes)}, as a preview until ${timeText(expiresAt)}`,
   )
+  printServerCode(terminal, preview)
+  printStartPage(terminal, startPage, name)
   printAddresses(terminal, urls, request.network)
+  printOneAddress(terminal, 'this branch', readerLinks(preview.branchUrls, openedBy), request.network)
   terminal.line(`\n  ${name} is unchanged. To make the preview its live version:`)
   terminal.line(`  inxt promote ${name}\n`)
+}
+
+/** The edge that received the upload is asked, so that no other one fetches the site for this request. */
+async function startPageOf(
+  { network }: PublishRequest,
+  { urls, holders }: Pick<Publication, 'urls' | 'holders'>,
+): Promise<StartPage | undefined> {
+  const edge = network.edges.find(({ address }) => address === holders[0])
+  return edge && urls[0] !== undefined ? requestStartPage(edge, new URL(urls[0]).hostname) : undefined
+}
+
+function printStartPage(terminal: Terminal, page: StartPage | undefined, name: string): void {
+  if (page === undefined) return
+  const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
+  if (page.status !== null && page.status < 400) terminal.line(`  start page  ${text}`)
+  else terminal.line(`  ${terminal.paint('yellow', 'warning')} the start page answers ${text}`)
+  if (page.status !== null && page.status >= 500)
+    terminal.line(`  inxt logs ${name} shows the errors of functions`)
+}
+
+const readerTexts = {
+  everybody: 'is public: everybody who knows the root can download it',
+  'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
+  'admitted edges':
+    'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
+}
+
+function printServerCode(terminal: Terminal, { serverCode }: Pick<Publication, 'serverCode'>): void {
+  if (serverCode === undefined) return
+  const { readers, guardedFiles } = serverCode
+  const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
+  terminal.line(`  the server code${guarded} ${readerTexts[readers]}`)
 }
 
 const changesShown = 20

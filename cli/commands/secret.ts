@@ -1,12 +1,13 @@
 // `inxt secret`: values for the functions of a site that only the edges of the site can read.
 
-import { parseEnv } from 'node:util'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { fileLimits, readStandardInput, readTextFile } from '../../base/io/file.ts'
+import { parseSecretFile } from '../../base/text/secret-file.ts'
+import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { requireOwner } from '../../client/require-owner.ts'
@@ -15,15 +16,22 @@ import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { encodeGrant, grantText, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
-import { secretBytesMax, secretsPurpose, secretText } from '../../services/functions/site-secret.ts'
+import {
+  previewMark,
+  secretBytesMax,
+  secretsPurpose,
+  secretText,
+} from '../../services/functions/site-secret.ts'
 import { askYesOrNo } from '../cost-confirmation.ts'
-import { type AdmittedEdges, admittedEdges } from '../edges-of-site.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
-type SecretOptions = AccountOptions & { json: boolean; yes?: boolean }
+type SecretOptions = AccountOptions & { json: boolean; yes?: boolean; preview?: boolean }
+
+const readersOf = (name: string, { preview }: SecretOptions): string =>
+  `the ${preview ? 'previews' : 'functions'} of ${name}`
 
 const grantMs = 60_000
 const timeoutMs = 10_000
@@ -45,7 +53,7 @@ export async function secretSet(
     return { [key]: value }
   })
   if (options.json) return printJson({ name, key })
-  createTerminal().line(`Within ten seconds, the functions of ${name} read it as env.${key}.`)
+  createTerminal().line(`Within ten seconds, ${readersOf(name, options)} read it as env.${key}.`)
 }
 
 /** Sets all values of a file such as `.dev.vars` or `.env`. */
@@ -54,7 +62,9 @@ export async function secretImport(
   typed: string | undefined,
   options: SecretOptions,
 ): Promise<void> {
-  const values = parseEnv(await readTextFile(file)) as Record<string, string>
+  const all = Object.entries(parseSecretFile(await readTextFile(file), file))
+  for (const [key] of all.filter(([, value]) => value === '')) printWarning(`${key} is empty, and is not set`)
+  const values = Object.fromEntries(all.filter(([, value]) => value !== ''))
   const keys = Object.keys(values)
   if (keys.length === 0) throw new Fault('input/invalid', `${file} has no line such as API_KEY=value`)
   for (const key of keys) {
@@ -67,7 +77,7 @@ export async function secretImport(
     return values
   })
   if (options.json) return printJson({ name, keys })
-  createTerminal().line(`Within ten seconds, the functions of ${name} read ${keys.join(', ')} in env.`)
+  createTerminal().line(`Within ten seconds, ${readersOf(name, options)} read ${keys.join(', ')} in env.`)
 }
 
 /** A script cannot answer a question, so it only gets the warning. Fault input/declined without consent. */
@@ -98,7 +108,7 @@ export async function secretRemove(
   const name = await siteLabel(typed)
   await change(name, options, async () => ({ [key]: null }))
   if (options.json) printJson({ name, key })
-  else createTerminal().line(`Within ten seconds, the functions of ${name} no longer have ${key}.`)
+  else createTerminal().line(`Within ten seconds, ${readersOf(name, options)} no longer have ${key}.`)
 }
 
 export async function secretList(typed: string | undefined, options: SecretOptions): Promise<void> {
@@ -153,7 +163,7 @@ async function change(
   // An earlier edge would drop a secret that names its network.
   const network = proofs.some(proof => proof?.isEarlier) ? undefined : channel.holder.network
   for (const [key, value] of Object.entries(await valuesFor(admitted))) {
-    const secret = { key, value, at: Date.now(), network }
+    const secret = { key: options.preview ? previewMark + key : key, value, at: Date.now(), network }
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature }))
     await firstAnswer(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {

@@ -1,28 +1,47 @@
-// `inxt promote|history|rollback|diff`: the versions of a site.
+// `inxt sites|promote|history|rollback|diff`: sites and their versions.
 
 import { stat } from 'node:fs/promises'
 import { resolve, sep } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../client/network-profile.ts'
+import { ownSites } from '../../client/own-sites.ts'
+import { prepareFolder } from '../../client/project/folder-request.ts'
+import { commitSubjects } from '../../client/project/git-source.ts'
 import { compareVersions, type SiteTree } from '../../client/publish/compare-versions.ts'
 import { hashFiles } from '../../client/publish/hash-folder.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { localTree } from '../../client/publish/read-local-folder.ts'
-import { earlierVersion, siteHistory } from '../../client/publish/version-history.ts'
+import { siteUrls } from '../../client/publish/site-urls.ts'
+import {
+  describeVersions,
+  earlierVersion,
+  previousPosition,
+  versionsRead,
+} from '../../client/publish/version-history.ts'
+import type { VersionSource } from '../../client/publish/version-notes.ts'
 import { liveEdges } from '../../client/status.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
+import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { findEdges, type NetworkOptions, openChainFor } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
+import {
+  type AccountOptions,
+  findEdges,
+  findNetwork,
+  type NetworkOptions,
+  openChainFor,
+} from '../open-chain.ts'
+import { openProject, siteLabel } from '../project.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type NameOptions, nameSet } from './name/name.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
+  browserUrl,
   type PublishingOptions,
   printAddresses,
   requireVersion,
@@ -44,6 +63,11 @@ export async function promote(
   options: SwitchOptions,
 ): Promise<void> {
   const network = await findEdges(options)
+  const hosted = await versionAt(version ?? site ?? '', network, options)
+  if (hosted !== undefined) {
+    const name = version === undefined ? hosted.name : await siteLabel(site)
+    return change({ network, name, root: hosted.root, options, done: 'is live' })
+  }
   const previews = (await listPreviews()).filter(({ suffix }) => suffix === network.suffix)
   const named = site === undefined || version !== undefined ? undefined : versionIn(site)
   const typed = named === undefined ? await siteLabel(site) : undefined
@@ -66,29 +90,61 @@ export async function promote(
   await change({ network, name, root, options, done: 'is live' })
 }
 
-/** `version` is a number of steps back, or a CID. */
+/** Returns undefined unless `text` is the address of a version or branch. Fault input/invalid if it is not kept. */
+async function versionAt(text: string, network: Network, options: NetworkOptions) {
+  const label = /^(?:https?:\/\/)?([a-z0-9-]+)\.ipfs\./.exec(text)?.[1]
+  const name = label && splitVersionLabel(label)?.site
+  if (!name) return undefined
+  await using chain = await openChainFor(options)
+  const { versions, previews } = await describeVersions(chain, network.edges, name, versionsRead)
+  const isIt = (url: string | null): boolean => url?.includes(`//${label}.`) === true
+  const found =
+    previews.find(one => isIt(one.branchUrl)) ?? [...previews, ...versions].find(one => isIt(one.url))
+  if (found?.cid) return { name, root: found.cid }
+  throw new Fault('input/invalid', `${name} has no version at this address`, {
+    hint: `See all versions with \`inxt history ${name}\`.`,
+  })
+}
+
+/** `version` is a number in the history, a CID, or the address of a version. */
 export async function rollback(
   typed: string | undefined,
-  version: string,
+  version: string | undefined,
   options: SwitchOptions,
 ): Promise<void> {
   const name = await siteLabel(typed)
-  const steps = /^\d{1,4}$/.test(version) ? Number(version) : undefined
   const network = await findEdges(options)
-  const root =
-    steps === undefined ? requireVersion(version) : await versionBefore({ name, steps, network, options })
-  await change({ network, name, root, options, done: 'is live again', undo: `inxt rollback ${name}` })
+  const request = { network, name, options, done: 'is live again', undo: `inxt rollback ${name} 1` }
+  if (version !== undefined && !/^\d{1,4}$/.test(version)) {
+    const root = (await versionAt(version, network, options))?.root ?? requireVersion(version)
+    return change({ ...request, root })
+  }
+  await using chain = await openChainFor(options)
+  const countMax = Math.max(versionsRead, Number(version ?? 0) + 1)
+  const { versions } = await describeVersions(chain, network.edges, name, countMax)
+  const position = version === undefined ? previousPosition(versions) : Number(version)
+  const root = earlierVersion(versions, position)
+  const first = versions.findLast(({ cid }) => cid === root)!
+  const about = [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
+  await change({ ...request, root, done: `of ${about} ${request.done}` })
 }
 
-async function versionBefore(request: {
-  name: string
-  steps: number
-  network: Network
-  options: NetworkOptions
-}): Promise<string> {
-  await using chain = await openChainFor(request.options)
-  const versions = await siteHistory(chain, request.name, request.steps + 1)
-  return earlierVersion(versions, request.steps)
+/** A version without a message shows the subject of its commit, if the repository here has it. */
+async function sourceTexts(sources: readonly VersionSource[]): Promise<string[]> {
+  const subjects = await commitSubjects(
+    '.',
+    sources.flatMap(({ commit }) => commit ?? []),
+  )
+  return sources.map(({ commit, isModified, branch, message = subjects.get(commit ?? '') }) => {
+    const words = [commit && commit.slice(0, 7) + (isModified ? '+' : ''), branch && `(${branch})`, message]
+    return printableLines(words.filter(Boolean).join(' '))
+  })
+}
+
+/** Reads a folder as `inxt publish` does. */
+async function siteIn(typed: string) {
+  const { file, project, folder } = await openProject(typed, '')
+  return { ...(await prepareFolder(project, folder, { skipUnsupported: true })), ignore: file.ignore ?? [] }
 }
 
 async function change(request: {
@@ -102,12 +158,11 @@ async function change(request: {
   const { network, name, root, options, done, undo } = request
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
-  const { folder } = options
   const changed = await switchVersion({
     ...sessionOptions(options, network, terminal),
     name,
     root,
-    folder,
+    ...(options.folder !== undefined && (await siteIn(options.folder))),
   })
   warnOfExpiry(name, changed)
   const receiptFile = await keepReceipts(changed, network.suffix)
@@ -127,30 +182,72 @@ export async function unpublish(typed: string | undefined, options: NameOptions)
 
 export async function history(
   typed: string | undefined,
-  options: NetworkOptions & { json: boolean; limit: number },
+  options: NetworkOptions & { json: boolean; limit: number; previews: boolean },
 ): Promise<void> {
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
-  const versions = await siteHistory(chain, name, options.limit)
-  if (options.json) return printJson(versions)
+  const network = await findNetwork(options)
+  const { versions, previews } = await describeVersions(chain, network.edges, name, options.limit)
+  if (options.json) return printJson(options.previews ? previews : versions)
   const terminal = createTerminal()
-  if (versions.length === 0) {
-    terminal.line(`\n  ${name} has never had a site. Publish one: inxt publish FOLDER ${name}\n`)
-    return
+  const texts = await sourceTexts([...versions, ...previews])
+  const address = (url: string | null): string => (url && browserUrl([url], network)) ?? ''
+  if (versions.length === 0)
+    terminal.line(`\n  ${name} has never had a site. Publish one: inxt publish FOLDER ${name}`)
+  else if (!options.previews) {
+    terminal.line()
+    terminal.table(
+      ['', 'when', 'block', 'version', 'by', 'address', 'about'],
+      versions.map(({ cid, at, block, by, url, isRollback }, i) => [
+        i === 0 ? 'live' : `${i}`,
+        timeText(at),
+        `${block}`,
+        cid ?? 'no site',
+        by,
+        address(url),
+        isRollback ? `rollback ${texts[i]}`.trim() : texts[i]!,
+      ]),
+    )
+    if (versions.length > 1)
+      terminal.line(`\n  inxt rollback ${name} goes back one version, or to a number or a CID`)
+  }
+  if (previews.length > 0) {
+    terminal.line()
+    terminal.table(
+      ['preview', 'address', 'address of the branch', 'about'],
+      previews.map(({ at, url, branchUrl }, i) => [
+        timeText(at),
+        address(url),
+        address(branchUrl),
+        texts[versions.length + i]!,
+      ]),
+    )
   }
   terminal.line()
+}
+
+export async function sites(options: AccountOptions & { json: boolean }): Promise<void> {
+  await using chain = await openChainFor(options)
+  const network = await findNetwork(options)
+  const own = await ownSites(chain, (await chain.openWallet()).address)
+  const all = own.map(site => ({
+    ...site,
+    url: (site.cid && browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network)) ?? null,
+  }))
+  if (options.json) return printJson(all)
+  const terminal = createTerminal()
+  if (all.length === 0) return terminal.line('\n  You have no sites. Publish one: inxt publish FOLDER NAME\n')
+  terminal.line()
   terminal.table(
-    ['', 'when', 'block', 'version', 'by'],
-    versions.map(({ cid, at, block, by }, i) => [
-      i === 0 ? 'live' : `${i}`,
-      timeText(at),
-      `${block}`,
+    ['site', 'address', 'version', 'domains', 'role'],
+    all.map(({ name, url, cid, domains, isOwner }) => [
+      name,
+      url ?? '',
       cid ?? 'no site',
-      by,
+      domains.join(' '),
+      isOwner ? 'owner' : 'publisher',
     ]),
   )
-  if (versions.length > 1)
-    terminal.line(`\n  inxt rollback ${name} restores version 1, another number or a CID`)
   terminal.line()
 }
 
@@ -163,12 +260,14 @@ export async function diff(
   const network = await findEdges(options)
   using blocks = readBlocksFrom(await liveEdges(network))
   const treeOf = async (text: string, other: string): Promise<SiteTree> => {
-    const cid = versionIn(text)
+    const cid = versionIn(text) ?? (await versionAt(text, network, options))?.root
     if (cid !== undefined) return { root: parseCid(cid), get: blocks.get }
     // In `inxt diff mysite ./mysite`, the first word is the name, although a folder has this name too.
     const containsOther = isPath(other) && `${resolve(other)}${sep}`.startsWith(`${resolve(text)}${sep}`)
-    if (isPath(text) || (!containsOther && (await isFolder(text))))
-      return localTree(await hashFiles(await scanFolder(text)))
+    if (isPath(text) || (!containsOther && (await isFolder(text)))) {
+      const site = await siteIn(text)
+      return localTree(await hashFiles(await scanFolder(site.folder, site)))
+    }
     return { root: await liveRoot(await siteLabel(text), options), get: blocks.get }
   }
   const [left, right] = [await treeOf(before, after), await treeOf(after, before)]

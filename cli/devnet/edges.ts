@@ -10,6 +10,7 @@ import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
 import type { IpcMessage } from './ipc-message.ts'
 import type { EdgePlan } from './plan.ts'
 
@@ -68,7 +69,7 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
   const [program, ...words] = [...inside, process.execPath, ...nodeFlags, ...edge]
   const child = spawn(program!, words, {
     stdio: ['ignore', log.fd, log.fd, 'ipc'],
-    detached: true,
+    detached: thisPlatform.hasSignals,
     env: { ...allocatorEnv, ...process.env },
   })
   await log.close()
@@ -101,7 +102,8 @@ async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<st
 }
 
 async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> {
-  child.kill('SIGTERM')
+  if (thisPlatform.hasSignals || !child.connected) child.kill('SIGTERM')
+  else child.disconnect()
   const over = new AbortController()
   const late = await Promise.race([
     ended.then(() => false),

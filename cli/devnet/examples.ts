@@ -2,9 +2,10 @@
 
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
-import { openSandbox } from '../../services/functions/io/sandbox.ts'
+import { openSandbox, openSandboxIfPossible } from '../../services/functions/io/sandbox.ts'
 import type { Terminal } from '../terminal.ts'
 
 const sitesFolder = join(import.meta.dirname, '..', '..', 'examples', 'sites')
@@ -19,7 +20,7 @@ export async function publishExamples(network: Network, terminal: Terminal, all:
   await publish('welcome')
   if (!all) return ['welcome']
   try {
-    await openSandbox()
+    await (thisPlatform.hasSandbox ? openSandbox() : openSandboxIfPossible())
   } catch (error) {
     if (!isFault(error, 'function/unavailable')) throw error
     terminal.line(`  ${terminal.paint('yellow', 'note')} no guestbook: ${error.message}. ${error.hint}`)

@@ -1,11 +1,15 @@
 // Shows the sites of a devnet in every browser of this machine, without a change to its settings: browsers and curl
 // resolve each name below `localhost` to this machine (RFC 6761 §6.3), so `mysite.localhost` stands for `mysite.inxt`.
 //
-// A request goes to the first edge that accepts it, with the host name of the site.
+// A request goes to the first edge that accepts it, with the host name of the site. Functions see the name that the
+// browser used, because frameworks compare it with the Origin of a form.
 
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import { connect } from 'node:net'
+import { type Duplex, pipeline } from 'node:stream'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { localHostField } from '../../services/functions/io/run-functions.ts'
 
 export interface LocalSites extends AsyncDisposable {
   readonly port: number
@@ -25,6 +29,14 @@ export async function serveOnLocalhost(
     response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
     response.end(`Sites of this devnet are at http://NAME.localhost:${port}/\n`)
   })
+  const upgraded = new Set<Duplex>()
+  server.on('upgrade', (incoming, socket, head) => {
+    upgraded.add(socket)
+    socket.on('error', () => {}).on('close', () => upgraded.delete(socket))
+    if (head.length > 0) socket.unshift(head)
+    const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
+    tunnel(incoming, socket, `${site}${suffix}`, site === undefined ? [] : edges)
+  })
   try {
     server.listen(port, '127.0.0.1')
     await once(server, 'listening')
@@ -36,8 +48,28 @@ export async function serveOnLocalhost(
     async [Symbol.asyncDispose]() {
       server.close()
       server.closeAllConnections()
+      for (const socket of upgraded) socket.destroy()
     },
   }
+}
+
+/** Sends the head of a WebSocket request, and then connects both sockets. */
+function tunnel(
+  incoming: IncomingMessage,
+  socket: Duplex,
+  host: string,
+  [edge, ...others]: readonly NetworkEdge[],
+): void {
+  if (edge === undefined) return void socket.end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n')
+  const { method, url, headers } = incoming
+  const outgoing = connect(edge.httpPort, edge.address)
+  const tryNext = (): void => tunnel(incoming, socket, host, others)
+  outgoing.once('error', tryNext).once('connect', () => {
+    const fields = { ...headers, host: `${host}:${edge.httpPort}`, [localHostField]: headers.host }
+    const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`)
+    outgoing.off('error', tryNext).write(`${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1')
+    pipeline(socket, outgoing, socket, () => {})
+  })
 }
 
 function forward(
@@ -57,7 +89,7 @@ function forward(
       port: edge.httpPort,
       method,
       path: url,
-      headers: { ...headers, host: `${host}:${edge.httpPort}` },
+      headers: { ...headers, host: `${host}:${edge.httpPort}`, [localHostField]: headers.host },
     },
     answer => {
       response.writeHead(answer.statusCode!, answer.statusMessage, answer.rawHeaders)

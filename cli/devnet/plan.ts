@@ -38,6 +38,9 @@ export interface DevnetPlan extends DevnetOptions {
   readonly networkFile: string
   /** The local resolver listens here, at the DNS port of the edges and at the port of its page. */
   readonly resolverAddress: string
+  /** Browsers find the sites at NAME.localhost and this port. */
+  readonly localhostPort: number
+  readonly resolverPort: number
   readonly members: readonly EdgePlan[]
 }
 
@@ -79,8 +82,18 @@ export function planDevnet(options: DevnetOptions): DevnetPlan {
     addressesFile: join(options.data, 'chain', `addresses-${devnetChainId}.json`),
     networkFile: join(options.data, 'network.json'),
     resolverAddress: options.network === 1 ? '127.0.0.1' : `127.0.${options.network}.254`,
+    localhostPort: options.httpPort,
+    resolverPort: options.dnsPort,
     members,
   }
+}
+
+/** macOS has one loopback address. One edge uses it, and leaves the usual ports to the browser and the resolver. */
+export function onOneAddress(plan: DevnetPlan): DevnetPlan {
+  const address = '127.0.0.1'
+  const members = [{ ...plan.members[0]!, address }]
+  const [httpPort, dnsPort] = [plan.httpPort + 1, plan.dnsPort + 1]
+  return { ...plan, edges: 1, members, httpPort, dnsPort, resolverAddress: address }
 }
 
 /** Lists all addresses and ports that the devnet will use. */

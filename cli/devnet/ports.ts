@@ -26,6 +26,11 @@ export async function requireFree(endpoints: readonly Endpoint[]): Promise<void>
   })
 }
 
+export async function hasAddress(address: string): Promise<boolean> {
+  const problem = await bindProblem({ address, port: 0, flag: '', udp: false })
+  return problem?.includes('EADDRNOTAVAIL') !== true
+}
+
 async function bindProblem({ address, port, udp }: Endpoint): Promise<string | undefined> {
   const kind = udp ? 'UDP' : 'TCP'
   try {

@@ -16,7 +16,7 @@ const pagePort = 5380
 
 /** Returns undefined if another resolver uses the port. */
 export async function startDevnetResolver(
-  { resolverAddress: address, dnsPort, data }: DevnetPlan,
+  { resolverAddress: address, resolverPort, data }: DevnetPlan,
   network: Network,
   stack: AsyncDisposableStack,
 ): Promise<LocalResolver | undefined> {
@@ -26,7 +26,7 @@ export async function startDevnetResolver(
       dot: [],
       doh: [],
       certificate: undefined,
-      listen: [{ address, port: dnsPort }],
+      listen: [{ address, port: resolverPort }],
       allow: [],
       page: { address, port: pagePort },
       recursion: {

@@ -27,6 +27,7 @@ function addSecrets(program: Command): void {
   const secret = program.command('secret').description('set secrets for the functions of a site')
   const keyWords = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
   const yes = ['--yes', 'do not ask if the operators of all edges can read the secret'] as const
+  const preview = ['--preview', 'for previews, which do not get the secrets of the live site', false] as const
   const load = () => import('../commands/secret.ts')
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
@@ -34,6 +35,7 @@ function addSecrets(program: Command): void {
     .argument(...keyWords)
     .argument(...siteWords)
     .option(...yes)
+    .option(...preview)
     .action(async (key, name, options) => (await load()).secretSet(key, name, options))
 
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
@@ -41,6 +43,7 @@ function addSecrets(program: Command): void {
     .argument('<file>', 'file such as .dev.vars or .env')
     .argument(...siteWords)
     .option(...yes)
+    .option(...preview)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
   example(withWallet(onChain(secret.command('list'))), 'inxt secret list mysite')
@@ -52,5 +55,6 @@ function addSecrets(program: Command): void {
     .description('remove a secret')
     .argument(...keyWords)
     .argument(...siteWords)
+    .option(...preview)
     .action(async (key, name, options) => (await load()).secretRemove(key, name, options))
 }

@@ -28,6 +28,7 @@ export function publishing(command: Command): Command {
 
 function selecting(command: Command): Command {
   return command
+    .option('--drop-earlier', 'stop serving the earlier versions at their own addresses', false)
     .option('--hidden', 'include names that begin with a dot, except those that may contain secrets', false)
     .option('--include <path>', 'publish this file or folder in any case; may be repeated', collect, [])
 }
@@ -45,6 +46,16 @@ export function addPublishing(program: Command): void {
       false,
     )
     .option('--reader-passphrase-file <file>', 'with --encrypt: file with the passphrase for readers')
+    .option('-m, --message <text>', 'public note on this version, for `inxt history`')
+    .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
+    .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
+    .option('--public-code', 'do not encrypt the code of functions and the files that they guard', false)
+    .option(
+      '--public-value <name>',
+      'this value of .env may be in public files; may be repeated',
+      collect,
+      [],
+    )
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')
     .description('publish a folder as a site, or as a preview that only its own address shows')
@@ -64,7 +75,7 @@ export function addPublishing(program: Command): void {
     .action(async (name, options) => (await import('../commands/init.ts')).init(name, options))
 
   example(program.command('dev'), 'inxt dev ./site')
-    .description('serve a site on this machine as edges will, and reload pages after a change')
+    .description('serve a site on this machine as edges will, and build and reload it after a change')
     .argument('[folder]', 'folder of the site (default: the one in inxt.json, after its build command)')
     .option('--port <port>', 'port of the server (default: 3000, or the next free one)', wholeNumber)
     .option('--no-build', 'do not run the build command of inxt.json')
@@ -86,7 +97,7 @@ function addVersions(program: Command): void {
 
   example(selecting(publishing(program.command('promote'))).option(...folder), 'inxt promote mysite')
     .description('make a preview the live version of its site')
-    .argument('[name]', 'name of the site, or the address of a preview from this machine')
+    .argument('[name]', 'name of the site, or the address of a preview')
     .argument('[version]', 'CID or address of the preview (default: the last one from this machine)')
     .action(async (name, version, options) =>
       (await import('../commands/versions.ts')).promote(name, version, options),
@@ -95,7 +106,7 @@ function addVersions(program: Command): void {
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')
     .description('return to an earlier version of a site')
     .argument(...siteWords)
-    .argument('[version]', 'number in `inxt history`, or a CID; 1 is the previous version', '1')
+    .argument('[version]', 'number in `inxt history`, CID or address (default: one version further back)')
     .action(async (name, version, options) =>
       (await import('../commands/versions.ts')).rollback(name, version, options),
     )
@@ -105,10 +116,15 @@ function addVersions(program: Command): void {
     .argument(...siteWords)
     .action(async (name, options) => (await import('../commands/versions.ts')).unpublish(name, options))
 
+  example(withWallet(onChain(program.command('sites'))), 'inxt sites')
+    .description('list the sites that you can publish')
+    .action(async options => (await import('../commands/versions.ts')).sites(options))
+
   example(onChain(program.command('history')), 'inxt history mysite')
-    .description('list the versions of a site with date, account and block')
+    .description('list the versions and previews of a site with their addresses')
     .argument(...siteWords)
     .option('--limit <count>', 'number of versions', wholeNumber, 20)
+    .option('--previews', 'list the previews only', false)
     .action(async (name, options) => (await import('../commands/versions.ts')).history(name, options))
 
   example(onChain(program.command('diff')), 'inxt diff mysite ./site')

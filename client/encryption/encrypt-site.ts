@@ -68,6 +68,7 @@ export async function encryptSite(
   await files.write('inxt-index', [iv, seal(secretOf(key, indexPurpose), iv, index)])
   await writeReader(files, salt)
   const ignored = ruleFiles.filter(name => scan.files.has(name))
+  if (scan.files.has('_functions.json')) ignored.push('_functions.json')
   return { scan, notes: ignored.map(name => `${name} has no effect in an encrypted site`) }
 }
 

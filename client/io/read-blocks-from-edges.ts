@@ -1,12 +1,14 @@
 // Reads single blocks from edges, which are not trusted: a block counts only if it has the requested hash.
 
+import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
-import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { readFile } from '../../content/dag/read-file.ts'
+import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 
 export interface BlockReader extends Disposable {
   /** Fault content/missing if no edge sends the block. */
@@ -42,4 +44,18 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[]): BlockReader {
     },
     [Symbol.dispose]: () => client.close(),
   }
+}
+
+/** Returns undefined if the site has no such file. Faults: bytes/too-large, and those of `get`. */
+export async function readSiteFile(
+  get: GetBlock,
+  root: CID,
+  path: string,
+  bytesMax: number,
+): Promise<Uint8Array | undefined> {
+  const found = await resolvePath(get, root, path)
+  if (found.kind !== 'file') return undefined
+  if (found.sizeBytes > bytesMax)
+    throw new Fault('bytes/too-large', `${path} has more than ${bytesMax} bytes`)
+  return buffer(readFile({ get, cid: found.cid }))
 }

@@ -4,13 +4,15 @@ import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 
 export interface ProjectFile {
-  /** The path is relative to the project file. */
+  /** The path is relative to the project file. Without it, the framework or the host of the project decides. */
   readonly folder?: string
   readonly name?: string
   /** A shell runs this command to create the folder. */
   readonly build?: string
   /** The patterns have the syntax of .gitignore. */
   readonly ignore?: readonly string[]
+  /** The values with these names in `.env` may be in public files. */
+  readonly publicValues?: readonly string[]
   /** Every publication of the project is encrypted, as with --encrypt. */
   readonly encrypt?: boolean
   /** It is the name of an added network, or the path of a profile. */
@@ -40,19 +42,19 @@ export function parseProject(text: string, source: string): ProjectFile {
     return fail(['it is not a JSON object'])
   const errors = Object.entries(json).flatMap(([key, value]) => {
     if (key === '$schema') return []
-    if (key === 'ignore') return patternErrors(value)
+    if (key === 'ignore' || key === 'publicValues') return listErrors(key, value)
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
-      return [`"${key}" is unknown; use ${[...texts, 'ignore', 'encrypt'].join(', ')}`]
+      return [`"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'encrypt'].join(', ')}`]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a text`]
   })
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
 }
 
-function patternErrors(value: unknown): string[] {
+function listErrors(key: string, value: unknown): string[] {
   if (!Array.isArray(value) || value.some(one => typeof one !== 'string'))
-    return ['"ignore" must be a list of texts']
+    return [`"${key}" must be a list of texts`]
   return value.length > patternsMax
-    ? [`"ignore" has ${value.length} patterns; the limit is ${patternsMax}`]
+    ? [`"${key}" has ${value.length} entries; the limit is ${patternsMax}`]
     : []
 }

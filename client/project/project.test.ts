@@ -1,33 +1,92 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { type TestContext, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { detectSite } from './generators.ts'
+import { scanFolder } from '../../content/io/scan-folder.ts'
+import { refusePrivateValues } from '../publish/private-values.ts'
+import { prepareFolder } from './folder-request.ts'
+import { Project } from './project.ts'
 import { parseProject } from './project-file.ts'
 
-test('the usual generators are recognised by their files', () => {
-  const kit = { devDependencies: { '@sveltejs/adapter-static': '3' }, scripts: { build: 'vite build' } }
-  const rows: [files: string, packageJson: object | undefined, expected: string | undefined][] = [
-    ['vite.config.ts package-lock.json', { scripts: { build: 'vite build' } }, 'Vite dist npm run build'],
-    ['vite.config.js', {}, 'Vite dist npx vite build'],
-    ['vite.config.ts svelte.config.js pnpm-lock.yaml', kit, 'SvelteKit build pnpm run build'],
-    // Without the static adapter it is a server, and Vite's folder is as good a guess.
-    ['vite.config.ts svelte.config.js', {}, 'Vite dist npx vite build'],
-    ['next.config.mjs yarn.lock', { scripts: { build: 'next build' } }, 'Next.js out yarn run build'],
-    ['astro.config.mjs', undefined, 'Astro dist npx astro build'],
-    ['docusaurus.config.ts', undefined, 'Docusaurus build npx docusaurus build'],
-    ['hugo.toml content/', undefined, 'Hugo public hugo --minify'],
-    ['config.toml archetypes/', undefined, 'Hugo public hugo --minify'],
-    ['eleventy.config.js', undefined, 'Eleventy _site npx @11ty/eleventy'],
-    ['.eleventy.js', undefined, 'Eleventy _site npx @11ty/eleventy'],
-    ['index.html dist/', undefined, 'none . none'],
-    ['README.md public/', undefined, 'none public none'],
-    ['README.md', undefined, undefined],
-  ]
-  for (const [files, packageJson, expected] of rows) {
-    const found = detectSite({ names: new Set(files.split(' ')), packageJson })
-    const text = found && `${found.generator ?? 'none'} ${found.folder} ${found.build ?? 'none'}`
-    assert.equal(text, expected, files)
+type Files = Readonly<Record<string, string | object>>
+
+async function projectOf(t: TestContext, files: Files): Promise<Project> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-project-'))
+  t.after(() => rm(folder, { recursive: true }))
+  for (const [path, content] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, path)), { recursive: true })
+    await writeFile(join(folder, path), typeof content === 'string' ? content : JSON.stringify(content))
   }
+  return Project.open(folder)
+}
+
+const using = (...names: string[]): Files => ({
+  'package.json': {
+    scripts: { build: 'build' },
+    dependencies: Object.fromEntries(names.map(name => [name, '1.0.0'])),
+  },
+})
+
+test('the usual frameworks are recognised', async t => {
+  const rows: [files: Files, expected: string][] = [
+    [using('vite'), 'Vite, dist, npm run build'],
+    [{ ...using('vite', '@sveltejs/kit'), 'pnpm-lock.yaml': '' }, 'SvelteKit, , pnpm run build'],
+    [{ 'vite.config.js': '' }, 'Vite, dist, vite build'],
+    [using('next'), 'Next.js, out, npm run build'],
+    [using('astro'), 'Astro, dist, npm run build'],
+    [using('nuxt'), 'Nuxt, , npm run build'],
+    [using('@11ty/eleventy'), 'Eleventy, _site, npm run build'],
+    [{ 'hugo.yaml': '' }, 'Hugo, public, hugo --minify'],
+    [{ 'index.html': '', 'config.json': {}, 'dist/a': '' }, ', ., '],
+    [{ 'public/a': '' }, ', public, '],
+    [{ 'README.md': '' }, ', , '],
+  ]
+  for (const [files, expected] of rows) {
+    const project = await projectOf(t, files)
+    assert.equal([project.kind, project.fixedFolder(), project.build].join(', '), expected)
+  }
+})
+
+test('what edges cannot run stops a publication, unless it is skipped on purpose', async t => {
+  const pages = 'pages_build_output_dir = "public"\n'
+  const rows: [files: Files, says: RegExp][] = [
+    [{ 'wrangler.toml': `${pages}[[d1_databases]]\nbinding = "DB"` }, /DB/],
+    [{ 'netlify.toml': '', 'netlify/functions/old.js': 'exports.handler = () => {}' }, /function old/],
+    [{ 'netlify.toml': '', 'netlify/edge-functions/guard.ts': '' }, /guard\.ts/],
+    [{ 'netlify.toml': '[[redirects]]\nfrom="/a"\nto="/b"\nconditions={Role=["admin"]}' }, /conditions/],
+    [{ 'vercel.json': {}, 'api/a.js': 'export default function (request, response) {}' }, /api\/a\.js/],
+    [{ 'vercel.json': {}, 'middleware.ts': '' }, /middleware\.ts/],
+    [{ 'vercel.json': { routes: [{ src: '/a' }] } }, /"routes"/],
+  ]
+  for (const [files, says] of rows) {
+    const project = await projectOf(t, { 'public/index.html': '', ...files })
+    await assert.rejects(
+      prepareFolder(project, undefined, {}),
+      error => isFault(error, 'publish/unsupported') && says.test(error.message),
+    )
+    assert.match((await prepareFolder(project, undefined, { skipUnsupported: true })).notes.join(), says)
+  }
+})
+
+test('the output of a project gets its functions also if it is named as a folder', async t => {
+  const guard = 'export const onRequest = () => new Response(null, { status: 401 })'
+  const { root } = await projectOf(t, { 'public/index.html': '', 'functions/_middleware.js': guard })
+  const folder = join(root, 'public')
+  const { generated } = await prepareFolder(await Project.around(folder), folder, {})
+  assert.ok(generated?.has('_functions.json'))
+})
+
+test('a public file with a private value of .env is refused', async t => {
+  const env = 'PAY_KEY=pay-4f9a1c7e2b\nVITE_KEY=shown-4f9a1c7e2b\nTITLE=My shop'
+  const { root } = await projectOf(t, { '.env': env, 'a.js': 'pay-4f9a1c7e2b shown-4f9a1c7e2b My shop' })
+  const scan = await scanFolder(root)
+  await assert.rejects(
+    refusePrivateValues(scan, { secretFolders: [root] }),
+    /a\.js contains the value of PAY_KEY/,
+  )
+  await refusePrivateValues(scan, { secretFolders: [root], publicValues: ['PAY_KEY'] })
 })
 
 test('a project file is read, and each error is reported', () => {

@@ -1,7 +1,6 @@
 // The first part of a publication: hashes a folder, makes sure that the wallet may use the name, and uploads what the
 // edges lack. Nothing changes for readers.
 
-import type { CID } from 'multiformats/cid'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -13,14 +12,17 @@ import type { SiteKey } from '../encryption/site-key.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
-import { type Imported, importSite } from './hash-folder.ts'
+import { isCodePrivate } from './earlier-edges.ts'
+import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import { type OwnedName, ownName } from './point-name.ts'
+import type { PrivateValueOptions } from './private-values.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { requireNotReserved } from './reserved-labels.ts'
 import type { StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
+import type { VersionSource } from './version-notes.ts'
 
-export interface FolderRequest extends SessionOptions, SelectionOptions {
+export interface FolderRequest extends SessionOptions, SelectionOptions, PrivateValueOptions {
   readonly folder: string
   readonly name: string
   /** The folder will not exist at the next publication. */
@@ -29,6 +31,10 @@ export interface FolderRequest extends SessionOptions, SelectionOptions {
   readonly siteKey?: SiteKey
   /** An encrypted site gets another key, so that its present links do not open this version. */
   readonly newKey?: boolean | undefined
+  /** The code of functions and the files that they guard are not encrypted. */
+  readonly publicCode?: boolean | undefined
+  /** `inxt history` shows it. */
+  readonly source?: VersionSource | undefined
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
 }
@@ -47,13 +53,22 @@ export interface FolderSummary {
   readonly ruleNotes: readonly string[]
 }
 
+export interface StoredCode {
+  /** It is missing if the site has no functions. */
+  readonly serverCode?: {
+    /** The operators of these edges can read the code and the guarded files. */
+    readonly readers: 'everybody' | 'all edges' | 'admitted edges'
+    readonly guardedFiles: number
+  }
+}
+
 export interface StoredFolder {
   readonly session: Session
   readonly owned: OwnedName
-  readonly root: CID
+  readonly imported: ImportedSite
   /** This is the value of the Authorization header. */
   readonly grant: string
-  readonly summary: FolderSummary & StoredSite
+  readonly summary: FolderSummary & StoredSite & StoredCode
 }
 
 /**
@@ -85,19 +100,39 @@ export async function withStoredFolder<T>(
   const { root } = summary
   const grant = await signGrant(account.wallet, name, root)
   const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
+  const code = await storeCode(session, imported, name, grant)
   await request.onStored?.({ name, root })
-  return await action({ session, owned, root: imported.root, grant, summary: { ...summary, ...stored } })
+  return await action({ session, owned, imported, grant, summary: { ...summary, ...stored, ...code } })
+}
+
+async function storeCode(
+  session: Session,
+  imported: ImportedSite,
+  name: string,
+  grant: string,
+): Promise<StoredCode> {
+  const { sealed, hasFunctions } = imported
+  if (sealed === undefined)
+    return hasFunctions ? { serverCode: { readers: 'everybody', guardedFiles: 0 } } : {}
+  // The encrypted channel takes time to load, and most sites need none.
+  const { sendCodeKey } = await import('./code-key.ts')
+  const isOpen = await sendCodeKey(session, name, grant, sealed.key)
+  return {
+    serverCode: { readers: isOpen ? 'all edges' : 'admitted edges', guardedFiles: sealed.guardedFiles },
+  }
 }
 
 /** Everything that can be checked before anything is spent. */
 export async function importFor(request: FolderRequest): Promise<{
   readonly name: string
-  readonly imported: Imported
+  readonly imported: ImportedSite
   readonly edges: readonly NetworkEdge[]
 }> {
   const { label: name } = await normalizeLabel(request.name)
   requireNotReserved(name)
-  const imported = await importSite(request.folder, request, createSteps(request.onProgress))
+  const imported = await importSite(request.folder, request, createSteps(request.onProgress), () =>
+    isCodePrivate(request, name),
+  )
   return { name, imported, edges: await edgesFor(imported, request.network) }
 }
 

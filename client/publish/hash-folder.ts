@@ -17,10 +17,13 @@ import {
   type SkippedEntry,
   scanFolder,
 } from '../../content/io/scan-folder.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { checkEdgePolicy } from '../io/check-edge-policy.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
+import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
+import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
 
 /** The bytes of a block are in a file. The blocks of folders are kept in memory. */
 interface BlockSource {
@@ -45,29 +48,46 @@ export interface Imported {
   readonly earlier?: EarlierVersion | undefined
 }
 
-/** Faults: config/unreadable, content/unsupported, config/invalid for errors in the site's rules, input/invalid. */
+export interface ImportedSite extends Imported {
+  readonly hasFunctions: boolean
+  readonly hasOrigins: boolean
+  /** It is undefined if all files are public. */
+  readonly sealed: PrivateFiles | undefined
+}
+
+/**
+ * `isCodePrivate` is called if the site has functions. Faults: config/unreadable, content/unsupported, config/invalid
+ * for errors in the site's rules, input/invalid, publish/discloses.
+ */
 export async function importSite(
   folder: string,
-  selection: SelectionOptions & { readonly isTemporary?: boolean },
+  selection: SelectionOptions & PrivateValueOptions & { readonly isTemporary?: boolean },
   steps: Steps,
-): Promise<Imported> {
-  const scan = await scanFolder(folder, selection)
-  const { files, bytes } = scan
-  if (files.size === 0) {
+  isCodePrivate: () => Promise<boolean> = async () => false,
+): Promise<ImportedSite> {
+  const plain = await scanFolder(folder, selection)
+  if (plain.files.size === 0) {
     throw new Fault('input/invalid', `${folder} contains no files to publish`, {
       hint: 'Name the folder that contains your site.',
     })
   }
-  const rules = await checkRules(folder, new Set(files.keys()))
-  await checkEdgePolicy(folder, files)
+  const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated)
+  await checkEdgePolicy(folder, plain.files)
   const counted = rulesText(rules)
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
   for (const note of rules.notes) await steps.step(`note: ${note}`, async () => {})
+  const hasFunctions = plain.files.has(optionsFile)
+  const { scan, sealed } =
+    hasFunctions && (await isCodePrivate())
+      ? await sealPrivateFiles(plain)
+      : { scan: plain, sealed: undefined }
+  await refusePrivateValues(scan, selection)
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))
-  return steps.bar(`hashed ${selection.isTemporary ? 'the files' : folder}`, bytes, async advance => {
+  return steps.bar(`hashed ${selection.isTemporary ? 'the files' : folder}`, scan.bytes, async advance => {
     const imported = await hashFiles(scan, advance, cache)
     await cache?.save(formatCid(imported.root))
-    return { ...imported, ruleNotes: rules.notes, earlier: cache?.earlier }
+    const hasOrigins = rules.redirects.origins.length > 0
+    return { ...imported, ruleNotes: rules.notes, earlier: cache?.earlier, hasFunctions, hasOrigins, sealed }
   })
 }
 
@@ -98,7 +118,7 @@ export async function hashFiles(
 /** A folder `docs/` without index.html can also be served by `docs.html`. */
 function findFoldersWithoutIndex(files: FolderScan['files']): string[] {
   // Functions may answer there.
-  if (files.has('_functions.json')) return []
+  if (files.has(optionsFile)) return []
   const folders = new Set<string>([''])
   for (const path of files.keys())
     if (path.endsWith('.html')) folders.add(path.slice(0, path.lastIndexOf('/') + 1))

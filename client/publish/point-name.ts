@@ -119,7 +119,15 @@ export async function ownName(
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
     const registered = `${name} was free and is registered${price}`
     const waiting = `${name}: waiting until the contract accepts the commitment`
-    await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
+    try {
+      await registrar.register(name, { progress: step => rename(step === 'waiting' ? waiting : registered) })
+    } catch (error) {
+      // Another publication with the same wallet may have registered the name meanwhile.
+      if (!isFault(error)) throw error
+      const now = await registrar.record(name)
+      if (now.owner !== registrar.address || now.expiresAt === expiresAt) throw error
+      rename(`${name} ${role} this wallet`)
+    }
   })
   return { label: name, contenthash: before, isClearedFirst }
 }

@@ -1,19 +1,29 @@
-// Publishes a folder under an address of its own, `<cid>.ipfs.<suffix>`. The site of the name stays as it is.
+// Publishes a folder under addresses of its own. The site of the name stays as it is.
 
 import { publisherApi } from '../../base/api/publisher.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { type FolderRequest, type FolderSummary, withStoredFolder } from './hash-and-upload.ts'
-import { type Session, siteUrls } from './publication-session.ts'
+import {
+  type FolderRequest,
+  type FolderSummary,
+  type StoredCode,
+  withStoredFolder,
+} from './hash-and-upload.ts'
+import type { Session } from './publication-session.ts'
+import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
 import { whenRegistered } from './upload-missing-blocks.ts'
+import { branchHost, sendNote, versionHost } from './version-notes.ts'
 
-export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite {
+export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, StoredCode {
   /** It uses HTTPS if the edges listen at the usual port, and HTTP otherwise. */
   readonly url: string
   readonly cid: string
+  /** The host is `<cid>.ipfs.<suffix>` for files alone. Functions and origins need a host that names the site. */
   readonly urls: readonly string[]
+  /** These URLs always show the newest preview of the same git branch. */
+  readonly branchUrls: readonly string[]
   /** Edges serve the preview until this time, in ms since the epoch. */
   readonly expiresAt: number
   /** The edges at these addresses serve the preview. */
@@ -22,36 +32,57 @@ export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite {
 
 /** Faults as those of `publishFolder`. */
 export function previewFolder(request: FolderRequest): Promise<Preview> {
-  return withStoredFolder(request, false, async ({ session, grant, summary: { root: cid, ...summary } }) => {
-    const { edges, expiresAt } = await announce(session, grant)
-    const urls = siteUrls(`${cid}.ipfs.${session.suffix}`, edges)
-    const url = urls.find(url => /^https:\/\/[^:]+\/$/.test(url)) ?? urls[0]!
-    return { url, cid, ...summary, urls, expiresAt, edges: edges.map(({ address }) => address) }
-  })
+  return withStoredFolder(
+    request,
+    false,
+    async ({ session, grant, imported, summary: { root: cid, ...summary } }) => {
+      const { name } = summary
+      const { suffix, steps } = session
+      const needsSite = imported.hasFunctions || imported.hasOrigins
+      const ownHost = versionHost(cid, name, suffix)
+      if (needsSite && ownHost === undefined)
+        throw new Fault(
+          'name/invalid',
+          `${name} is too long for the address of a preview with functions or origins`,
+          {
+            hint: 'Use a name of at most 53 characters.',
+          },
+        )
+      return steps.step('every live edge serves the preview', async rename => {
+        const note = { at: Date.now(), isPreview: true, versions: [{ ...request.source, root: cid }] }
+        const sent = await sendNote(session, name, note)
+        const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
+        const earlier = needsSite
+          ? new Map<NetworkEdge, number>()
+          : await announceByHash(session, others, grant)
+        const edges = [...sent.edges, ...earlier.keys()]
+        if (edges.length === 0) throw sent.refusal ?? new Fault('net/unreachable', 'no edge answers any more')
+        if (earlier.size < others.length)
+          rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
+        const urls = siteUrls(needsSite ? ownHost! : `${cid}.ipfs.${suffix}`, edges)
+        const branch = branchHost(request.source?.branch, name, suffix)
+        return {
+          url: bestUrl(urls)!,
+          cid,
+          ...summary,
+          urls,
+          branchUrls: branch === undefined ? [] : siteUrls(branch, sent.edges),
+          expiresAt: Math.min(sent.expiresAt ?? Number.POSITIVE_INFINITY, ...earlier.values()),
+          edges: edges.map(({ address }) => address),
+        }
+      })
+    },
+  )
 }
 
-/** Returns the edges that serve the preview from now on. Fault publish/refused if none does. */
-function announce(
-  { monitor, steps }: Session,
-  authorization: string,
-): Promise<{ edges: NetworkEdge[]; expiresAt: number }> {
-  const live = monitor.live()
-  return steps.bar('every live edge serves the preview', live.length, async advance => {
-    let refusal: Fault = new Fault('net/unreachable', 'no edge answers any more')
-    const expiries = new Map<NetworkEdge, number>()
-    const announceTo = async (edge: NetworkEdge): Promise<void> => {
-      try {
-        const request = { authorization, signal: monitor.signalOf(edge) }
-        const ask = () => callEdge(edge, publisherApi.preview, request)
-        expiries.set(edge, (await whenRegistered(ask)).expiresAt)
-      } catch (error) {
-        if (!isFault(error)) throw error
-        refusal = error
-      }
-      advance(1)
-    }
-    await Promise.all(live.map(announceTo))
-    if (expiries.size === 0) throw refusal
-    return { edges: live.filter(edge => expiries.has(edge)), expiresAt: Math.min(...expiries.values()) }
+/** Edges of release 42b76520 serve the files of a preview under its CID. Returns when it expires at each. */
+async function announceByHash({ monitor }: Session, edges: readonly NetworkEdge[], authorization: string) {
+  const expiries = new Map<NetworkEdge, number>()
+  const announcing = edges.map(async edge => {
+    const ask = () => callEdge(edge, publisherApi.preview, { authorization, signal: monitor.signalOf(edge) })
+    const answer = await whenRegistered(ask).catch(withoutFault)
+    if (answer !== undefined) expiries.set(edge, answer.expiresAt)
   })
+  await Promise.all(announcing)
+  return expiries
 }

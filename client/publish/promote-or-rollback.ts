@@ -10,10 +10,12 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { becomesEncrypted, keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
-import { hashFiles } from './hash-folder.ts'
+import { hashFiles, type Imported } from './hash-folder.ts'
 import { ownName } from './point-name.ts'
 import {
   goLive,
@@ -22,8 +24,10 @@ import {
   type Session,
   type SessionOptions,
 } from './publication-session.ts'
+import { sealPrivateFiles } from './seal-private-files.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
+import { readAccess } from './version-access.ts'
 
 export interface SwitchRequest extends SessionOptions, SelectionOptions {
   /** The name has no suffix. */
@@ -53,15 +57,21 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   await keepEncrypted(account.chain, session.edges, next)
   const clearsFirst = await becomesEncrypted(account.chain, session.edges, next)
   const owned = await ownName(account, name, root, confirm, steps, clearsFirst)
-  const stored = await ensureStored(session, request, root)
-  const live = await goLive(session, owned, root)
+  const grant = await signGrant(account.wallet, name, formatCid(root))
+  const stored = await ensureStored(session, request, root, grant)
+  await ensureCodeKey(session, request, root, grant)
+  const live = await goLive(session, owned, root, { dropEarlier: request.dropEarlier })
   return { name, root: formatCid(root), ...stored, ...live }
 }
 
-async function ensureStored(session: Session, request: SwitchRequest, cid: CID): Promise<StoredSite> {
-  const { account, monitor, steps, deadlineMs, copies } = session
+async function ensureStored(
+  session: Session,
+  request: SwitchRequest,
+  cid: CID,
+  grant: string,
+): Promise<StoredSite> {
+  const { monitor, steps, deadlineMs, copies } = session
   const root = formatCid(cid)
-  const grant = await signGrant(account.wallet, request.name, root)
   let misses = 0
   const fetchAt = async (edge: NetworkEdge): Promise<number> => {
     const call = { authorization: grant, timeoutMs: fetchTimeoutMs, signal: monitor.signalOf(edge) }
@@ -85,10 +95,57 @@ async function ensureStored(session: Session, request: SwitchRequest, cid: CID):
       })
     }
   }
-  const imported = await hashFiles(await scanFolder(request.folder, request))
-  if (formatCid(imported.root) !== root) {
-    const what = `${request.folder} contains ${formatCid(imported.root)}, not ${root}`
-    throw new Fault('input/invalid', what, { hint: 'Check out the files of that version first.' })
-  }
+  const { imported } = await importVersion(request.folder, request, root)
   return uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
+}
+
+/** A version whose key the edges of this name lack would answer with errors only. */
+async function ensureCodeKey(
+  session: Session,
+  request: SwitchRequest,
+  cid: CID,
+  grant: string,
+): Promise<void> {
+  using blocks = readBlocksFrom(session.monitor.live())
+  const { keyId } = await readAccess(blocks.get, cid)
+  if (keyId === undefined) return
+  const { hasCodeKey, sendCodeKey } = await import('./code-key.ts')
+  if (await hasCodeKey(session, grant, keyId)) return
+  const root = formatCid(cid)
+  const key =
+    request.folder === undefined ? undefined : (await importVersion(request.folder, request, root)).key
+  if (key === undefined)
+    throw new Fault(
+      'content/missing',
+      `the edges of ${request.name} do not have the key of the code of ${root}`,
+      {
+        hint: `Publish its files under this name: inxt publish FOLDER ${request.name}`,
+      },
+    )
+  await sendCodeKey(session, request.name, grant, key)
+}
+
+/** Fault input/invalid unless the folder is the version `root`, with private or with public code. */
+async function importVersion(
+  folder: string,
+  selection: SelectionOptions,
+  root: string,
+): Promise<{ imported: Imported; key?: Uint8Array }> {
+  const scan = await scanFolder(folder, selection)
+  const imported = await hashFiles(scan)
+  if (formatCid(imported.root) === root) return { imported }
+  if (!scan.files.has(optionsFile))
+    throw new Fault('input/invalid', `${folder} contains ${formatCid(imported.root)}, not ${root}`, {
+      hint: 'Check out the files of that version first.',
+    })
+  const encrypted = await sealPrivateFiles(scan)
+  const again = await hashFiles(encrypted.scan)
+  if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
+  throw new Fault(
+    'input/invalid',
+    `${folder} is not the version ${root}, or another machine has encrypted its code`,
+    {
+      hint: 'Check out the files of that version, and publish them with `inxt publish`.',
+    },
+  )
 }

@@ -12,7 +12,9 @@ import { type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { awaitBlock, awaitRoot, type Resolution } from './confirm-by-dns.ts'
 import { type Account, type ConfirmCost, type OwnedName, pointName, requirePointed } from './point-name.ts'
 import { collectReceipts, type Receipts } from './receipts.ts'
+import { siteUrls } from './site-urls.ts'
 import { copiesNeeded } from './store-copies.ts'
+import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
 
 export interface SessionOptions {
   readonly network: Network
@@ -29,6 +31,8 @@ export interface SessionOptions {
   readonly confirm?: ConfirmCost
   /** A version that everybody can read may replace an encrypted site. */
   readonly makePublic?: boolean | undefined
+  /** The earlier versions of the site lose their addresses. */
+  readonly dropEarlier?: boolean | undefined
 }
 
 export interface Session extends AsyncDisposable {
@@ -93,14 +97,25 @@ export interface LiveVersion extends Receipts {
   /** The edges at these addresses failed during the publication. */
   readonly failedEdges: readonly string[]
   readonly urls: readonly string[]
+  /** These URLs show this version for as long as the site keeps it. */
+  readonly versionUrls: readonly string[]
+  /** The earlier versions have lost their addresses: on request, or because they lack a guard of this one. */
+  readonly droppedEarlier: boolean
 }
 
 /**
  * Points the name to `root`, and returns when every live edge answers with it. Faults: publish/conflict,
  * publish/timeout, chain/*, net/unreachable.
  */
-export async function goLive(session: Session, name: OwnedName, root: CID): Promise<LiveVersion> {
+export async function goLive(
+  session: Session,
+  name: OwnedName,
+  root: CID,
+  keeping: Omit<NextLiveVersion, 'root'> = {},
+): Promise<LiveVersion> {
   const { account, monitor, edges, steps, deadlineMs } = session
+  const kept = await keepVersions(session, name, { ...keeping, root: formatCid(root) })
+  const ownHost = versionHost(formatCid(root), name.label, session.suffix)
   const change = await steps.step(`${name.label} points to the new content`, () =>
     pointName(account, name, root),
   )
@@ -120,14 +135,7 @@ export async function goLive(session: Session, name: OwnedName, root: CID): Prom
     edges: resolutions,
     failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),
     urls: siteUrls(host, live),
+    versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
+    droppedEarlier: kept.droppedEarlier,
   }
-}
-
-/** The URLs of a site at these edges, without duplicates and default ports. */
-export function siteUrls(host: string, edges: readonly NetworkEdge[]): string[] {
-  const urls = [
-    ...edges.map(({ httpPort }) => `http://${host}:${httpPort}/`),
-    ...edges.filter(({ httpsPort }) => httpsPort > 0).map(({ httpsPort }) => `https://${host}:${httpsPort}/`),
-  ]
-  return [...new Set(urls.map(url => new URL(url).href))]
 }

@@ -2,17 +2,26 @@
 // files, own the name, upload missing blocks, wait until two edges store all of them, change the chain, wait until
 // every live edge answers with the new root. Another run continues where the last one stopped.
 
-import { type FolderRequest, type FolderSummary, withStoredFolder } from './hash-and-upload.ts'
+import {
+  type FolderRequest,
+  type FolderSummary,
+  type StoredCode,
+  withStoredFolder,
+} from './hash-and-upload.ts'
 import { goLive, type LiveVersion } from './publication-session.ts'
 import type { StoredSite } from './store-copies.ts'
 
 export type PublishRequest = FolderRequest
 
-export interface Publication extends FolderSummary, StoredSite, LiveVersion {}
+export interface Publication extends FolderSummary, StoredSite, StoredCode, LiveVersion {}
 
 /** Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable. */
 export function publishFolder(request: PublishRequest): Promise<Publication> {
-  return withStoredFolder(request, true, async ({ session, owned, root, summary }) => {
-    return { ...summary, ...(await goLive(session, owned, root)) }
+  return withStoredFolder(request, true, async ({ session, owned, imported, summary }) => {
+    const { source, dropEarlier, newKey } = request
+    return {
+      ...summary,
+      ...(await goLive(session, owned, imported.root, { source, dropEarlier: dropEarlier || newKey })),
+    }
   })
 }

@@ -3,9 +3,12 @@
 import { Fault } from '../../base/fault.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
+import type { NetworkEdge } from '../network-profile.ts'
 import { changeBlocksOf } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf } from './point-name.ts'
+import { bestUrl, siteUrls } from './site-urls.ts'
+import { branchHost, readNotes, type VersionSource, versionHost } from './version-notes.ts'
 
 export interface SiteVersion {
   /** It is null if the name had no content from then on, or content that edges do not serve. */
@@ -28,6 +31,75 @@ export async function siteHistory(
   const changes = await contentHistory(rpc, addresses, node, countMax, blocksOf)
   return changes.map(({ contenthash, blockAt, blockNumber, sender }) => {
     return { cid: cidOf(contenthash) ?? null, at: blockAt, block: blockNumber, by: sender }
+  })
+}
+
+export interface DescribedVersion extends SiteVersion, VersionSource {
+  /** The name has returned to a version that it had before. */
+  readonly isRollback: boolean
+  /** It is null if the site does not keep the version. */
+  readonly url: string | null
+}
+
+export interface SitePreview extends VersionSource {
+  readonly cid: string
+  readonly at: number
+  readonly url: string | null
+  /** Only the newest preview of a branch has it. */
+  readonly branchUrl: string | null
+}
+
+/** A rollback is recognised among this many versions. */
+export const versionsRead = 100
+
+/** Returns the history with what the edges know of each version, and the previews. Faults: chain/*. */
+export async function describeVersions(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  label: string,
+  countMax: number,
+): Promise<{ versions: DescribedVersion[]; previews: SitePreview[] }> {
+  const [all, notes] = await Promise.all([
+    siteHistory(chain, label, Math.max(countMax, versionsRead)),
+    readNotes(chain, edges, label),
+  ])
+  const { suffix } = chain.addresses
+  const urlOf = (host: string | undefined): string | null => (host && bestUrl(siteUrls(host, edges))) || null
+  const kept = notes.find(note => !note.isPreview)?.versions ?? []
+  const versions = all.slice(0, countMax).map((version, i) => {
+    const { root, ...source } = kept.find(({ root }) => root === version.cid) ?? { root: undefined }
+    const isRollback = version.cid !== null && all.slice(i + 1).some(({ cid }) => cid === version.cid)
+    return { ...version, ...source, isRollback, url: urlOf(root && versionHost(root, label, suffix)) }
+  })
+  const branches = new Set<string | undefined>()
+  const previews = notes
+    .filter(({ isPreview }) => isPreview)
+    .map(({ at, versions: [first] }) => {
+      const { root: cid, ...source } = first!
+      const host = branchHost(source.branch, label, suffix)
+      const branchUrl = branches.has(host) ? null : urlOf(host)
+      branches.add(host)
+      return { cid, at, ...source, url: urlOf(versionHost(cid, label, suffix)), branchUrl }
+    })
+  return { versions, previews }
+}
+
+/**
+ * Returns the position of the version that preceded the live one when that was first published. So each rollback goes
+ * further back. After `unpublish` it is the last version. Fault input/invalid.
+ */
+export function previousPosition(versions: readonly SiteVersion[]): number {
+  const line: number[] = []
+  for (let i = versions.length - 1; i >= 0; i--) {
+    const { cid } = versions[i]!
+    const returnedTo = line.findIndex(position => versions[position]!.cid === cid)
+    if (returnedTo >= 0) line.length = returnedTo + 1
+    else if (cid !== null) line.push(i)
+  }
+  const position = line.at(versions[0]?.cid === null ? -1 : -2)
+  if (position !== undefined) return position
+  throw new Fault('input/invalid', 'there is no earlier version', {
+    hint: 'See all versions with `inxt history NAME`, and name one by its number.',
   })
 }
 

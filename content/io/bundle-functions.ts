@@ -9,6 +9,7 @@ import { dirname, join, posix } from 'node:path'
 import type { BuildOptions, BuildResult, Message, Plugin } from 'esbuild'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
+import { installPackage } from '../../base/io/optional-packages.ts'
 
 /** A site has functions if it has this file. */
 const optionsFile = '_functions.json'
@@ -21,10 +22,16 @@ const declarations = /\.d\.m?ts$/
 const isEntry = (path: string): boolean => !/\/_(?!middleware\.)/.test(path)
 const builtin = /^(node|cloudflare|workerd):/
 const shared = '_shared/[name]-[hash]'
+const workerNames = { chunkNames: workerFolder + shared, assetNames: workerFolder + shared }
 const errorsMax = 20
 
 type Esbuild = typeof import('esbuild')
 type Built = Pick<FunctionBundle, 'files' | 'sourcesElsewhere'>
+
+export type BundleOptions = Pick<
+  BuildOptions,
+  'define' | 'alias' | 'loader' | 'tsconfig' | 'jsxFactory' | 'jsxFragment' | 'platform' | 'conditions'
+>
 
 export interface FunctionBundle {
   /** The keys are paths within the site. */
@@ -36,8 +43,8 @@ export interface FunctionBundle {
 }
 
 /**
- * `top` is the folder of the site, and `paths` are its files. Undefined if the code can be published as it is, or if
- * esbuild is not installed. Fault config/invalid for errors in the code.
+ * `top` is the folder of the site, and `paths` are its files. Undefined if the code can be published as it is. Faults:
+ * config/invalid for errors in the code, tool/missing.
  */
 export async function bundleFunctions(
   top: string,
@@ -49,11 +56,18 @@ export async function bundleFunctions(
     path => path.startsWith(start) && code.test(path) && !declarations.test(path),
   )
   if (!(await importsOthers(top, modules, paths))) return undefined
-  const esbuild = await loadEsbuild(top)
-  if (esbuild === undefined) return undefined
-  const built =
-    start === folder ? await bundleFolder(esbuild, top, modules) : await bundleWorker(esbuild, top, start)
-  return { ...built, replaces: path => path.startsWith(start) && (start !== folder || code.test(path)) }
+  const replaces = (path: string): boolean => path.startsWith(start) && (start !== folder || code.test(path))
+  if (start === folder) {
+    const entries = new Map(modules.filter(isEntry).map(path => [path, join(top, path)]))
+    return { ...(await bundleModules(top, 'functions', entries)), replaces }
+  }
+  const source = join(top, start === worker ? worker : `${workerFolder}index.js`)
+  const built = await build(top, {
+    entryPoints: { [`${workerFolder}index`]: source },
+    ...workerNames,
+    splitting: start !== worker,
+  })
+  return { ...built, files: withShortName(built.files), replaces }
 }
 
 const specifiers = /(?:\bfrom|\bimport|\brequire)\s*\(?\s*(["'])([^"'\n]+)\1/g
@@ -87,43 +101,72 @@ async function importsOthers(
   return false
 }
 
-/** Loads the esbuild of this program, or else that of the project. */
-async function loadEsbuild(top: string): Promise<Esbuild | undefined> {
-  try {
-    return await import('esbuild')
-  } catch {
-    try {
-      return createRequire(join(top, 'package.json'))('esbuild') as Esbuild
-    } catch {
-      return undefined
-    }
+/** Fault tool/missing. */
+async function loadEsbuild(): Promise<Esbuild> {
+  return createRequire(import.meta.url)(await installPackage('esbuild')) as Esbuild
+}
+
+/** Returns the JavaScript of a module in TypeScript or JSX. Faults: config/invalid, tool/missing. */
+export async function withoutTypes(source: string, path: string): Promise<string> {
+  const loader = /\.[cm]?ts$/.test(path) ? 'ts' : path.endsWith('.tsx') ? 'tsx' : 'jsx'
+  const esbuild = await loadEsbuild()
+  return (await esbuild.transform(source, { loader, sourcefile: path, target: 'es2024' }).catch(throwErrors))
+    .code
+}
+
+/** `entries` maps paths within `folder` of the site to their sources. Faults: config/invalid, tool/missing. */
+export function bundleModules(
+  top: string,
+  folder: string,
+  entries: ReadonlyMap<string, string>,
+  options: BundleOptions = {},
+): Promise<Built> {
+  const entryPoints = Object.fromEntries(
+    Array.from(entries, ([path, source]) => [path.replace(code, ''), source]),
+  )
+  const names = `${folder}/${shared}`
+  return build(top, { ...options, entryPoints, splitting: true, chunkNames: names, assetNames: names })
+}
+
+/** Returns the files of `_worker.js` for a generated module. `prelude` runs before its imports. Faults as above. */
+export async function bundleWorker(
+  top: string,
+  { prelude, main }: { readonly prelude: string; readonly main: string },
+  options: BundleOptions = {},
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  const sources: Record<string, string> = {
+    'inxt:prelude': prelude,
+    'inxt:main': `import 'inxt:prelude'\n${main}`,
   }
+  const generated: Plugin = {
+    name: 'generated modules',
+    setup({ onResolve, onLoad }) {
+      onResolve({ filter: /^inxt:/ }, ({ path }) => ({ path, namespace: 'generated' }))
+      onLoad({ filter: /./, namespace: 'generated' }, ({ path }) => ({
+        contents: sources[path]!,
+        resolveDir: top,
+      }))
+    },
+  }
+  const entryPoints = { [`${workerFolder}index`]: 'inxt:main' }
+  return withShortName(
+    (await build(top, { ...options, ...workerNames, entryPoints, plugins: [generated] })).files,
+  )
 }
 
-async function bundleFolder(esbuild: Esbuild, top: string, modules: readonly string[]): Promise<Built> {
-  const entries = modules.filter(isEntry).map(path => [path.replace(code, ''), join(top, path)])
-  return build(esbuild, top, {
-    entryPoints: Object.fromEntries(entries),
-    splitting: true,
-    chunkNames: folder + shared,
-    assetNames: folder + shared,
-  })
+/** Only other files, such as WebAssembly, need a folder. */
+function withShortName(files: Built['files']): Built['files'] {
+  return files.size === 1 ? new Map([[worker, [...files.values()][0]!]]) : files
 }
 
-async function bundleWorker(esbuild: Esbuild, top: string, start: string): Promise<Built> {
-  const source = join(top, start === worker ? worker : `${workerFolder}index.js`)
-  const names = { chunkNames: workerFolder + shared, assetNames: workerFolder + shared }
-  const entryPoints = { [`${workerFolder}index`]: source }
-  const built = await build(esbuild, top, { entryPoints, ...names, splitting: start !== worker })
-  // Other files, such as WebAssembly, need a folder.
-  const [only] = built.files.values()
-  return built.files.size === 1 ? { ...built, files: new Map([[worker, only!]]) } : built
-}
-
-async function build(esbuild: Esbuild, top: string, options: BuildOptions): Promise<Built> {
+async function build(top: string, options: BuildOptions): Promise<Built> {
+  const esbuild = await loadEsbuild()
   const outdir = join(top, '.inxt-functions')
   const result = await esbuild
     .build({
+      platform: 'browser',
+      conditions: ['workerd', 'worker', 'browser'],
+      mainFields: options.platform === 'node' ? ['module', 'main'] : ['browser', 'module', 'main'],
       ...options,
       absWorkingDir: top,
       outdir,
@@ -132,13 +175,11 @@ async function build(esbuild: Esbuild, top: string, options: BuildOptions): Prom
       bundle: true,
       format: 'esm',
       target: 'es2024',
-      platform: 'browser',
-      conditions: ['workerd', 'worker', 'browser'],
       logLevel: 'silent',
       external: ['cloudflare:*', 'workerd:*'],
-      plugins: [nodeModules],
+      plugins: [nodeModules, ...(options.plugins ?? [])],
       keepNames: true,
-      define: { 'process.env.NODE_ENV': '"production"' },
+      define: { 'process.env.NODE_ENV': '"production"', ...options.define },
       loader: {
         '.js': 'jsx',
         '.mjs': 'jsx',
@@ -150,20 +191,23 @@ async function build(esbuild: Esbuild, top: string, options: BuildOptions): Prom
         '.md': 'text',
         '.css': 'text',
         '.svg': 'text',
+        ...options.loader,
       },
     } satisfies BuildOptions)
-    .catch((error: Partial<BuildResult>) => {
-      if (error.errors === undefined) throw error
-      throw new Fault('config/invalid', error.errors.slice(0, errorsMax).map(errorText).join('\n'), {
-        hint: 'Install the packages that the functions import, and correct the lines above.',
-      })
-    })
+    .catch(throwErrors)
   const files = (result.outputFiles ?? []).map(({ path, contents }) => {
     return [path.slice(outdir.length + 1).replaceAll('\\', '/'), contents] as const
   })
   const sources = Object.keys(result.metafile?.inputs ?? {}).filter(path => /^\.\.[/\\]/.test(path))
   const sourcesElsewhere = sources.filter(path => !path.includes('node_modules')).map(path => join(top, path))
   return { files: new Map(files), sourcesElsewhere }
+}
+
+function throwErrors(error: Partial<BuildResult>): never {
+  if (error.errors === undefined) throw error
+  throw new Fault('config/invalid', error.errors.slice(0, errorsMax).map(errorText).join('\n'), {
+    hint: 'Install the packages that the functions import, and correct the lines above.',
+  })
 }
 
 function errorText({ text, location }: Message): string {

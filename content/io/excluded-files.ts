@@ -18,6 +18,10 @@ export interface SelectionOptions {
   readonly include?: readonly string[]
   /** These patterns apply beside the ignore file, and have the syntax of .gitignore. */
   readonly ignore?: readonly string[]
+  /** The files that match these patterns are no part of the site, and are not reported: server code, for example. */
+  readonly omitted?: readonly string[]
+  /** These files are added to the site, or replace those of the same path. */
+  readonly generated?: ReadonlyMap<string, Uint8Array>
 }
 
 export type SkipReason = 'hidden' | 'secret' | 'ignored'
@@ -35,6 +39,7 @@ export interface Candidate {
 
 export interface Selection {
   isIncluded(path: string): boolean
+  isOmitted(path: string): boolean
   /** Returns true for a folder that contains an included path. */
   leadsToIncluded(path: string): boolean
   /** Returns undefined for a name that belongs to the site. */
@@ -44,13 +49,15 @@ export interface Selection {
 export const ignoreFile = '.inxtignore'
 /** An ignore file can include them again, such as `!node_modules/`. */
 const ignoredByDefault = ['node_modules/', '.DS_Store', 'Thumbs.db', 'desktop.ini', ignoreFile]
+/** Expo exports the fonts and images of packages below this folder. */
+const packageAssets = 'assets/node_modules/'
 
 const secretNames = new RegExp(
   [
-    String.raw`^\.env(\..*)?$`,
+    String.raw`^\.env(\..*)?$|\.env$`,
     String.raw`^\.(git|hg|svn|bzr|ssh|gnupg|aws|azure|gcloud|docker|kube|inxt|terraform|vault-token)$`,
     String.raw`^\.(npmrc|yarnrc(\.yml)?|pypirc|netrc|pgpass|my\.cnf|htpasswd|git-credentials|s3cfg|boto)$`,
-    String.raw`^\.dev\.vars$`,
+    String.raw`^\.dev\.vars(\..*)?$`,
     String.raw`^\.[a-z]*_history$`,
     '^id_(rsa|dsa|ecdsa|ed25519)(_sk)?$',
     String.raw`\.(p12|pfx|jks|keystore|ppk|kdbx)$`,
@@ -91,20 +98,29 @@ function nameOf(path: string): string {
 function createIgnoreCheck(patterns: readonly string[], ignoreText: string): (path: string) => boolean {
   if (patterns.length === 0 && ignoreText === '') {
     const names = new Set(ignoredByDefault.map(name => name.toLowerCase()))
-    return path => names.has(path.slice(path.lastIndexOf('/', path.length - 2) + 1).toLowerCase())
+    return path =>
+      path !== packageAssets &&
+      names.has(path.slice(path.lastIndexOf('/', path.length - 2) + 1).toLowerCase())
   }
-  const ignore = ignorePackage.default().add(ignoredByDefault).add(patterns).add(ignoreText)
+  const ignore = ignorePackage
+    .default()
+    .add(ignoredByDefault)
+    .add(`!/${packageAssets}`)
+    .add(patterns)
+    .add(ignoreText)
   return path => ignore.ignores(path)
 }
 
 /** Faults: config/unreadable and config/invalid for an ignore file that cannot be read or is not in UTF-8. */
 export function createSelection(folder: string, options: SelectionOptions): Selection {
-  const { hidden = false, include = [], ignore: patterns = [] } = options
+  const { hidden = false, include = [], ignore: patterns = [], omitted = [] } = options
+  const omissions = ignorePackage.default({ ignorecase: false, allowRelativePaths: true }).add(omitted)
   const isIgnored = createIgnoreCheck(patterns, readIgnoreFile(folder))
   const isSecret = createSecretCheck()
   const included = new Set(include.map(path => path.replace(/^(\.?\/)+|\/+$/g, '')))
   return {
     isIncluded: path => included.has(path),
+    isOmitted: path => omitted.length > 0 && omissions.ignores(path),
     reasonToSkip(candidate) {
       const { path, isFolder } = candidate
       if (isSecret(candidate)) return 'secret'

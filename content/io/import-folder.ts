@@ -11,6 +11,7 @@ import { unreadable } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
 import type { Sink } from '../dag/block.ts'
 import { type Built, buildDirectory, buildFile, chunkBytes } from '../dag/build-dag.ts'
+import { cipherAt } from '../private-files.ts'
 import { type FolderScan, isFile, type ScannedFile, type ScannedFolder, stampOf } from './scan-folder.ts'
 
 export interface FolderOptions {
@@ -48,17 +49,25 @@ export async function importFile(
 ): Promise<Built> {
   if (file.content !== undefined) {
     onBytes(file.sizeBytes)
-    return buildFile([file.content], sink)
+    return buildFile([encoderOf(file)(file.content)], sink)
   }
   try {
     if (file.sizeBytes > chunkBytes) return await importLarge(file, sink, onBytes)
     const content = readSmall(file)
     onBytes(content.length)
-    return await buildFile([content], sink)
+    return await buildFile([encoderOf(file)(content)], sink)
   } catch (cause) {
     if (isFault(cause) || (cause as NodeJS.ErrnoException).syscall === undefined) throw cause
     throw unreadable(file.source, cause)
   }
+}
+
+type Encode = (bytes: Uint8Array) => Uint8Array
+
+/** The result takes the parts of the file in order. */
+function encoderOf({ key }: ScannedFile): Encode {
+  const cipher = key && cipherAt(key)
+  return bytes => cipher?.update(bytes) ?? bytes
 }
 
 function readSmall(file: ScannedFile): Uint8Array {
@@ -77,7 +86,7 @@ function readSmall(file: ScannedFile): Uint8Array {
 async function importLarge(file: ScannedFile, sink: Sink, onBytes: (bytes: number) => void): Promise<Built> {
   const handle = await open(file.source, flags)
   try {
-    const built = await buildFile(pieces(handle, onBytes), sink)
+    const built = await buildFile(pieces(handle, encoderOf(file), onBytes), sink)
     if (stampOf(await handle.stat({ bigint: true })) !== file.stamp) throw changed(file)
     return built
   } finally {
@@ -86,7 +95,11 @@ async function importLarge(file: ScannedFile, sink: Sink, onBytes: (bytes: numbe
 }
 
 /** Yields a new buffer for each chunk, which becomes the block without a copy. */
-async function* pieces(file: FileHandle, onBytes: (bytes: number) => void): AsyncGenerator<Uint8Array> {
+async function* pieces(
+  file: FileHandle,
+  encode: Encode,
+  onBytes: (bytes: number) => void,
+): AsyncGenerator<Uint8Array> {
   for (;;) {
     const buffer = Buffer.allocUnsafeSlow(chunkBytes)
     let filled = 0
@@ -97,7 +110,7 @@ async function* pieces(file: FileHandle, onBytes: (bytes: number) => void): Asyn
     }
     if (filled > 0) {
       onBytes(filled)
-      yield buffer.subarray(0, filled)
+      yield encode(buffer.subarray(0, filled))
     }
     if (filled < chunkBytes) return
   }

@@ -6,11 +6,11 @@
 import { hash } from 'node:crypto'
 import { type BigIntStats, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { fileText, fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { unreadable } from '../../base/io/file.ts'
+import { fileLimits, readWholeFile, unreadable } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
-import { bundleFunctions, type FunctionBundle } from './bundle-functions.ts'
+import { bundleFunctions } from './bundle-functions.ts'
 import { createSelection, type Selection, type SelectionOptions } from './excluded-files.ts'
 
 export interface ScannedFile {
@@ -23,6 +23,8 @@ export interface ScannedFile {
   readonly stamp: string
   /** These bytes are published instead of `source`. */
   readonly content?: Uint8Array
+  /** The file is published encrypted with this key (content/private-files.ts). */
+  readonly key?: Uint8Array
 }
 
 export interface ScannedFolder {
@@ -96,8 +98,13 @@ export function stampOf({ ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
  */
 export async function scanFolder(folder: string, options: SelectionOptions = {}): Promise<FolderScan> {
   const scan = await scanFiles(folder, options)
+  const filesOf = (contents: ReadonlyMap<string, Uint8Array> = new Map()): ScannedFile[] =>
+    Array.from(contents, ([path, content]) => generatedFile(path, content))
   const bundle = await bundleFunctions(requireFolder(folder), new Set(scan.files.keys()))
-  return bundle === undefined ? scan : withBundle(scan, bundle)
+  const added = [...filesOf(options.generated), ...filesOf(bundle?.files)]
+  if (added.length === 0) return scan
+  const sourcesElsewhere = bundle?.sourcesElsewhere ?? []
+  return { ...replaceFiles(scan, bundle?.replaces ?? (() => false), added), sourcesElsewhere }
 }
 
 /** Lists the files without bundling functions. Throws the Faults of `scanFolder`. */
@@ -118,33 +125,61 @@ function bytesOf(files: FolderScan['files']): number {
   return bytes
 }
 
-/** Replaces the sources of the functions by their bundle. */
-function withBundle({ root, files, skipped }: FolderScan, bundle: FunctionBundle): FolderScan {
-  const kept = [...files].filter(([path]) => !bundle.replaces(path))
-  const bundled = [...bundle.files].map(([path, content]): [string, ScannedFile] => {
-    const stamp = `${hash('sha256', content)},${content.length}`
-    return [path, { path, source: join(root.path, path), sizeBytes: content.length, stamp, content }]
-  })
-  // Only the folders of functions are built anew: others may be empty.
-  const folders = new Set(bundled.map(([path]) => path.split('/')[0]!))
-  const all = new Map([...kept, ...bundled])
-  const entries = new Map([...root.entries].filter(([name]) => !folders.has(name)))
-  for (const name of folders) entries.set(name, all.get(name) ?? folderOf(all, `${name}/`))
-  const { sourcesElsewhere } = bundle
-  return { root: { ...root, entries }, files: all, bytes: bytesOf(all), skipped, sourcesElsewhere }
+export function generatedFile(path: string, content: Uint8Array): ScannedFile {
+  const stamp = `${hash('sha256', content)},${content.length}`
+  return { path, source: path, sizeBytes: content.length, stamp, content }
 }
 
-function folderOf(files: ReadonlyMap<string, ScannedFile>, path: string): ScannedFolder {
-  const names = new Set(
-    [...files.keys()]
-      .filter(file => file.startsWith(path))
-      .map(file => file.slice(path.length).split('/')[0]!),
-  )
-  const entries = Array.from(
-    names,
-    name => [name, files.get(path + name) ?? folderOf(files, `${path}${name}/`)] as const,
-  )
-  return { path, entries: new Map(entries) }
+/** Returns undefined if the site has no such file. Fault config/unreadable. */
+export async function bytesOfFile({ files }: FolderScan, path: string): Promise<Uint8Array | undefined> {
+  const file = files.get(path)
+  return file && (file.content ?? readWholeFile(file.source, fileLimits.json))
+}
+
+export async function textOf(scan: FolderScan, path: string): Promise<string | undefined> {
+  const bytes = await bytesOfFile(scan, path)
+  return bytes && fileText(bytes)
+}
+
+interface Tree {
+  readonly path: string
+  readonly entries: Map<string, ScannedFile | Tree>
+}
+
+/** Removes files and adds others. A folder that loses all its files is removed too. */
+export function replaceFiles(
+  scan: FolderScan,
+  isRemoved: (path: string) => boolean,
+  added: readonly ScannedFile[],
+): FolderScan {
+  const prune = (folder: ScannedFolder): Tree => {
+    const entries: Tree['entries'] = new Map()
+    for (const [name, entry] of folder.entries) {
+      if (isFile(entry)) {
+        if (!isRemoved(entry.path)) entries.set(name, entry)
+        continue
+      }
+      const inner = prune(entry)
+      if (inner.entries.size > 0 || entry.entries.size === 0) entries.set(name, inner)
+    }
+    return { path: folder.path, entries }
+  }
+  const root = prune(scan.root)
+  const files = new Map([...scan.files].filter(([path]) => !isRemoved(path)))
+  for (const file of added) {
+    const names = file.path.split('/')
+    let folder = root
+    for (const name of names.slice(0, -1)) {
+      const known = folder.entries.get(name)
+      const inner =
+        known === undefined || isFile(known) ? { path: `${folder.path}${name}/`, entries: new Map() } : known
+      folder.entries.set(name, inner)
+      folder = inner
+    }
+    folder.entries.set(names.at(-1)!, file)
+    files.set(file.path, file)
+  }
+  return { ...scan, root, files, bytes: bytesOf(files) }
 }
 
 interface Scan {
@@ -184,11 +219,13 @@ async function scanWithin(scan: Scan, visit: Visit): Promise<ScannedFolder> {
         ? resolveEntry(scan.top, { source: start + name, target: visit.target + name }, above)
         : 'unnamed'
     if (typeof found === 'string' || typeof name !== 'string') {
-      if (!visit.onlyIncluded || isIncluded) skipped.push({ path, reason: found as SkippedEntry['reason'] })
+      if ((!visit.onlyIncluded || isIncluded) && !selection.isOmitted(path))
+        skipped.push({ path, reason: found as SkippedEntry['reason'] })
       continue
     }
     const { source, target, stats } = found
     const isFolder = stats.isDirectory()
+    if (selection.isOmitted(isFolder ? `${path}/` : path)) continue
     const sizeBytes = Number(stats.size)
     const reason = isIncluded
       ? undefined

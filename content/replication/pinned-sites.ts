@@ -66,6 +66,8 @@ export interface PinnedSites {
   release(root: CID): Promise<void>
   /** Whether every block of `root` is stored and pinned. */
   isComplete(root: CID): boolean
+  /** Returns the size of a canonical root that is complete. */
+  bytesOf(root: string): number | undefined
   /** Whether this object owns the pins of a canonical root: from the start of `pin` to the end of `release`. */
   isPinned(root: string): boolean
   /** The store lost a block of this root: it is no longer complete and can be pinned again. */
@@ -129,6 +131,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
       })
     },
     isComplete: root => complete.has(formatCid(root)),
+    bytesOf: root => complete.get(root)?.bytes,
     isPinned: root => pinned.has(root),
     blockLost: root => void complete.delete(formatCid(root)),
     roots: () => ({

@@ -3,8 +3,9 @@
 // Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
 
 import { parentHost } from '../../edge/acme/wildcard-names.ts'
+import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { createEdgeAuthorization, type EdgeAddress, labelBelow } from '../dns/edge-authorization.ts'
+import { labelBelow } from '../dns/edge-authorization.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 

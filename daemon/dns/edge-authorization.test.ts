@@ -2,18 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { createEdgeAuthorization } from '../../resolver/zone/admitted-edges.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { createDomainZone, withSite } from '../../resolver/zone/domain-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import {
-  createEdgeAuthorization,
-  createKeyAuthorization,
-  createPendingCheck,
-  createSiteAdmission,
-} from './edge-authorization.ts'
+import { createKeyAuthorization, createPendingCheck, createSiteAdmission } from './edge-authorization.ts'
 
 const one = { address: '192.0.2.1', ipv6: '' }
 const two = { address: '192.0.2.2', ipv6: '2001:db8::2' }

@@ -1,63 +1,8 @@
-// Decides which edges the owner of a site admits. Only they get its TLS keys, values and secrets.
-//
-// The check uses the zones that answer queries: addresses that the owner presigned or listed, or every edge if the
-// owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the key
-// of the edge answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
+// Applies the owners' choice of edges (resolver/zone/admitted-edges.ts) to the names and zones that an edge knows.
 
-import { isFault } from '../../base/fault.ts'
-import { parseIpv4 } from '../../base/ip-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { types } from '../../resolver/wire/codes.ts'
-import { foldCase, type Name, nameText, parentOf, parseName, rootName } from '../../resolver/wire/name.ts'
-import { dataOctets, type RecordData } from '../../resolver/wire/rdata.ts'
-import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
-import type { Zone, ZoneNode } from '../../resolver/zone/zone.ts'
-
-export interface EdgeAddress {
-  /** This is the IPv4 address, or empty if the edge has none. */
-  readonly address: string
-}
-
-/** The check follows this many aliases within the served zones, for example from `www` to the apex. */
-const aliasesMax = 4
-
-/**
- * `zones()` returns the same array until a zone changes. A host for which `isOpen` returns true may have any edge
- * unless its owner has a zone for it.
- */
-export function createEdgeAuthorization(
-  zones: () => readonly Zone[],
-  isOpen: (host: string) => boolean = () => false,
-): (host: string, edge: EdgeAddress) => boolean {
-  let known: readonly Zone[] | undefined
-  let byApex: ReadonlyMap<Name, Zone> = new Map()
-  const nodeOf = (name: Name): ZoneNode | undefined => {
-    const now = zones()
-    if (now !== known) byApex = new Map(now.map(zone => [zone.apex, zone]))
-    known = now
-    for (let apex = name; ; apex = parentOf(apex)) {
-      const zone = byApex.get(apex)
-      if (zone !== undefined) {
-        return (
-          zone.node(name, apex) ?? (name === apex ? undefined : zone.node(wildcardOf(parentOf(name)), apex))
-        )
-      }
-      if (apex === rootName) return undefined
-    }
-  }
-  return (host, { address }) => {
-    const name = nameOf(host)
-    let node = nodeOf(name)
-    if (isOpen(host) && !byApex.has(name)) return true
-    for (let i = 0; i < aliasesMax; i++) {
-      const alias = node?.rrset(types.CNAME)
-      const [target] = alias !== undefined && 'data' in alias ? alias.data : []
-      if (target?.kind !== 'host') break
-      node = nodeOf(foldCase(target.host))
-    }
-    return node !== undefined && hasAddress(node, address)
-  }
-}
+import { admittedByZone, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
 
 /**
  * Whether the TLS key of a host may be sent to `peer`: only to edges that DNS may name for it, and to none while the
@@ -68,21 +13,6 @@ export function createKeyAuthorization<Peer extends string>(
   isPending: (host: string) => boolean,
 ): (host: string, peer: Peer) => boolean {
   return (host, peer) => !isPending(host) && edgesOf(host).some(edge => edge.peer === peer)
-}
-
-/**
- * The edges that the owner's zone admits to the values and secrets of a site; undefined if it admits all. A zone for a
- * custom domain limits them only by presigned addresses, because its own A records may name any other server.
- */
-export function admittedByZone(zone: Zone, siteHost: string): ((edge: EdgeAddress) => boolean) | undefined {
-  const isNamed = createEdgeAuthorization(() => [zone])
-  if (zone.apex === nameOf(siteHost)) return edge => isNamed(siteHost, edge)
-  const apex = nameText(zone.apex)
-  const hosts = [apex, `www.${apex}`].filter(host => {
-    const set = zone.node(nameOf(host), zone.apex)?.rrset(types.A)
-    return set !== undefined && 'signed' in set && set.signed !== undefined
-  })
-  return hosts.length === 0 ? undefined : edge => hosts.some(host => isNamed(host, edge))
 }
 
 export interface SiteAdmissionSources {
@@ -117,27 +47,5 @@ export function createPendingCheck(
   return host => {
     const label = domains.labelOf(host) ?? labelBelow(settings['edge.suffix'], host)
     return label !== undefined && zones.isPending(label)
-  }
-}
-
-function hasAddress(node: ZoneNode, address: string): boolean {
-  const bytes = parseIpv4(address)
-  const set = bytes === undefined ? undefined : node.rrset(types.A)
-  if (set === undefined || ('kind' in set && set.kind === 'unavailable')) return false
-  const wanted: RecordData = { kind: 'address', bytes: bytes! }
-  const has = (data: readonly RecordData[] = []): boolean =>
-    data.some(one => Buffer.compare(dataOctets(one), bytes!) === 0)
-  if ('data' in set) return has(set.data)
-  if (set.hosts !== undefined || set.admitted?.has(address) === false) return false
-  return set.signed === undefined || has(set.signed([wanted])?.data)
-}
-
-/** Returns the root name for invalid text. No zone here has that name. */
-function nameOf(host: string): Name {
-  try {
-    return foldCase(parseName(host))
-  } catch (error) {
-    if (isFault(error)) return rootName
-    throw error
   }
 }

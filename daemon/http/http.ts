@@ -23,6 +23,7 @@ import type { Tenures } from '../../services/tenures.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
+import type { VersionsPart } from '../content/open-kept-versions.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
 import type { Health } from '../health/health.ts'
 import { httpThreads } from '../io/http-threads.ts'
@@ -31,7 +32,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { PaymentPart } from '../payments/payments.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
-import { openCountries } from '../usage/io/country-database.ts'
+import type { CountryOf } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
 import { countTraffic, siteOfHost } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
@@ -60,6 +61,8 @@ export interface HttpSources {
   /** Content that is served under a host for each CID. Undefined turns that off. */
   readonly subdomains: CidSubdomains | undefined
   readonly preview: UploadsOptions['preview']
+  readonly otherVersions: VersionsPart
+  readonly countryOfClient: CountryOf
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
   /** Signs blocks for other edges. */
@@ -110,8 +113,8 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
-  const countries = await openCountries(settings['clients.countries'], log)
-  const served = contentFor(context, content)
+  const stored = contentFor(context, content)
+  const served = services.functions?.withGuardedFiles?.(stored) ?? stored
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())
   const ingress = createIngress({
@@ -126,7 +129,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       otherEdges: services.proxy,
     }),
     requestLog: services.proxy?.requestLog,
-    countryOf: countries.awaited,
+    countryOf: sources.countryOfClient.awaited,
     httpsPort: settings['http.tlsPort'],
     functions: services.functions,
     findTunnelled(host, client) {
@@ -160,7 +163,9 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   services.proxy?.connect(ingress)
   serveApiOverChannel(network.overlay.channel, settings['edge.address'], ingress, log)
   countStorage(context, network, content.pinnedSites)
-  const onResponse = openTrafficCount(context, sites, countries, host => services.tunnels?.siteOf(host))
+  const onResponse = trafficCount(context, sites, sources.countryOfClient, host =>
+    services.tunnels?.siteOf(host),
+  )
   const common = {
     ingress,
     log,
@@ -194,7 +199,7 @@ async function listen(
 }
 
 /** The root of each name, cached until the registry changes or the second ends, because names expire with time. */
-function sitesOf(network: Network, { labelOf: bound, payments, content }: HttpSources): Sites {
+function sitesOf(network: Network, { labelOf: bound, payments, content, otherVersions }: HttpSources): Sites {
   const known = new Map<string, ServedVersion>()
   let second = 0
   network.onChange(() => known.clear())
@@ -202,6 +207,12 @@ function sitesOf(network: Network, { labelOf: bound, payments, content }: HttpSo
   return {
     ...(bound && { labelOfDomain: bound }),
     pending: label => content.versions.pending(label),
+    earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
+    async findVersion(hostLabel) {
+      const site = await otherVersions.find(hostLabel)
+      const owner = site && network.name(site.label)?.owner
+      return owner === undefined || payments.isRefused(owner) ? undefined : site
+    },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find(label) {
       const now = Math.floor(realClock.now() / 1000)
@@ -234,10 +245,10 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
   }))
 }
 
-function openTrafficCount(
+function trafficCount(
   { settings, usage }: ServiceContext,
   sites: Sites,
-  countryOf: Parameters<typeof countCountries>[1],
+  countryOf: HttpSources['countryOfClient'],
   siteOfService: (host: string) => string | undefined,
 ): ReturnType<typeof countTraffic> {
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)

@@ -1,51 +1,56 @@
-// Roots that are served under `<cid>.ipfs.<suffix>`: those that registry names point at now, and previews.
+// Roots that are served under `<cid>.ipfs.<suffix>`: those that registry names point at now, their kept versions, and
+// previews. The hosts of versions, `<prefix>--<site>.ipfs.<suffix>`, are there too.
 //
 // DNS, HTTP and certificates of all edges must agree on this at once and from memory. Serving any CID would make edges
 // open proxies and let invented CIDs cause P-Grid searches; serving what an edge happens to store would differ between
-// edges. A URL with a CID therefore works as long as a name points at that CID, or as its preview. Operators can
-// switch it off.
+// edges. A URL with a CID therefore works as long as a name points at that CID or keeps it. Operators can switch
+// it off.
 
 import type { Settings } from '../../config/all-settings.ts'
 import { canonicalCid, labelOf } from '../../edge/gateway/cid-host-names.ts'
 import { labelIn } from '../../edge/gateway/cid-subdomains.ts'
+import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import type { KeptVersions } from '../content/kept-versions.ts'
 import type { Previews } from '../content/previews.ts'
 import type { Network } from '../live-network.ts'
 
 export interface CidSubdomains {
   /** `root` is a canonical CID. */
   isServed(root: string): boolean
-  /** Whether `<label>.ipfs.<suffix>` is served: only the canonical label of a root is. */
+  /** Whether `<label>.ipfs.<suffix>` exists: the canonical label of a root does, and any version of a site. */
   isRoot(label: string): boolean
   /** Whether a host (lower case, without final dot) is one of them. */
   isHost(host: string): boolean
-  /** Whether it is the host of a preview. Only these have certificates of a public authority, which limits orders. */
+  /** Whether it is the host of a known preview or version. Only these may order a certificate of their own. */
   isPreviewHost(host: string): boolean
 }
 
 /** Returns undefined if the operator has turned the subdomains off. */
 export function createCidSubdomains(
-  network: Pick<Network, 'named'>,
+  network: Pick<Network, 'named' | 'name'>,
   previews: Pick<Previews, 'has'> | undefined,
+  kept: Pick<KeptVersions, 'find'>,
   settings: Settings,
 ): CidSubdomains | undefined {
   if (settings['gateway.subdomains'] === 'off') return undefined
   const isServed = (root: string): boolean => network.named.has(root)
   const isRoot = (label: string): boolean => {
+    // An edge that missed a version finds it at the first request, which needs an address.
+    const site = splitVersionLabel(label)?.site
+    if (site !== undefined) return network.name(site) !== undefined
     const root = canonicalCid(label)
     return root !== undefined && isServed(root) && labelOf(root) === label
   }
   const suffixes = [settings['edge.suffix']]
-  const rootOf = (host: string): string | undefined => {
-    const found = labelIn(host, suffixes)
-    return found !== undefined && isRoot(found.label) ? canonicalCid(found.label) : undefined
-  }
   return {
     isServed,
     isRoot,
-    isHost: host => rootOf(host) !== undefined,
+    isHost: host => isRoot(labelIn(host, suffixes)?.label ?? ''),
     isPreviewHost(host) {
-      const root = rootOf(host)
-      return root !== undefined && previews?.has(root) === true
+      const label = labelIn(host, suffixes)?.label ?? ''
+      const site = splitVersionLabel(label)?.site
+      if (site !== undefined) return kept.find(site, label) !== undefined
+      return isRoot(label) && previews?.has(canonicalCid(label)!) === true
     },
   }
 }

@@ -11,6 +11,7 @@ import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
+import { installPackage } from '../../base/io/optional-packages.ts'
 import type { Meter } from '../../base/meter.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import type { Settings } from '../../config/all-settings.ts'
@@ -24,8 +25,9 @@ import { fileStamp, scanFiles, scanFolder, skipText } from '../../content/io/sca
 import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
-import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
 import type { LogLine } from '../../services/functions/io/function-process.ts'
 import { openLocalFunctions } from '../../services/functions/io/local-functions.ts'
@@ -40,7 +42,12 @@ export interface SiteOptions {
   readonly meter: Meter
   readonly log: Log
   readonly stack: AsyncDisposableStack
-  readonly selection?: SelectionOptions
+  /** Returns the site anew before each reading. */
+  readonly prepare?: () => Promise<SelectionOptions & { readonly folder: string }>
+  /** Functions and origins may use the servers of this machine. */
+  readonly reachesLocalhost?: boolean
+  /** Receives the warnings about the site; otherwise the log does. */
+  readonly onNotes?: (notes: readonly string[]) => void
   /** Receives what functions of the site print; otherwise the log does. */
   readonly onFunctionLog?: (line: LogLine) => void
   /** Called when another version is served. */
@@ -58,6 +65,7 @@ export interface ServedFolder {
 }
 
 const skippedShown = 20
+const noStartPage = 'the folder has no index.html, so its start page is not found'
 /** Every host name leads to this site. */
 const label = 'site'
 
@@ -81,7 +89,8 @@ export async function openSiteFolder(options: SiteOptions): Promise<Handler> {
 
 /** Throws what the import throws, config/unreadable, content/unsupported, store/full, and config/invalid for rules. */
 export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
-  const { folder, settings, meter, log, stack, selection = {} } = options
+  const { settings, meter, log, stack } = options
+  let selection: SelectionOptions & { readonly folder: string } = { folder: options.folder }
   const temporary = await mkdtemp(join(tmpdir(), 'inxt-site-'))
   stack.defer(() => rm(temporary, { recursive: true, force: true }))
   const store = await openDiskStore({
@@ -92,8 +101,14 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   })
   let sourcesElsewhere: readonly string[] = []
   const read = async (): Promise<CID> => {
-    const scan = await scanFolder(folder, selection)
-    const rules = await checkRules(folder, new Set(scan.files.keys()))
+    selection = (await options.prepare?.()) ?? selection
+    const scan = await scanFolder(selection.folder, selection)
+    const rules = await checkRules(selection.folder, new Set(scan.files.keys()), selection.generated)
+    const hasStart =
+      ['index.html', optionsFile].some(name => scan.files.has(name)) || rules.redirects.rules.length > 0
+    if (!hasStart) log.warn({ folder: selection.folder }, noStartPage)
+    options.onNotes?.(hasStart ? rules.notes : [...rules.notes, noStartPage])
+    if (scan.files.has(optionsFile) && options.reachesLocalhost) await installPackage('workerd')
     if (rules.notes.length > 0)
       log.warn({ notes: rules.notes }, 'some rules of the site are skipped or ambiguous')
     const { skipped } = scan
@@ -109,18 +124,15 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     site = { root: formatCid(await read()), sequence: site.sequence + 1 }
   }
   const content = contentOver(store, settings['store.memoryBytesMax'])
-  const functions = await openLocalFunctions({ ...options, label, root: () => site.root }, store.get)
+  const rules = originRulesOf(options)
+  const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
   const handler = createIngress({
     functions,
     countryOf: (await openCountries(settings['clients.countries'], log)).awaited,
     suffixes: ['invalid'],
     ownHosts: [],
     sites: { find: () => site, labelOfDomain: () => label },
-    pull: openOrigins(
-      options,
-      createOriginRules({ settings, onReload() {} }, { suffix: 'invalid', isOurs: () => false }),
-      { secretsOf: functions.secretsOf },
-    ),
+    pull: openOrigins(options, rules, { secretsOf: functions.secretsOf }),
     content,
     routes: {},
     meter,
@@ -128,11 +140,20 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     hstsS: settings['site.hstsS'],
   })
   const version = async (): Promise<string> => {
-    const { files } = await scanFiles(folder, selection)
+    const { files } = await scanFiles(selection.folder, selection)
     const own = Array.from(files, ([path, { stamp }]) => `${path} ${stamp}`)
     return hash('sha256', [...own, ...sourcesElsewhere.map(fileStamp)].join('\n'))
   }
   return { handler, root: () => site.root, reload, version }
+}
+
+function originRulesOf({ settings, reachesLocalhost }: SiteOptions): OriginRules {
+  const opened = { 'origin.ports': '1-65535', 'origin.privateNetworks': '127.0.0.0/8,::1/128' }
+  const configured = { settings: reachesLocalhost ? opened : settings, onReload() {} }
+  const { guard, refuses } = createOriginRules(configured, { suffix: 'invalid', isOurs: () => false })
+  const resolve: typeof guard.resolve = async host =>
+    host === 'localhost' ? ['127.0.0.1', '::1'] : guard.resolve(host)
+  return { guard: { ...guard, resolve }, refuses }
 }
 
 /** Content of a store that has all blocks. */

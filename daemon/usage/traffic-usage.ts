@@ -10,6 +10,7 @@ import { detachedString } from '../../edge/semantics/detached-string.ts'
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
+import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
 import type { CountryCount } from './visitor-countries.ts'
 
 interface Counts {
@@ -89,6 +90,9 @@ export function siteOfHost(
   try {
     const { host } = parseAuthority(text)
     const place = resolveHost(host, [suffix], one => sites.labelOfDomain?.(one))
+    const ofVersion = place.kind === 'unknown' ? siteOfVersionHost(host, suffix) : undefined
+    if (ofVersion !== undefined)
+      return typeof sites.find(ofVersion) === 'string' ? undefined : detachedString(ofVersion)
     if (place.kind === 'unknown') return siteOfService(host)
     if (place.kind !== 'site' || typeof sites.find(place.label) === 'string') return undefined
     return detachedString(place.label)

@@ -42,6 +42,8 @@ export interface IngressRequest {
   readonly isFromEdge?: boolean
   /** It is set once `target` is the one at an origin. */
   readonly proxied?: Proxied
+  /** A function wants the files of its own version. `filesRoot` includes the private ones. */
+  readonly filesOf?: { readonly label: string; readonly root: string; readonly filesRoot: string }
   /** The key of the client, if the request came over the encrypted channel. */
   readonly peer?: string | undefined
 }

@@ -7,6 +7,7 @@
 
 import type { Field } from '../semantics/message.ts'
 import {
+  type Captures,
   createMatcher,
   isStatic,
   matchPattern,
@@ -128,9 +129,10 @@ function createHeaders(blocks: readonly Block[]): Headers {
       if (blocks.length === 0) return undefined
       const set = new Map<string, Field>()
       const without = new Set<string>()
-      for (const { index } of matches(requested)) {
+      for (const { index, captures } of matches(requested)) {
         const inBlock = new Set<string>()
-        for (const { name, value } of blocks[index]!.changes) {
+        for (const { name, value: written } of blocks[index]!.changes) {
+          const value = written && filledIn(written, captures)
           const key = name.toLowerCase()
           const before = inBlock.has(key) ? set.get(key) : undefined
           inBlock.add(key)
@@ -143,6 +145,14 @@ function createHeaders(blocks: readonly Block[]): Headers {
       return without.size === 0 ? undefined : { set: [...set.values()], without }
     },
   }
+}
+
+/** Visitors choose the captured text, so it is percent-encoded. */
+function filledIn(value: string, captures: Captures): string {
+  if (captures.size === 0) return value
+  return value.replace(/:([A-Za-z]\w*)/g, (whole, name) => {
+    return captures.get(name)?.toWellFormed().split('/').map(encodeURIComponent).join('/') ?? whole
+  })
 }
 
 export const noHeaders: Headers = createHeaders([])

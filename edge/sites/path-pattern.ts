@@ -12,6 +12,9 @@ import { parseFileTarget } from '../semantics/request-target.ts'
 interface Part {
   readonly kind: 'literal' | 'name'
   readonly text: string
+  /** A name may stand within its segment, as in ':name.html'. */
+  readonly prefix?: string
+  readonly suffix?: string
 }
 
 export interface Pattern {
@@ -127,16 +130,14 @@ export function capturesAsSent({ before, star, after }: Pattern, path: string): 
   }
   const later = segments.length - after.length
   const captures = new Map<string, string>()
-  capture(before, segments, 0, captures)
-  capture(after, segments, later, captures)
+  capture(before, segments, 0, captures, withoutEncodedEnds)
+  capture(after, segments, later, captures, withoutEncodedEnds)
   if (star === undefined) return captures
   const { prefix, suffix } = star
   const isLast = after.length === 0 && suffix === ''
   const text = path.slice((ends[before.length - 1] ?? 0) + 1, isLast ? path.length : ends[later - 1])
   if (prefix === '' && suffix === '') return captures.set('splat', text)
-  const octets = text.replace(/^\/+/, '').match(/%..|./g) ?? []
-  const kept = octets.slice(Buffer.byteLength(prefix), octets.length - Buffer.byteLength(suffix))
-  return captures.set('splat', kept.join(''))
+  return captures.set('splat', withoutEncodedEnds(text.replace(/^\/+/, ''), prefix, suffix))
 }
 
 /** Yields matching patterns in order. A path with an empty segment matches none. */
@@ -175,8 +176,14 @@ export function createMatcher(sources: readonly Source[]): Matcher {
 /** Fast check, because most patterns do not match. */
 function literalsMatch(parts: readonly Part[], segments: readonly string[], from: number): boolean {
   for (let i = 0; i < parts.length; i++) {
-    const { kind, text } = parts[i]!
-    if (kind === 'literal' && segments[from + i] !== text) return false
+    const { kind, text, prefix = '', suffix = '' } = parts[i]!
+    const segment = segments[from + i]!
+    if (kind === 'literal') {
+      if (segment !== text) return false
+    } else if (prefix !== '' || suffix !== '') {
+      const hasRoom = segment.length > prefix.length + suffix.length
+      if (!hasRoom || !segment.startsWith(prefix) || !segment.endsWith(suffix)) return false
+    }
   }
   return true
 }
@@ -186,15 +193,30 @@ function capture(
   segments: readonly string[],
   from: number,
   captures: Map<string, string>,
+  trim = withoutEnds,
 ): void {
-  for (const [i, { kind, text }] of parts.entries()) {
-    if (kind === 'name') captures.set(text, segments[from + i]!)
+  for (const [i, { kind, text, prefix = '', suffix = '' }] of parts.entries()) {
+    if (kind === 'name') captures.set(text, trim(segments[from + i]!, prefix, suffix))
   }
 }
 
+function withoutEnds(text: string, prefix: string, suffix: string): string {
+  return text.slice(prefix.length, text.length - suffix.length)
+}
+
+/** `text` is percent-encoded, and the ends are not. */
+function withoutEncodedEnds(text: string, prefix: string, suffix: string): string {
+  if (prefix === '' && suffix === '') return text
+  const octets = text.match(/%..|./g) ?? []
+  return octets.slice(Buffer.byteLength(prefix), octets.length - Buffer.byteLength(suffix)).join('')
+}
+
 function partOf(segment: string): Part {
-  const name = /^:([A-Za-z]\w*)$/.exec(segment)?.[1]
-  return name === undefined ? { kind: 'literal', text: decoded(segment) } : { kind: 'name', text: name }
+  // A colon after a letter is text, as in '/wiki/Category:Cats'.
+  const [, prefix = '', name, suffix = ''] = /^([^:]*[-._])?:([A-Za-z]\w*)([-.][^:]*)?$/.exec(segment) ?? []
+  if (name === undefined) return { kind: 'literal', text: decoded(segment) }
+  const inner = (text: string): string => decoded(`x${text}`).slice(1)
+  return { kind: 'name', text: name, prefix: inner(prefix), suffix: inner(suffix) }
 }
 
 /** Decoded like a request target. Characters that are allowed in the file but not in a URL are encoded first. */
@@ -210,7 +232,8 @@ export function encodeText(text: string): string {
 
 /** Segments of a path that the pattern matches. */
 export function samplePath({ before, star, after }: Pattern): string[] {
-  const part = ({ kind, text }: Pattern['before'][number]): string => (kind === 'name' ? 'x' : text)
+  const part = ({ kind, text, prefix, suffix }: Part): string =>
+    kind === 'name' ? `${prefix}x${suffix}` : text
   const middle = star === undefined ? [] : [`${star.prefix}x${star.suffix}`]
   return [...before.map(part), ...middle, ...after.map(part)]
 }

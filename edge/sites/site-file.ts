@@ -5,6 +5,7 @@
 // 304. `max-age=0, must-revalidate` is used because some caches treat `no-cache` as `no-store`.
 
 import { assert } from '../../base/fault.ts'
+import type { Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { tagOf } from '../semantics/entity-tag.ts'
 import { areValid } from '../semantics/header-validation.ts'
@@ -17,12 +18,6 @@ import type { FoundFile } from './find-file.ts'
 import type { FieldChanges } from './headers.ts'
 
 /** A version of a site under one name. */
-export interface Site {
-  readonly label: string
-  readonly root: string
-  readonly sequence: number
-}
-
 export interface FileAddress {
   readonly site: Site
   /** The decoded path that was requested. A rule may have mapped it to another file. */

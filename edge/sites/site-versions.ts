@@ -4,9 +4,9 @@
 // again while somebody invents new ones.
 
 import { createSieve } from '../../base/sieve-cache.ts'
-import type { Content, Resolved } from '../dependencies.ts'
+import type { Content, Resolved, Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
-import { memoryBytesOf, type Site, type SiteFile } from './site-file.ts'
+import { memoryBytesOf, type SiteFile } from './site-file.ts'
 
 /** This holds some 10,000 files. */
 const filesBytesMax = 24 * 1024 * 1024

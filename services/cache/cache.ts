@@ -10,7 +10,15 @@ import { openRedis } from './io/open-redis-server.ts'
 import { openValueStore } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
 import { ReplicatedValues } from './replicated-values.ts'
-import { inTenure, isSpaceOf, labelOfSpace, sharedNameOf, spaceOf, tenureOfSpace } from './value-spaces.ts'
+import {
+  inTenure,
+  isFormerSpace,
+  isSecretSpace,
+  labelOfSpace,
+  sharedNameOf,
+  spaceOf,
+  tenureOfSpace,
+} from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
 
 export interface Cache extends Service {
@@ -35,9 +43,9 @@ export async function replicateValues(
   createExchange: typeof createValueExchange,
 ): Promise<Cache> {
   const { sites, tenures, peers, stack, log } = host
-  const isFormer = (space: string): boolean => !tenures.isCurrent(tenureOfSpace(space))
+  const isFormer = (space: string): boolean => isFormerSpace(tenures, space)
   const edgesOf = (space: string): string[] =>
-    idsOf((isSpaceOf('secrets', space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
+    idsOf((isSecretSpace(space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
   const exchange = createExchange(
     host,
     (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
@@ -70,7 +78,7 @@ export async function replicateValues(
 
 function toShared({ tenures }: Host, question: Question): Question {
   const label = labelOfSpace(question.site)
-  if (!tenures.isCurrent(tenureOfSpace(question.site))) throw otherOwner(label)
+  if (isFormerSpace(tenures, question.site)) throw otherOwner(label)
   return { ...question, site: sharedNameOf(question.site), owner: tenures.ownerOf(label) }
 }
 
@@ -88,10 +96,10 @@ const idsOf = (edges: readonly Peer[]): string[] => edges.map(({ peer }) => peer
 
 /**
  * An edge that the owner no longer admits may still give its secrets to the edges that replace it. It cannot invent
- * secrets, because they are signed, and these questions reveal none.
+ * secrets, because they are signed or named by their hash, and these questions reveal none.
  */
 export function mayHandOver(space: string, kind: Question['kind']): boolean {
-  return isSpaceOf('secrets', space) && (kind === 'put' || kind === 'list')
+  return isSecretSpace(space) && (kind === 'put' || kind === 'list')
 }
 
 /** The homes of a site change when edges come and go, and when its owner admits other edges. */

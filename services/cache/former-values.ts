@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import type { Host } from '../host.ts'
-import { tenureOfSpace } from './value-spaces.ts'
+import { isFormerSpace } from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
 
 const keptMs = 30 * 86_400_000
@@ -20,7 +20,7 @@ export async function removeFormerValues(host: Host, store: ValueStore): Promise
   /** Records when each space of a former owner was first noticed. */
   let since: ReadonlyMap<string, number> = new Map(file.restored)
   host.every(intervalMs, 'deleting the values of former owners', async () => {
-    const former = store.sites().filter(space => !tenures.isCurrent(tenureOfSpace(space)))
+    const former = store.sites().filter(space => isFormerSpace(tenures, space))
     if (former.length + since.size === 0) return
     since = new Map(former.map(space => [space, since.get(space) ?? date()]))
     file.write()

@@ -8,6 +8,7 @@ import type { Cache } from '../cache/cache.ts'
 import { answerMs } from '../cache/io/value-exchange.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
+import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, wayTo } from './io/forwarded-visits.ts'
 import { withResultCheck } from './io/repeat-at-other-edge.ts'
@@ -56,6 +57,9 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
     ownerOf: label => sites.ownerOf(label) ?? label,
     tenureOf,
     secretsOf: secrets.of,
+    codeKeyOf: (label, keyId) => readCodeKey(values, label, keyId),
+    labelOf: sites.labelOf,
+    countryOf: host.countryOfClient,
     keysOf: space => keysOf(values, space),
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
@@ -83,7 +87,10 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
       secretsOf: secrets.of,
       connect: handler => checked.connect((ingress = handler)),
     },
-    routes: createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
+    routes: {
+      ...createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
+      ...codeKeyRoutes(host, values),
+    },
   }
 }
 

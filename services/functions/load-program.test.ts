@@ -19,6 +19,8 @@ async function load(site: Readonly<Record<string, string>>): Promise<Program> {
   return (await loadProgram(files, stripTypes, '', signal))!
 }
 
+const to = (routes: number[], middleware: number[]) => ({ route: JSON.stringify({ routes, middleware }) })
+
 describe('the functions of a site', () => {
   test('middleware precedes the functions and files of its folder, and never shows sources', async () => {
     const table = new ProgramTable(
@@ -30,10 +32,10 @@ describe('the functions of a site', () => {
       }),
     )
     const rows: readonly (readonly [path: string, match: unknown])[] = [
-      ['', { middleware: [0], params: {} }],
-      ['other/file.txt', { middleware: [0], params: {} }],
-      ['users/7', { route: 0, middleware: [0, 1], params: { id: '7' } }],
-      ['users/7/photo.png', { middleware: [0, 1], params: { id: '7' } }],
+      ['', to([], [0])],
+      ['other/file.txt', to([], [0])],
+      ['users/7', to([0], [0, 1])],
+      ['users/7/photo.png', to([], [0, 1])],
       ['functions/_middleware.js', 'source'],
       ['_functions.json', 'source'],
     ]
@@ -45,8 +47,8 @@ describe('the functions of a site', () => {
     const rules = '{ "version": 1, "include": ["/*"], "exclude": ["/assets/*", "/robots.txt"] }'
     const first = new ProgramTable(await load({ ...site, '_routes.json': rules }))
     const rows: readonly (readonly [path: string, match: unknown])[] = [
-      ['', { params: {} }],
-      ['about/team', { params: {} }],
+      ['', to([], [])],
+      ['about/team', to([], [])],
       ['assets/a/b.js', undefined],
       ['robots.txt', undefined],
       ['_worker.js', 'source'],
@@ -86,7 +88,7 @@ describe('the functions of a site', () => {
       'functions/types.d.ts': 'declare const x: number',
     })
     assert.deepEqual(
-      routes.map(({ module }) => module),
+      routes.routes.map(({ module }) => module),
       ['functions/a.ts'],
     )
     assert.equal(Buffer.from(modules.get('functions/a.ts')!).toString(), 'export const one         = 1')
@@ -97,6 +99,6 @@ describe('the functions of a site', () => {
     )
     // The parser of Node.js breaks on this; the next site finds a new one.
     await assert.rejects(load({ '_functions.json': '', 'functions/c.ts': '('.repeat(300_000) }))
-    assert.equal((await load({ '_functions.json': '', 'functions/d.ts': '' })).routes.length, 1)
+    assert.equal((await load({ '_functions.json': '', 'functions/d.ts': '' })).routes.routes.length, 1)
   })
 })

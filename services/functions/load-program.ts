@@ -4,41 +4,36 @@
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { FunctionTable } from '../../edge/dependencies.ts'
+import {
+  FunctionRoutes,
+  functionsFolderOf,
+  optionsFile,
+  workerName,
+} from '../../edge/sites/function-routes.ts'
+import { parseRoutes, routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import type { SiteFiles } from '../site-files.ts'
 import {
   type FunctionOptions,
   isEnvName,
   optionsBytesMax,
-  optionsFile,
   parseOptions,
   type SecretValues,
 } from './options-file.ts'
-import {
-  functionsFolder,
-  matchRoute,
-  type RouteMatch,
-  type RouteTable,
-  routesOf,
-  withMiddleware,
-} from './route-requests.ts'
-import { type Invokes, parseRoutes, routesBytesMax, routesFile } from './routes-file.ts'
 
-/** Reads the files of published sites. */
 /** Returns the JavaScript of TypeScript modules, by path. Fault config/invalid with the error of their author. */
 export type StripTypes = (sources: ReadonlyMap<string, string>) => Promise<ReadonlyMap<string, string>>
 
-export interface Program extends RouteTable {
+export interface Program {
   readonly options: FunctionOptions
-  /** Holds JavaScript and other files. A name may end in `.ts`, although its types are stripped. */
+  /**
+   * Holds JavaScript and other files. A name may end in `.ts`, although its types are stripped. It is empty if the code
+   * is private.
+   */
   readonly modules: ReadonlyMap<string, Uint8Array>
-  /** This module answers the requests for which the site has no file. */
-  readonly worker: string | undefined
-  /** Says for which paths functions run. It is undefined if the site has no `_routes.json`. */
-  readonly invokes?: Invokes | undefined
+  readonly routes: FunctionRoutes
 }
 
-/** Cloudflare Pages, and frameworks that build for it, give this name to a program for the whole site. */
-const workerName = '_worker.js'
 /** Loading the code may take this much CPU time. */
 export const startCpuMs = 2000
 export const codeLimits = { bytesMax: 10 * 1024 * 1024, filesMax: 500 }
@@ -57,20 +52,16 @@ export async function loadProgram(
   const bytes = found.get(optionsFile)
   if (bytes === undefined) return undefined
   const options = parseOptions(fromUtf8(bytes) ?? '')
-  const routes = await files.read(root, routesFile, { bytesMax: routesBytesMax, filesMax: 1 }, signal)
-  const invokes = routes.has(routesFile) ? parseRoutes(fromUtf8(routes.get(routesFile)!) ?? '') : undefined
+  const rules = await files.read(root, routesFile, { bytesMax: routesBytesMax, filesMax: 1 }, signal)
+  const invokes = rules.has(routesFile) ? parseRoutes(fromUtf8(rules.get(routesFile)!) ?? '') : undefined
+  const routesOf = (paths: readonly string[]) => new FunctionRoutes(paths, { ...options, invokes })
+  if (options.private !== undefined)
+    return { options, modules: new Map(), routes: routesOf(options.private.entries) }
   const worker = await files.read(root, workerName, codeLimits, signal)
-  const sources = worker.size > 0 ? worker : await files.read(root, functionsFolder, codeLimits, signal)
+  const sources =
+    worker.size > 0 ? worker : await files.read(root, functionsFolderOf(options.pages), codeLimits, signal)
   const modules = await withoutTypes(sources, stripTypes)
-  if (worker.size > 0) {
-    const main = worker.has(workerName) ? workerName : `${workerName}/index.js`
-    if (!worker.has(main)) throw new Fault('config/invalid', `the site has no file ${main}`)
-    return { options, modules, routes: [], middleware: [], worker: main, invokes }
-  }
-  const paths = [...modules.keys()].filter(path => /\.m?[jt]s$/.test(path))
-  if (paths.length === 0)
-    throw new Fault('config/invalid', `the site has ${optionsFile}, but neither functions/ nor ${workerName}`)
-  return { options, modules, ...routesOf(paths), worker: undefined, invokes }
+  return { options, modules, routes: routesOf([...modules.keys()]) }
 }
 
 async function withoutTypes(
@@ -85,32 +76,28 @@ async function withoutTypes(
   return new Map([...others, ...[...stripped].map(([path, code]) => [path, utf8(code)] as const)])
 }
 
-/** Adds secrets to the values of `env`. Fault function/failed if one is missing that the site needs. */
-export function withSecretValues(program: Program, label: string, { values }: SecretValues): Program {
-  const missing = program.options.secrets.filter(name => !Object.hasOwn(values, name))
+/** Returns the program with all values of `env`. Fault function/failed if a secret is missing that the site needs. */
+export function withValues(
+  program: Program,
+  { label, isPreview, secrets }: { label: string; isPreview?: boolean | undefined; secrets: SecretValues },
+): Program {
+  const { options } = program
+  const missing = options.secrets.filter(name => !Object.hasOwn(secrets.values, name))
   if (missing.length > 0) {
+    const command = `inxt secret set ${isPreview ? '--preview ' : ''}${missing[0]} ${label}`
     throw new Fault(
       'function/failed',
       `${label} needs ${missing.length === 1 ? 'the secret' : 'the secrets'} ${missing.join(', ')}`,
-      {
-        hint: `Its owner sets it: inxt secret set ${missing[0]} ${label}. \`inxt dev\` reads .dev.vars.`,
-      },
+      { hint: `Its owner sets it: ${command}. \`inxt dev\` reads .dev.vars.` },
     )
   }
-  const used = Object.entries(values).filter(([name]) => isEnvName(name))
-  return {
-    ...program,
-    options: { ...program.options, env: { ...program.options.env, ...Object.fromEntries(used) } },
-  }
-}
-
-/** Whether a path of the site is a file of its functions, which is not sent to readers. */
-export function isSource([first = '']: readonly string[]): boolean {
-  return [functionsFolder, workerName, optionsFile, routesFile].includes(first)
+  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
+  const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
+  return { ...program, options: { ...options, env } }
 }
 
 /** Routes the requests of a site to its functions. */
-export class ProgramTable {
+export class ProgramTable implements FunctionTable {
   readonly program: Program | undefined
   /** If the author has made this error, no function runs. */
   readonly problem: Fault | undefined
@@ -126,20 +113,14 @@ export class ProgramTable {
     return bytes
   }
 
-  /** Returns the function that answers a path, whatever files the site has. */
-  match(path: readonly string[]): RouteMatch | 'source' | undefined {
-    const { program } = this
-    if (program === undefined || program.invokes?.(`/${path.join('/')}`) === false)
-      return isSource(path) ? 'source' : undefined
-    // An author who names the paths of the program wants it to precede the files.
-    if (program.worker !== undefined) return isSource(path) ? 'source' : program.invokes && { params: {} }
-    const match = matchRoute(program, path)
-    return match === undefined && isSource(path) ? 'source' : withMiddleware(program, path, match)
+  match(segments: readonly string[]): ReturnType<FunctionTable['match']> {
+    if (this.program === undefined)
+      return ['functions', workerName, optionsFile, routesFile].includes(segments[0]!) ? 'source' : undefined
+    const match = this.program.routes.match(segments)
+    return typeof match === 'object' ? { route: JSON.stringify(match) } : match
   }
 
-  /** Whether requests for which the site has no file go to its functions as well. */
   get answersRest(): boolean {
-    const { program } = this
-    return program === undefined || (program.worker !== undefined && program.invokes === undefined)
+    return this.program?.routes.answersRest ?? true
   }
 }

@@ -2,11 +2,12 @@
 //
 // A site without this file serves `functions/` and `_worker.js` like any other files, as it always did.
 
+import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseCron } from './cron-schedule.ts'
 
-export const optionsFile = '_functions.json'
 export const optionsBytesMax = 64 * 1024
 
 export interface FunctionOptions {
@@ -17,10 +18,17 @@ export interface FunctionOptions {
   readonly crons: readonly string[]
   /** Texts and other JSON values that functions receive in `env`. */
   readonly env: Readonly<Record<string, unknown>>
+  /** Previews receive these values instead of `env`. */
+  readonly previewEnv: Readonly<Record<string, unknown>> | undefined
   /** Each of these names in `env` is a key-value store with keys of its own. */
   readonly kv: readonly string[]
   /** The functions do not start without these secrets. */
   readonly secrets: readonly string[]
+  /** `inxt publish` writes the remaining members. `RoutingOptions` explains the first two. */
+  readonly pages: boolean
+  readonly answersRest: boolean
+  /** The code and the other options are encrypted with this key (content/private-files.ts). */
+  readonly private: { readonly keyId: string; readonly entries: readonly string[] } | undefined
 }
 
 /** Values in `env` that are not published. */
@@ -32,11 +40,17 @@ export interface SecretValues {
 
 export const noSecrets: SecretValues = { version: '', values: {} }
 
-const keys = ['compatibilityDate', 'compatibilityFlags', 'crons', 'env', 'kv', 'secrets']
+const keys = ['compatibilityDate', 'compatibilityFlags', 'crons', 'env', 'previewEnv', 'kv', 'secrets']
+const generatedKeys = ['$schema', 'pages', 'answersRest', 'private']
 const valuesMax = 100
 const cronsMax = 10
 /** Names in `env` that every function has. */
 const reserved = ['KV', 'ASSETS']
+
+const privateCode = v.object({
+  keyId: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
+  entries: v.array(v.string()),
+})
 
 /** Fault config/invalid with a line for each error. */
 export function parseOptions(text: string): FunctionOptions {
@@ -49,16 +63,20 @@ export function parseOptions(text: string): FunctionOptions {
   if (!isObject(json)) throw invalid(['it is not a JSON object'])
   const { compatibilityDate, compatibilityFlags = [], crons = [], env = {}, kv = [], secrets = [] } = json
   const errors = Object.keys(json)
-    .filter(key => !keys.includes(key) && key !== '$schema')
+    .filter(key => !keys.includes(key) && !generatedKeys.includes(key))
     .map(key => `"${key}" is unknown; use ${keys.join(', ')}`)
   if (compatibilityDate !== undefined && !/^\d{4}-\d\d-\d\d$/.test(`${compatibilityDate}`))
     errors.push('"compatibilityDate" must be a date such as 2026-12-01')
   if (!isFlags(compatibilityFlags)) errors.push('"compatibilityFlags" must be a list of names')
   errors.push(...cronErrors(crons), ...envErrors(env))
+  if (json['previewEnv'] !== undefined) errors.push(...envErrors(json['previewEnv']))
+  if (json['private'] !== undefined && !v.is(privateCode, json['private']))
+    errors.push('"private" is malformed')
   if (!isNames(kv)) errors.push('"kv" must be a list of names such as "SESSIONS"')
   if (!isNames(secrets)) errors.push('"secrets" must be a list of names such as "API_KEY"')
   if (errors.length > 0) throw invalid(errors)
-  return { compatibilityDate, compatibilityFlags, crons, env, kv, secrets } as FunctionOptions
+  const routing = { pages: json['pages'] === true, answersRest: json['answersRest'] === true }
+  return { ...json, ...routing, compatibilityFlags, crons, env, kv, secrets } as FunctionOptions
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

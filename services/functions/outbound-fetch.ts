@@ -10,7 +10,7 @@ import type { Binding } from './binding-messages.ts'
 
 const serversMax = 16
 
-/** Each site gets its own client, so sites share no connections. Faults: function/limited, net/unreachable. */
+/** Sites share no client, and so no connections. Faults: access/denied, function/limited, net/unreachable. */
 export function createOutbound(
   settings: Settings,
   { guard, refuses }: OriginRules,
@@ -29,7 +29,11 @@ export function createOutbound(
   const send: Binding = async ({ method, url, fields, body, signal }) => {
     const { origin, pathname, search } = new URL(url)
     const refusal = /^https?:/.test(origin) ? refuses(origin) : 'only http and https are possible'
-    if (refusal !== undefined) throw new Fault('function/limited', `${origin} was not asked: ${refusal}`)
+    if (refusal !== undefined)
+      throw new Fault('access/denied', `${origin} was not asked: ${refusal}`, {
+        meaning: 'Functions may request their own site, and public servers outside this network.',
+        hint: 'Request another address.',
+      })
     if (active >= requestsMax)
       throw new Fault(
         'function/limited',

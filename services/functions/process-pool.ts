@@ -27,6 +27,9 @@ export interface FunctionSite {
   /** The owner's data is stored under this key. It changes only with `owner`. */
   readonly tenure: string
   readonly secrets: SecretValues
+  readonly isPreview?: boolean | undefined
+  /** A version that is not the live one runs beside it. */
+  readonly isBeside?: boolean
 }
 
 export interface PoolLimits extends CpuLimits, MemoryLimits {
@@ -151,16 +154,16 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   #find(site: FunctionSite): Entry<Process> | undefined {
-    const entry = this.#entries.get(site.label)
+    const entry = this.#entries.get(slotOf(site))
     if (entry === undefined || isSame(entry.site, site)) return entry
     // The old version answers its last requests; `#watch` ends it then.
-    this.#entries.delete(site.label)
+    this.#entries.delete(slotOf(site))
     return undefined
   }
 
   #start(site: FunctionSite): Entry<Process> {
     const { clock, start } = this.#options
-    const pause = this.#pauses.get(site.label)
+    const pause = this.#pauses.get(slotOf(site))
     if (pause?.version === versionOf(site) && clock.now() < pause.untilAt) throw pause.fault
     this.#makeRoom(site)
     const entry: Entry<Process> = {
@@ -176,7 +179,7 @@ export class ProcessPool<Process extends PooledProcess> {
       requests: new RequestQueue(this.#options.limits.requestsMax, clock),
       started: start(site),
     }
-    this.#entries.set(site.label, entry)
+    this.#entries.set(slotOf(site), entry)
     this.#running.add(entry)
     entry.started.then(
       running => {
@@ -243,7 +246,7 @@ export class ProcessPool<Process extends PooledProcess> {
       if (isBusy !== wasBusy) running.setBusy(isBusy)
       wasBusy = isBusy
       measuredAt = now
-      const isCurrent = this.#entries.get(label) === entry
+      const isCurrent = this.#entries.get(slotOf(entry.site)) === entry
       const isIdle = entry.active === 0 && (!isCurrent || now - entry.usedAt > limits.idleMs)
       if (isExceeded) {
         const { requestMs, reserveMs } = limits
@@ -278,7 +281,7 @@ export class ProcessPool<Process extends PooledProcess> {
   }
 
   #forget(entry: Entry<Process>): void {
-    if (this.#entries.get(entry.site.label) === entry) this.#entries.delete(entry.site.label)
+    if (this.#entries.get(slotOf(entry.site)) === entry) this.#entries.delete(slotOf(entry.site))
   }
 
   async #end({ started }: Entry<Process>): Promise<void> {
@@ -289,15 +292,20 @@ export class ProcessPool<Process extends PooledProcess> {
 
   /** Each pause is twice as long as the last one, unless that was long ago. */
   #pause(site: FunctionSite, fault: Fault): void {
-    const { label } = site
+    const slot = slotOf(site)
     const now = this.#options.clock.now()
-    const last = this.#pauses.get(label)
+    const last = this.#pauses.get(slot)
     const isRepeated = last !== undefined && now - last.untilAt < pauseMsMax
     const lastMs = isRepeated ? Math.min(pauseMsMax, 2 * last.lastMs) : pauseMs
-    this.#pauses.delete(label)
-    this.#pauses.set(label, { fault, version: versionOf(site), untilAt: now + lastMs, lastMs })
+    this.#pauses.delete(slot)
+    this.#pauses.set(slot, { fault, version: versionOf(site), untilAt: now + lastMs, lastMs })
     if (this.#pauses.size > pausesMax) this.#pauses.delete(this.#pauses.keys().next().value!)
   }
+}
+
+/** A new process replaces the one in the same slot. */
+function slotOf({ label, root, isPreview, isBeside }: FunctionSite): string {
+  return isBeside ? `${label} ${root} ${isPreview}` : label
 }
 
 /** A process keeps the code, the owner and the secrets that it was started with. */

@@ -6,8 +6,9 @@
 import { fromUtf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import type { SiteFiles } from '../site-files.ts'
-import { optionsBytesMax, optionsFile, parseOptions } from './options-file.ts'
+import { optionsBytesMax, parseOptions } from './options-file.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 
 export interface PublishedOptions {

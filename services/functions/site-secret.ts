@@ -22,7 +22,9 @@ export interface SiteSecret {
 export const secretBytesMax = 8192
 /** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
-const keyPattern = /^[A-Za-z_]\w{0,99}$/
+/** The name of a secret for previews begins with it. Edges of release 42b76520 drop such a secret. */
+export const previewMark = 'preview:'
+const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 
 export const isSecretKey = (key: string): boolean => keyPattern.test(key)
 

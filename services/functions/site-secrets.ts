@@ -8,13 +8,14 @@ import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { keyIdOf } from '../../content/private-files.ts'
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
-import { isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
+import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
 import type { StoredValue, ValueStore } from '../cache/value-store.ts'
 import type { Host } from '../host.ts'
 import { labelOfTenure, type Tenures } from '../tenures.ts'
 import { noSecrets, type SecretValues } from './options-file.ts'
-import { parseSecret, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
+import { parseSecret, previewMark, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
 
 /** Encrypts for this edge alone. */
 export interface OwnSeal {
@@ -23,7 +24,6 @@ export interface OwnSeal {
   readonly open: (box: Uint8Array) => Uint8Array
 }
 
-const isSecretSite = (space: string): boolean => isSpaceOf('secrets', space)
 const storeKey = 'all'
 /** The limit applies to each site. */
 const secretsMax = 64
@@ -67,19 +67,26 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
       throw error
     }
   }
+  /** The key of a version never changes, so no edge may replace or remove it. */
+  const sealedKey = (id: string, stored: StoredValue): StoredValue => {
+    if (stored.value === undefined || keyIdOf(stored.value) !== id)
+      throw new Fault('bytes/malformed', 'the key of a version does not match its id')
+    return { ...stored, value: seal(stored.value), expiresAt: undefined }
+  }
   const sealed = async (site: string, key: string, value: StoredValue): Promise<StoredValue> => {
+    if (!isSpaceOf('secrets', site)) return sealedKey(key, value)
     const label = labelOfSpace(site)
     const all = merge(decode((await get(site, key))?.value), decode(value.value), one => isSigned(label, one))
     return { ...value, value: seal(encode(all)), expiresAt: undefined }
   }
   return {
-    get: (site, key) => (isSecretSite(site) ? get(site, key) : store.get(site, key)),
+    get: (site, key) => (isSecretSpace(site) ? get(site, key) : store.get(site, key)),
     put: (site, key, value) =>
-      isSecretSite(site)
+      isSecretSpace(site)
         ? sealed(site, key, value).then(all => store.put(site, key, all))
         : store.put(site, key, value),
     swap: (site, key, expected, value) =>
-      isSecretSite(site)
+      isSecretSpace(site)
         ? sealed(site, key, value).then(all => store.swap(site, key, expected, all))
         : store.swap(site, key, expected, value),
     list: (site, range) => store.list(site, range),
@@ -129,7 +136,7 @@ function decode(bytes: Uint8Array | undefined): SiteSecret[] {
 
 export interface SiteSecrets {
   /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
-  of(label: string): SecretValues | Promise<SecretValues>
+  of(label: string, isPreview?: boolean): SecretValues | Promise<SecretValues>
   /** Names and dates. */
   list(label: string): Promise<{ key: string; at: number }[]>
   /** Faults: secret/refused, net/unreachable, store/full. */
@@ -144,7 +151,10 @@ export function cacheSecrets(
   read: (label: string) => Promise<SecretValues | undefined>,
   now: () => number,
   freshMs: number,
-): { readonly of: SiteSecrets['of']; readonly forget: (label: string) => void } {
+): {
+  readonly of: (label: string) => SecretValues | Promise<SecretValues>
+  readonly forget: (label: string) => void
+} {
   const known = new LRUCache<string, { readonly secrets: SecretValues; readonly readAt: number }>({
     max: sitesMax,
   })
@@ -180,18 +190,20 @@ export function createSiteSecrets(
   tenures: Pick<Tenures, 'keyOf' | 'ownerOf'>,
 ): SiteSecrets {
   // The owner is part of it, because a hand-over keeps the tenure and must not keep the secrets.
-  const idOf = (label: string): string => `${label} ${tenures.ownerOf(label)}`
+  const idOf = (label: string, isPreview = false): string =>
+    `${label} ${tenures.ownerOf(label)} ${isPreview ? previewMark : ''}`
   const read = async (tenure: string): Promise<SiteSecret[] | undefined> => {
     const found = await values.get(spaceOf(tenure, 'secrets'), storeKey)
     return found && decode(found.value).filter(one => isSigned(labelOfTenure(tenure), one))
   }
   const readValues = async (id: string): Promise<SecretValues | undefined> => {
     const all = await read(tenures.keyOf(labelOfSpace(id)))
-    return all && valuesOf(all)
+    const isPreview = id.endsWith(previewMark)
+    return all && valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
   }
   const { of, forget } = cacheSecrets(readValues, now, freshMs)
   return {
-    of: label => of(idOf(label)),
+    of: (label, isPreview) => of(idOf(label, isPreview)),
     list: async label =>
       ((await read(tenures.keyOf(label))) ?? [])
         .filter(({ value }) => value !== null)
@@ -213,7 +225,7 @@ export function createSiteSecrets(
         if (!all.includes(secret)) throw refused(`${label} has ${secretsMax} secrets already`)
         return { value: encode(all), metadata: undefined, expiresAt: undefined }
       })
-      forget(idOf(label))
+      forget(idOf(label, secret.key.startsWith(previewMark)))
     },
   }
 }
@@ -223,7 +235,7 @@ function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
   if (present.length === 0) return noSecrets
   return {
     version: present.map(({ key, at }) => `${key} ${at}`).join(),
-    values: Object.fromEntries(present.map(({ key, value }) => [key, value!])),
+    values: Object.fromEntries(present.map(({ key, value }) => [key.replace(previewMark, ''), value!])),
   }
 }
 

@@ -37,7 +37,14 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
     })
     if (scan.files.size === 0)
       throw new Fault('input/invalid', `${request.folder} contains no files to publish`)
-    const selection = { hidden: false, include: [], ignore: [] }
+    const selection = {
+      hidden: false,
+      include: [],
+      ignore: [],
+      omitted: [],
+      generated: new Map(),
+      secretFolders: [],
+    }
     return await action({ ...request, ...selection, folder, isTemporary: true, siteKey: key }, notes)
   } finally {
     await rm(folder, { recursive: true, force: true })

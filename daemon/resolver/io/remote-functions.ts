@@ -55,8 +55,8 @@ export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFuncti
     connect() {},
     find({ root }, { signal }) {
       const known = tables.get(root)
-      if (known !== undefined) return known.table && routesOf(known.table)
-      return load(root, signal).then(table => table && routesOf(table))
+      if (known !== undefined) return known.table
+      return load(root, signal)
     },
     async request({ label }, _, request) {
       const answer = await others.request(label, request)
@@ -66,16 +66,6 @@ export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFuncti
       })
     },
     close: others.close,
-  }
-}
-
-function routesOf(table: ProgramTable) {
-  return {
-    answersRest: table.answersRest,
-    match(segments: readonly string[]) {
-      const match = table.match(segments)
-      return typeof match === 'object' ? { route: '' } : match
-    },
   }
 }
 

@@ -14,7 +14,7 @@ import { isPrivateAddress } from '../../../base/ip-address.ts'
 
 const installed = '@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb'
 
-interface CountryOf {
+export interface CountryOf {
   (client: string): string | undefined
   /** Waits until the database is read. Fault config/unreadable if there is none. */
   awaited(client: string): string | undefined | Promise<string | undefined>

@@ -30,10 +30,17 @@ const otherRuleFiles = [
  * `files` are the paths that the site will have, joined by '/'. Throws Fault config/invalid with a line
  * `FILE:LINE: WHAT` for each error, or config/unreadable.
  */
-export async function checkRules(folder: string, files: ReadonlySet<string>): Promise<CheckedRules> {
+export async function checkRules(
+  folder: string,
+  files: ReadonlySet<string>,
+  generated?: ReadonlyMap<string, Uint8Array>,
+): Promise<CheckedRules> {
   const published = ruleFiles.filter(name => files.has(name))
   const given = await Promise.all(
-    published.map(async name => [name, await readWholeFile(join(folder, name), fileLimits.json)] as const),
+    published.map(
+      async name =>
+        [name, generated?.get(name) ?? (await readWholeFile(join(folder, name), fileLimits.json))] as const,
+    ),
   )
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))

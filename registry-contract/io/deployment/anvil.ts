@@ -148,7 +148,11 @@ export async function startAnvil(given: AnvilOptions): Promise<Anvil> {
     '--mnemonic': options.mnemonic,
     ...(kept && { '--load-state': options.stateFile! }),
   }).flat()
-  const child = spawn(foundryBinary('anvil'), flags, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+  const child = spawn(foundryBinary('anvil'), flags, {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: true,
+    windowsHide: true,
+  })
   const exited = new Promise<void>(resolve => {
     child.once('exit', () => resolve())
     child.once('error', () => resolve())

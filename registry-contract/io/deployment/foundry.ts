@@ -5,9 +5,12 @@
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import { findProgram } from '../../../base/io/optional-packages.ts'
 
 /** Path of the program; Fault `tool/missing`. */
 export function foundryBinary(program: 'anvil' | 'forge'): string {
+  const installed = program === 'anvil' ? findProgram(program) : undefined
+  if (installed !== undefined) return installed
   const arch = process.arch === 'x64' ? 'amd64' : process.arch
   const name = `@foundry-rs/${program}-${process.platform}-${arch}`
   try {

@@ -1,6 +1,7 @@
-// The only way out of a function's sandbox: an HTTP server on a Unix socket, one for each process.
+// The only way out of a function's sandbox: an HTTP server, one for each process.
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { isFault } from '../../../base/fault.ts'
@@ -9,28 +10,31 @@ import { type BindingResponse, type Bindings, type Field, textResponse } from '.
 import { bindingField } from '../runtime-config.ts'
 
 export interface BindingsServer {
+  /** It is 0 for a Unix socket. */
+  readonly port: number
   close(): void
 }
 
-/** `onBug` receives errors that are no Faults. */
+/** Without a socket it listens on loopback. `onBug` receives errors that are no Faults. */
 export async function serveBindings(
-  socket: string,
+  { socket, token }: { readonly socket: string | undefined; readonly token: string },
   bindings: Bindings,
   onBug: (error: unknown) => void,
 ): Promise<BindingsServer> {
   // Requests in the form for proxies have no Host.
   const server: Server = http.createServer({ requireHostHeader: false }, (request, response) => {
-    void answer(request, response, bindings).catch(error => {
+    void answer(request, response, bindings, token).catch(error => {
       if (!response.destroyed && !isDisconnect(error)) onBug(error)
       response.destroy()
     })
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen(socket, resolve)
+    server.listen(socket === undefined ? { host: '127.0.0.1', port: 0 } : { path: socket }, resolve)
   })
   server.unref()
   return {
+    port: (server.address() as AddressInfo).port ?? 0,
     close() {
       server.close()
       server.closeAllConnections()
@@ -38,17 +42,24 @@ export async function serveBindings(
   }
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, bindings: Bindings): Promise<void> {
+async function answer(
+  request: IncomingMessage,
+  response: ServerResponse,
+  bindings: Bindings,
+  token: string,
+): Promise<void> {
   const gone = new AbortController()
   response.once('close', () => gone.abort())
-  const name = request.headers[bindingField] as keyof Bindings
+  const named = `${request.headers[bindingField]}`
+  const name = (named.startsWith(token) ? named.slice(token.length) : '') as keyof Bindings
   const binding = Object.hasOwn(bindings, name) ? bindings[name] : undefined
   if (binding === undefined) return send(response, textResponse(404))
   const outcome = await binding({
     method: request.method!,
     url: request.url!,
     fields: fieldsOf(request.rawHeaders),
-    body: request,
+    // A binding that stops reading must not close the connection, or the runtime would wait for ever.
+    body: { [Symbol.asyncIterator]: () => request.iterator({ destroyOnReturn: false }) },
     signal: gone.signal,
   }).catch((error): BindingResponse => {
     if (isFault(error)) return textResponse(502, `${error.lines().join('\n')}\n`)

@@ -1,6 +1,7 @@
-// One running workerd: starts it in the sandbox with the code of a site, collects its log, and ends it.
+// One running workerd: starts it with the code of a site, collects its log, and ends it.
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, open, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import type { Readable, Writable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { optionalPackages } from '../../../base/io/optional-packages.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
 import { runtimeInput } from '../runtime-config.ts'
@@ -15,7 +17,7 @@ import { serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
 import { setRelativePriority } from './process-priority.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
-import { bubblewrap, type Sandbox } from './sandbox.ts'
+import { bubblewrap, requireRuntime, type Sandbox } from './sandbox.ts'
 
 export interface LogLine {
   readonly level: string
@@ -23,8 +25,8 @@ export interface LogLine {
 }
 
 export interface FunctionProcess {
-  /** The process answers HTTP at this Unix socket. */
-  readonly socket: string
+  /** The process answers HTTP here: at a Unix socket in a sandbox, and on loopback without one. */
+  readonly origin: { readonly url: string; readonly socketPath?: string }
   /** Returns undefined if the process has ended. */
   usage(): ProcessUsage | undefined
   /** A busy process has a lower priority than the edge itself and the functions of others. */
@@ -35,7 +37,8 @@ export interface FunctionProcess {
 }
 
 export interface ProcessOptions {
-  readonly sandbox: Sandbox
+  /** Without a sandbox, the code must be that of the user. */
+  readonly sandbox: Sandbox | undefined
   readonly program: Program
   readonly bindings: Bindings
   readonly heapMb: number
@@ -45,7 +48,11 @@ export interface ProcessOptions {
   readonly onBug: (error: unknown) => void
 }
 
+/** The version of workerd contains the newest date that it knows. */
+const compatibilityDate = optionalPackages.workerd.version.replace(/^\d+\.(\d{4})(\d\d)(\d\d).*/, '$1-$2-$3')
 const filterFile = 'system-calls'
+const configFile = 'config.capnp'
+const unmeasured: ProcessUsage = { cpuMs: 0, memoryBytes: 0 }
 const folderStart = 'inxt-function-'
 /** A process that uses much CPU time gets this niceness, relative to the edge (sched(7)). */
 const busyNiceness = 15
@@ -58,46 +65,108 @@ const isNoise = /program executable/
 
 /** Fault function/failed with the error of the runtime if the code does not load. */
 export async function startProcess(options: ProcessOptions): Promise<FunctionProcess> {
-  const runtime = { edgeSocket: '/run/edge', siteSocket: '/run/site', heapMb: options.heapMb }
-  const { compatibilityDate } = options.sandbox
-  const { config, code: files } = runtimeInput(options.program, { ...runtime, compatibilityDate })
-  const folder = await writeCode(options.sandbox, files).catch(cause => {
-    throw new Fault('function/unavailable', `the code cannot be written: ${cause.message}`, { cause })
+  const { sandbox, program, heapMb } = options
+  const folder = await mkdtemp(join(tmpdir(), `${folderStart}${process.pid}-`)).catch(unwritten)
+  await using stack = new AsyncDisposableStack()
+  stack.defer(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }))
+  const sockets = join(folder, 'run')
+  await mkdir(sockets).catch(unwritten)
+  const token = sandbox === undefined ? randomUUID() : ''
+  const listener = { socket: sandbox && join(sockets, 'edge'), token }
+  const server = await serveBindings(listener, options.bindings, options.onBug)
+  stack.defer(server.close)
+  const [edgeAddress, siteAddress] =
+    sandbox === undefined ? [`127.0.0.1:${server.port}`, '127.0.0.1:0'] : ['unix:/run/edge', 'unix:/run/site']
+  const { config, code } = runtimeInput(program, {
+    edgeAddress,
+    siteAddress,
+    token,
+    heapMb,
+    compatibilityDate,
   })
-  const [code, sockets] = [join(folder, 'code'), join(folder, 'run')]
-  const server = await serveBindings(join(sockets, 'edge'), options.bindings, options.onBug)
-  const words = options.sandbox.arguments(code, sockets, ['serve', '--control-fd=3', '/config.capnp'])
-  const filter = await open(join(folder, filterFile))
-  const child = spawn(...bubblewrap(['--json-status-fd', '4', ...words]), {
-    stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', filter.fd, 'pipe'],
-  })
-  // A process that ends before it has read this says why.
-  const input = (child.stdio as readonly unknown[])[6] as Writable
-  input.on('error', () => {}).end(config)
-  await filter.close()
+  await writeCode(join(folder, 'code'), code).catch(unwritten)
+  const started = await (sandbox === undefined
+    ? spawnPlain(folder, config)
+    : spawnIn(sandbox, folder, config))
+  const { child } = started
   const errors: string[] = []
   const note = (line: LogLine): void => {
     if (line.level === 'error' || line.level === 'fatal') errors.push(line.text)
     if (errors.length > errorsMax) errors.shift()
     options.onLog(line)
   }
-  const ended = new Promise<void>(resolve => {
-    child.once('error', () => resolve())
-    child.once('close', () => resolve())
-  }).then(async () => {
-    server.close()
-    await rm(folder, { recursive: true, force: true })
+  const resources = stack.move()
+  const ended = started.closed.then(async () => {
+    await resources.disposeAsync()
     return errors.join(' ')
   })
-  const pid = await whenListening(child, options.startCpuMs, note, ended)
+  const port = await whenListening(started, options.startCpuMs, note, ended)
+  const pid = await started.pid
   setRelativePriority(pid, 0)
+  // The file contains secrets, and the runtime has read it.
+  await rm(join(folder, configFile), { force: true }).catch(() => {})
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
   return {
-    socket: join(sockets, 'site'),
-    usage: () => usageOf(pid),
+    origin: sandbox
+      ? { url: 'http://function', socketPath: join(sockets, 'site') }
+      : { url: `http://127.0.0.1:${port}` },
+    usage: () => usageOf(pid) ?? (sandbox === undefined && isRunning() ? unmeasured : undefined),
     setBusy: isBusy => setRelativePriority(pid, isBusy ? busyNiceness : 0),
     ended,
     end: () => void child.kill('SIGKILL'),
   }
+}
+
+interface Started {
+  readonly child: ChildProcess
+  /** In a sandbox, workerd is a child of `child`. */
+  readonly pid: Promise<number>
+  readonly closed: Promise<void>
+}
+
+async function spawnIn(sandbox: Sandbox, folder: string, config: Uint8Array): Promise<Started> {
+  await writeFile(join(folder, filterFile), sandbox.systemCalls).catch(unwritten)
+  const runtime = ['serve', '--control-fd=3', `/${configFile}`]
+  const words = sandbox.arguments(join(folder, 'code'), join(folder, 'run'), runtime)
+  await using filter = await open(join(folder, filterFile))
+  const child = spawn(...bubblewrap(['--json-status-fd', '4', ...words]), {
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', filter.fd, 'pipe'],
+  })
+  // A process that ends before it has read this says why.
+  const input = (child.stdio as readonly unknown[])[6] as Writable
+  input.on('error', () => {}).end(config)
+  const pid = firstMatch(child.stdio[4] as Readable, /child-pid/).then(line =>
+    Number(JSON.parse(line)['child-pid']),
+  )
+  return { child, pid, closed: closeOf(child) }
+}
+
+async function spawnPlain(folder: string, config: Uint8Array): Promise<Started> {
+  await writeFile(join(folder, configFile), config, { mode: 0o600 }).catch(unwritten)
+  const child = spawn(requireRuntime(), ['serve', '--control-fd=3', configFile], {
+    cwd: folder,
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    windowsHide: true,
+  })
+  // Only a sandbox ends with its parent by itself.
+  const end = (): void => void child.kill('SIGKILL')
+  process.once('exit', end)
+  return {
+    child,
+    pid: Promise.resolve(child.pid!),
+    closed: closeOf(child).then(() => void process.off('exit', end)),
+  }
+}
+
+function closeOf(child: ChildProcess): Promise<void> {
+  return new Promise(resolve => {
+    child.once('error', () => resolve())
+    child.once('close', () => resolve())
+  })
+}
+
+function unwritten(cause: Error): never {
+  throw new Fault('function/unavailable', `the code cannot be written: ${cause.message}`, { cause })
 }
 
 /** Removes the folders of edges that were killed. */
@@ -116,24 +185,14 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Returns the folder with the code, and one for sockets. */
-async function writeCode(sandbox: Sandbox, files: ReadonlyMap<string, Uint8Array>): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), `${folderStart}${process.pid}-`))
-  try {
-    const code = join(folder, 'code')
-    await Promise.all([mkdir(code), mkdir(join(folder, 'run'))])
-    await writeFile(join(folder, filterFile), sandbox.systemCalls)
-    await Promise.all([...files].map(([name, bytes]) => writeFile(join(code, name), bytes)))
-    return folder
-  } catch (error) {
-    await rm(folder, { recursive: true, force: true })
-    throw error
-  }
+async function writeCode(folder: string, files: ReadonlyMap<string, Uint8Array>): Promise<void> {
+  await mkdir(folder)
+  await Promise.all([...files].map(([name, bytes]) => writeFile(join(folder, name), bytes)))
 }
 
-/** Returns the process id of workerd. */
+/** Returns the port of workerd, which is 0 for a Unix socket. */
 async function whenListening(
-  child: ChildProcess,
+  { child, pid }: Started,
   startCpuMs: number,
   note: (line: LogLine) => void,
   ended: Promise<string>,
@@ -143,9 +202,6 @@ async function whenListening(
       if (!isNoise.test(text)) note(logLine(text))
     })
   }
-  const pid = firstMatch(child.stdio[4] as Readable, /child-pid/).then(status =>
-    Number(JSON.parse(status)['child-pid']),
-  )
   const listening = firstMatch(child.stdio[3] as Readable, /"event":"listen"/)
   const done = new AbortController()
   const late = awaitLimit(pid, startCpuMs, done.signal)
@@ -158,7 +214,7 @@ async function whenListening(
       : failure.slice(0, 1000)
     throw new Fault('function/failed', what || 'the runtime ended at once')
   }
-  return pid
+  return Number(JSON.parse(await listening).port)
 }
 
 /** Resolves with the reason when a start takes too long. */

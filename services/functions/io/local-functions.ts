@@ -1,20 +1,23 @@
 // Functions of a folder that one machine serves, without a network: `inxt dev` and `inxt serve files`.
 
+import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { readOptionalText } from '../../../base/io/file.ts'
+import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
-import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
+import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import { openSqliteStore } from '../../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../cache/replicated-values.ts'
 import { siteFiles } from '../../site-files.ts'
+import { noSecrets, type SecretValues } from '../options-file.ts'
 import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
 import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
 import { FunctionRunner, type FunctionSources } from './run-functions.ts'
-import { readSecretFile } from './secret-file.ts'
 
 const self = 'this'
 /** After this time, the file with secrets is read again. */
@@ -28,6 +31,7 @@ export async function openLocalFunctions(
     readonly root: () => string
     readonly folder: string
     readonly label: string
+    readonly rules: OriginRules
   },
   getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
 ): Promise<SiteFunctions> {
@@ -53,13 +57,15 @@ export async function openLocalFunctions(
     ownerOf: () => self,
     tenureOf: label => label,
     keysOf: label => keysOf(values, label),
-    secretsOf: cacheSecrets(() => readSecretFile(context.folder), realClock.now, secretsMs).of,
+    secretsOf: cacheSecrets(() => readSecrets(context.folder), realClock.now, secretsMs).of,
+    async codeKeyOf() {
+      throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
+    },
     schedules: {
       ...scheduleStore(values, store, label => label, Date.now),
       sites: () => [{ label: context.label, rank: 0 }],
     },
     rootOf: context.root,
-    rules: createOriginRules({ settings, onReload() {} }, { suffix: 'invalid', isOurs: () => false }),
     use() {},
     showsErrors: true,
     onLog(_, line) {
@@ -67,4 +73,13 @@ export async function openLocalFunctions(
       else log[line.level === 'error' ? 'error' : 'info']({ function: line.level }, line.text)
     },
   })
+}
+
+/** Reads the first of `.dev.vars` and `.env` that exists, in the folder of the site or in the current one. */
+async function readSecrets(folder: string): Promise<SecretValues> {
+  for (const path of [folder, '.'].flatMap(one => ['.dev.vars', '.env'].map(name => join(one, name)))) {
+    const text = await readOptionalText(path)
+    if (text !== undefined) return { version: text, values: parseSecretFile(text, path) }
+  }
+  return noSecrets
 }

@@ -30,7 +30,7 @@ const answerMs = 10_000
 
 export function withResultCheck(
   { settings, log, meter, sites, date }: Host,
-  functions: SiteFunctions,
+  functions: Required<SiteFunctions>,
   { edgesOf, sentBy, pipeline, requestAt }: ResultCheckSources,
 ): SiteFunctions {
   const hostOf = (label: string): string => `${label}.${settings['edge.suffix']}`
@@ -77,10 +77,11 @@ export function withResultCheck(
   return {
     find: (site, request) => functions.find(site, request),
     connect: handler => functions.connect(handler),
+    withGuardedFiles: content => functions.withGuardedFiles(content),
     request(site, route, request) {
-      const done = check.begin(site.label, request)
+      const done = site.root === sites.rootOf(site.label) && check.begin(site.label, request)
       const answer = functions.request(site, route, request)
-      if (done === undefined) return answer
+      if (!done) return answer
       return answer.then(known => {
         if (known.status === 200) done()
         return known

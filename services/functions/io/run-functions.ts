@@ -3,7 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
-import type { FunctionTable, SiteFunctions } from '../../../edge/dependencies.ts'
+import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin, loadClient } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Origin, OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
@@ -15,18 +15,20 @@ import type { SiteFiles } from '../../site-files.ts'
 import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
+import { errorField } from '../entry-module.ts'
 import { type KeyValues, keysBelow, keyValueBinding } from '../key-value-binding.ts'
-import { loadProgram, ProgramTable, startCpuMs, withSecretValues } from '../load-program.ts'
+import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
+import type { SecretValues } from '../options-file.ts'
 import { createOutbound } from '../outbound-fetch.ts'
+import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { type FunctionSite, ProcessPool } from '../process-pool.ts'
-import type { RouteMatch } from '../route-requests.ts'
-import { errorField, keysBinding, routeField } from '../runtime-config.ts'
+import { requestProperties } from '../request-properties.ts'
+import { keysBinding, routeField } from '../runtime-config.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
-import { assetsOf, type Pipeline } from '../site-assets.ts'
-import type { SiteSecrets } from '../site-secrets.ts'
+import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
 import { type FunctionProcess, removeLeftovers, startProcess } from './function-process.ts'
-import { openSandbox, type Sandbox } from './sandbox.ts'
+import { openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 
 export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log' | 'stack'> {
@@ -35,7 +37,12 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   /** Returns the key of the present owner's data (services/tenures.ts). */
   readonly tenureOf: (label: string) => string
   /** Returns the values that functions read in `env`, beside those in their files. */
-  readonly secretsOf: SiteSecrets['of']
+  readonly secretsOf: (label: string, isPreview?: boolean) => SecretValues | Promise<SecretValues>
+  /** Returns the key of the private files of a version. Faults: function/*. */
+  readonly codeKeyOf: (label: string, keyId: string) => Promise<Uint8Array>
+  /** Returns the site of a host. Without it, functions reach their own site as any other server. */
+  readonly labelOf?: (host: string) => string | undefined
+  readonly countryOf?: (client: string) => string | undefined
   /** Opens a space of the key-value store. */
   readonly keysOf: (space: string) => KeyValues
   /** Returns the current version of a site. */
@@ -62,11 +69,6 @@ export interface FunctionUsage {
 
 type Process = FunctionProcess & { readonly client: Origin }
 
-interface Version {
-  readonly label: string
-  readonly root: string
-}
-
 /** Limits for the loaded programs: their memory, and the number of versions, with or without functions. */
 const programBytesMax = 64 * 1024 * 1024
 const versionsMax = 20_000
@@ -79,6 +81,9 @@ const reserveRequests = 20
 const runtimeBytes = 96 * 1024 * 1024
 /** Programs written for Cloudflare read the visitor's address from this field. */
 const clientField = 'cf-connecting-ip'
+const countryField = 'cf-ipcountry'
+/** A devnet names the host at which the browser has opened a site in this field (cli/devnet/localhost.ts). */
+export const localHostField = 'inxt-local-host'
 const neverAborted = { signal: new AbortController().signal }
 
 export class FunctionRunner implements SiteFunctions {
@@ -88,14 +93,16 @@ export class FunctionRunner implements SiteFunctions {
     maxSize: programBytesMax,
   })
   readonly #responses = createResponseCache(cachedBytesMax)
-  readonly #pipeline: Pipeline = { handler: undefined }
+  readonly #pipeline: Pipeline = { handler: undefined, now: Date.now }
+  readonly #private: PrivateVersions
   readonly #pool: ProcessPool<Process>
-  #sandbox: Promise<Sandbox> | undefined
+  #sandbox: Promise<Sandbox | undefined> | undefined
   #hasWarned = false
 
   constructor(sources: FunctionSources) {
     const { settings, stack, schedules, log, use, onLog, tenureOf } = sources
     this.#sources = sources
+    this.#private = new PrivateVersions(sources.files, sources.codeKeyOf)
     this.#pool = new ProcessPool({
       start: site => this.#start(site),
       clock: { ...realClock, now: oncePerTurn(realClock.now) },
@@ -132,32 +139,34 @@ export class FunctionRunner implements SiteFunctions {
     )
   }
 
-  readonly secretsOf: SiteSecrets['of'] = label => this.#sources.secretsOf(label)
+  readonly secretsOf: FunctionSources['secretsOf'] = label => this.#sources.secretsOf(label)
 
   connect(handler: Handler): void {
     this.#pipeline.handler = handler
   }
 
-  find(site: Version, request: { readonly signal: AbortSignal }): ReturnType<SiteFunctions['find']> {
+  withGuardedFiles(content: Content): Content {
+    return this.#private.withGuardedFiles(content)
+  }
+
+  find(site: FunctionVersion, request: { readonly signal: AbortSignal }): ReturnType<SiteFunctions['find']> {
     const found = this.#tableOf(site.root, request)
-    if (!(found instanceof Promise)) return found && routesOf(found)
+    if (!(found instanceof Promise)) return found
     return found.then(table => {
       // If the registration fails, the next edge that loads this version repeats it.
       if (table?.program?.options.crons.length) this.#sources.schedules.register(site.label).catch(() => {})
-      return table && routesOf(table)
+      return table
     })
   }
 
-  async request(site: Version, route: string, request: OriginRequest): Promise<OriginAnswer> {
+  async request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer> {
     const { meter, use, elsewhere, showsErrors = false } = this.#sources
     const { label } = site
     const problem = (await this.#tableOf(site.root, request))?.problem
     if (problem !== undefined) throw new Fault('function/failed', problem.message)
     meter.count('functions.requests')
     use({ site: label, unit: 'requests', amount: 1 })
-    // Visitors must not set the edge's own fields.
-    const fields = request.fields.filter(([name]) => !isOwnField(name))
-    fields.push([clientField, request.client], [routeField, route])
+    const fields = this.#fieldsOf(request, route)
     try {
       return withoutError(await this.#send(site, withChanges(request, { fields })), label, showsErrors)
     } catch (error) {
@@ -169,6 +178,30 @@ export class FunctionRunner implements SiteFunctions {
       }
       throw error
     }
+  }
+
+  #fieldsOf({ fields: sent, client }: OriginRequest, route: string): Field[] {
+    const address = this.#sources.settings['edge.address']
+    const localHost = this.#isDevnet() ? fieldValue(sent, localHostField) : undefined
+    // Visitors must not set the edge's own fields.
+    const own = localHost === undefined ? ownFields : ownAndHostFields
+    const fields = sent.filter(([name]) => !own.has(name.toLowerCase()))
+    if (localHost !== undefined) fields.push(['Host', localHost], ['X-Forwarded-Host', localHost])
+    const country = this.#sources.countryOf?.(client)
+    if (country !== undefined) fields.push([countryField, country])
+    fields.push([clientField, client], [routeField, requestProperties(route, country, address)])
+    return fields
+  }
+
+  /** Only this machine can reach an edge that is registered at a loopback address. */
+  #isDevnet(): boolean {
+    return this.#sources.settings['edge.address'].startsWith('127.')
+  }
+
+  #ownHost(label: string, hostname: string): string | undefined {
+    const { settings, labelOf } = this.#sources
+    const host = this.#isDevnet() ? hostname.replace(/\.localhost$/, `.${settings['edge.suffix']}`) : hostname
+    return labelOf?.(host) === label ? host : undefined
   }
 
   /** The signal is read only if the version must be loaded, because a request creates it on first use. */
@@ -191,14 +224,16 @@ export class FunctionRunner implements SiteFunctions {
   }
 
   /** Faults: function/*. */
-  async #send({ label, root }: Version, request: OriginRequest): Promise<OriginAnswer> {
-    const { settings, ownerOf, tenureOf, secretsOf } = this.#sources
+  async #send({ label, root, isPreview }: FunctionVersion, request: OriginRequest): Promise<OriginAnswer> {
+    const { settings, ownerOf, tenureOf, secretsOf, rootOf } = this.#sources
     const site = {
       label,
       root,
       owner: ownerOf(label),
       tenure: tenureOf(label),
-      secrets: await secretsOf(label),
+      secrets: await secretsOf(label, isPreview),
+      isPreview,
+      isBeside: isPreview === true || root !== rootOf(label),
     }
     const lease = await this.#pool.acquire(site, request.client)
     const outcome = await lease.running.client.request(request).catch(error => {
@@ -248,13 +283,14 @@ export class FunctionRunner implements SiteFunctions {
   }
 
   /** Tests the sandbox once, and logs once why there is none. Fault function/unavailable. */
-  async #openSandbox(): Promise<Sandbox> {
+  async #openSandbox(): Promise<Sandbox | undefined> {
     const { settings, log } = this.#sources
     if (settings['functions.run'] === 'off')
       throw new Fault('function/unavailable', 'the operator switched functions off')
     // Leftovers that cannot be removed belong to another user, and do no harm.
     if (this.#sandbox === undefined) void removeLeftovers().catch(() => {})
-    this.#sandbox ??= openSandbox().catch((error: Fault) => {
+    const open = settings['functions.sandbox'] === 'required' ? openSandbox : openSandboxIfPossible
+    this.#sandbox ??= open().catch((error: Fault) => {
       if (!this.#hasWarned) log.warn({ what: error.message, hint: error.hint }, 'this edge runs no functions')
       this.#hasWarned = true
       // The next attempt finds what was installed meanwhile.
@@ -264,15 +300,26 @@ export class FunctionRunner implements SiteFunctions {
     return this.#sandbox
   }
 
-  async #start({ label, tenure, root, secrets }: FunctionSite): Promise<Process> {
+  /** Returns the program with its code, and the root under which the pipeline finds all its files. */
+  async #programOf({ label, root }: FunctionSite): Promise<{ program: Program; filesRoot: string }> {
+    const known = (await this.#tableOf(root, neverAborted))?.program
+    if (known === undefined) throw new Fault('function/failed', `${label} has no functions`)
+    if (known.options.private === undefined) return { program: known, filesRoot: root }
+    const version = { label, root, keyId: known.options.private.keyId }
+    const code = this.#private.codeOf(version)
+    const opened = await loadProgram(code, stripTypes, root, neverAborted.signal).catch(error => {
+      const isOfAuthor = isFault(error, 'config/invalid') || isFault(error, 'bytes/too-large')
+      throw isOfAuthor ? new Fault('function/failed', error.message) : error
+    })
+    if (opened === undefined) throw new Fault('function/failed', `${label} has no functions`)
+    return { program: { ...opened, routes: known.routes }, filesRoot: privateRootOf(version) }
+  }
+
+  async #start(site: FunctionSite): Promise<Process> {
+    const { label, tenure, root, isPreview } = site
     const { settings, meter, log, keysOf, rules, onLog, onSent } = this.#sources
-    const [table, sandbox] = await Promise.all([
-      this.#tableOf(root, neverAborted),
-      this.#openSandbox(),
-      loadClient(),
-    ])
-    const program = table?.program
-    if (program === undefined) throw new Fault('function/failed', `${label} has no functions`)
+    const sandbox = await this.#openSandbox()
+    const [{ program, filesRoot }] = await Promise.all([this.#programOf(site), loadClient()])
     const internet = createOutbound(settings, rules)
     const counted =
       (binding: Binding): Binding =>
@@ -280,28 +327,30 @@ export class FunctionRunner implements SiteFunctions {
         onSent?.(label)
         return binding(request)
       }
-    const keys = keysOf(spaceOf(tenure))
+    const keys = keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined))
+    const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
     const keysFor = (name?: string): Binding =>
       counted(keyValueBinding(name === undefined ? keys : keysBelow(keys, `${name}:`), Date.now))
     const process = await startProcess({
-      program: withSecretValues(program, label, secrets),
+      program: withValues(program, site),
       sandbox,
       startCpuMs,
       heapMb: Math.round(settings['functions.memoryBytesMax'] / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         kv: keysFor(),
-        cache: counted(cacheBinding(this.#responses, keysOf(spaceOf(tenure, 'responses')), tenure, Date.now)),
-        assets: counted(assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, Date.now)),
-        internet: counted(internet),
+        cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
+        assets: counted(
+          assetsOf(this.#pipeline, `${label}.${settings['edge.suffix']}`, { label, root, filesRoot }),
+        ),
+        internet: counted(withOwnSite(internet, this.#pipeline, hostname => this.#ownHost(label, hostname))),
       },
-      onLog: line => onLog(tenure, line),
+      onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),
     })
     meter.count('functions.started')
     const client = createOrigin({
-      url: 'http://function',
-      socketPath: process.socket,
+      ...process.origin,
       connectMs: 1000,
       headMs: settings['functions.answerMs'],
       idleMs: settings['origin.idleMs'],
@@ -314,10 +363,8 @@ export class FunctionRunner implements SiteFunctions {
   }
 }
 
-function isOwnField(name: string): boolean {
-  const lower = name.toLowerCase()
-  return lower === clientField || lower === routeField
-}
+const ownFields = new Set([clientField, countryField, routeField, localHostField])
+const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
 
 /** Throws Fault function/failed for the response of a function that threw an error. */
 function withoutError(answer: OriginAnswer, label: string, showsErrors: boolean): OriginAnswer {
@@ -332,21 +379,4 @@ function withoutError(answer: OriginAnswer, label: string, showsErrors: boolean)
   throw new Fault('function/failed', `a function of ${label} threw an error`, {
     hint: `Its owner finds the error in the log: inxt logs ${label}`,
   })
-}
-
-function routesOf(table: ProgramTable): FunctionTable {
-  return {
-    answersRest: table.answersRest,
-    match(segments) {
-      const match = table.match(segments)
-      return typeof match === 'object' ? { route: routeText(match) } : match
-    },
-  }
-}
-
-/** Returns JSON in ASCII, because a parameter may contain characters that a header field may not. */
-function routeText(match: RouteMatch): string {
-  if (match.route === undefined && match.middleware === undefined) return '{}'
-  const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
-  return JSON.stringify(match).replace(/[^\x20-\x7e]/g, escaped)
 }

@@ -7,17 +7,15 @@
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { findProgram } from '../../../base/io/optional-packages.ts'
+import { thisPlatform } from '../../../base/io/platform.ts'
 import { systemCallFilter } from '../system-call-filter.ts'
 
 const run = promisify(execFile)
-const require = createRequire(import.meta.url)
 
 export interface Sandbox {
-  /** It is the newest date that this runtime knows, as YYYY-MM-DD. */
-  readonly compatibilityDate: string
   /** `bwrap` reads this seccomp filter from its file descriptor 5. */
   readonly systemCalls: Uint8Array
   /**
@@ -60,7 +58,9 @@ const trialMs = 10_000
 
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
 export async function openSandbox(): Promise<Sandbox> {
-  const { binary, compatibilityDate } = runtime()
+  if (!thisPlatform.hasSandbox)
+    throw unavailable('the sandbox of functions needs Linux', 'Run this edge on Linux.')
+  const binary = requireRuntime()
   const systemCalls = systemCallFilter(process.arch)
   if (systemCalls === undefined)
     throw unavailable(`functions do not run on ${process.arch}`, 'Use a machine with x64 or arm64.')
@@ -68,7 +68,6 @@ export async function openSandbox(): Promise<Sandbox> {
   const files = [...libraries, [binary, '/workerd'] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
   const urandom = ['--dev-bind', '/dev/urandom', '/dev/urandom']
   return {
-    compatibilityDate,
     systemCalls,
     arguments: (codeFolder, socketFolder, words) => [
       ...isolation,
@@ -104,6 +103,12 @@ export function bubblewrap(words: readonly string[]): [program: string, words: s
   return ['setpriv', ['--ambient-caps=-all', '--inh-caps=-all', 'bwrap', ...words]]
 }
 
+/** Returns undefined if functions must run without a sandbox here. Fault function/unavailable without the runtime. */
+export async function openSandboxIfPossible(): Promise<Sandbox | undefined> {
+  requireRuntime()
+  return openSandbox().catch(withoutFault)
+}
+
 /** Only a trial shows whether the kernel allows it: containers often forbid new namespaces. */
 async function tryNamespaces(): Promise<void> {
   await run(...bubblewrap([...isolation, '--ro-bind', '/', '/', 'true']), { timeout: trialMs }).catch(
@@ -116,14 +121,11 @@ async function tryNamespaces(): Promise<void> {
   )
 }
 
-function runtime(): { binary: string; compatibilityDate: string } {
-  if (process.platform !== 'linux') throw unavailable('functions need Linux', 'Run this edge on Linux.')
-  try {
-    const { default: binary, compatibilityDate } = require('workerd')
-    return { binary, compatibilityDate }
-  } catch {
-    throw unavailable('workerd is not installed', 'Install it with the optional packages: npm install')
-  }
+/** Returns the path of workerd. Fault function/unavailable. */
+export function requireRuntime(): string {
+  const binary = findProgram('workerd')
+  if (binary !== undefined) return binary
+  throw unavailable('workerd is not installed', 'Install inxt without --omit=optional.')
 }
 
 /** Returns the shared libraries of a program, each with its real path and the path where the program expects it. */

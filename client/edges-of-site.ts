@@ -7,15 +7,11 @@ import { isIPv4 } from 'node:net'
 import type { RegisteredEdge } from '../base/api/edge.ts'
 import { edgeApi } from '../base/api/edge.ts'
 import { isEdgeFailure } from '../base/api/response.ts'
-import { Fault } from '../base/fault.ts'
+import { Fault, isFault } from '../base/fault.ts'
 import type { EdgeEndpoint } from '../base/io/edge-client.ts'
 import { callEdge } from '../base/io/edge-client.ts'
-import { readBlocksFrom } from '../client/io/read-blocks-from-edges.ts'
-import type { NetworkEdge } from '../client/network-profile.ts'
-import { listEdges } from '../client/registry-from-edges.ts'
-import type { OpenChain } from '../client/wallet/chain-access.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
-import { admittedByZone } from '../daemon/dns/edge-authorization.ts'
+import { parseCid } from '../content/dag/cid.ts'
 import {
   addressesFileName,
   type PublishedFiles,
@@ -23,8 +19,12 @@ import {
   zoneFileName,
 } from '../resolver/dnssec/validate-publication.ts'
 import { openValidated } from '../resolver/owner-zones/zone-entry.ts'
+import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import { canHaveAddresses } from '../resolver/zone/domain-zone.ts'
-import { siteFiles } from '../services/site-files.ts'
+import { readBlocksFrom, readSiteFile } from './io/read-blocks-from-edges.ts'
+import type { NetworkEdge } from './network-profile.ts'
+import { listEdges } from './registry-from-edges.ts'
+import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface AdmittedEdges {
   readonly edges: readonly RegisteredEdge[]
@@ -51,7 +51,11 @@ export async function admittedEdges(
     readAdmission(live, name, host, zone),
   ])
   const admitted = all.filter(edge => isAdmitted === undefined || isAdmitted(edge))
-  const edges = named.flatMap(address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [])
+  // DNS names no edge for a name that has no site yet.
+  const nearest = named.length > 0 ? named : live.map(({ address }) => address)
+  const edges = nearest.flatMap(
+    address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [],
+  )
   if (edges.length === 0)
     throw new Fault('net/unreachable', `no edge answers that the owner of ${name} admits`)
   return { edges, isOpen: isAdmitted === undefined }
@@ -84,10 +88,8 @@ export function admissionOf(
 
 export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {
   using blocks = readBlocksFrom(live)
-  const files = siteFiles(blocks.get)
-  const limits = { bytesMax: settingDefinitions['zones.bytesMax'].default, filesMax: 1 }
-  const read = async (path: string): Promise<Uint8Array | undefined> =>
-    (await files.read(root, path, limits, AbortSignal.timeout(60_000))).get(path)
+  const read = (path: string): Promise<Uint8Array | undefined> =>
+    readSiteFile(blocks.get, parseCid(root), path, settingDefinitions['zones.bytesMax'].default)
   const zone = await read(zoneFileName)
   if (zone === undefined) throw new Fault('content/unsupported', `${root} has no file "${zoneFileName}"`)
   return { zone, addresses: await read(addressesFileName) }
@@ -100,6 +102,7 @@ async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<r
     try {
       return (await callEdge(edge, edgeApi.why, { query, timeoutMs })).addresses
     } catch (error) {
+      if (isFault(error, 'name/invalid')) break
       if (!isEdgeFailure(error)) throw error
     }
   }

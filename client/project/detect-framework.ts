@@ -1,0 +1,71 @@
+// Recognises the framework of a project, with the library that Netlify uses for this.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { firstExisting, readConfig } from './config-files.ts'
+
+export interface Framework {
+  /** It is that of @netlify/build-info, such as `svelte-kit`. It is undefined for a project without a framework. */
+  readonly id: string | undefined
+  readonly name: string | undefined
+  readonly build: string | undefined
+  /** The framework writes this folder, unless an adapter chooses another one. */
+  readonly folder: string | undefined
+  readonly packageName: string | undefined
+  readonly packages: ReadonlySet<string>
+}
+
+const names = v.optional(v.record(v.string(), v.unknown()), {})
+const packageJson = v.object({
+  name: v.optional(v.string()),
+  scripts: names,
+  dependencies: names,
+  devDependencies: names,
+})
+const byFiles = [
+  {
+    id: 'hugo',
+    name: 'Hugo',
+    build: { command: 'hugo --minify', directory: 'public' },
+    files: ['hugo.toml', 'hugo.yaml', 'hugo.yml', 'hugo.json', 'archetypes'],
+  },
+  {
+    id: 'vite',
+    name: 'Vite',
+    build: { command: 'vite build', directory: 'dist' },
+    files: ['js', 'mjs', 'ts', 'mts'].map(ending => `vite.config.${ending}`),
+  },
+]
+
+/** Faults: config/invalid, config/unreadable. */
+export async function detectFramework(root: string): Promise<Framework> {
+  const hasPackage = existsSync(join(root, 'package.json'))
+  const own = hasPackage ? await readConfig(root, 'package.json', packageJson) : v.parse(packageJson, {})
+  const [{ Project }, { NodeFS, NoopLogger }] = await Promise.all([
+    import('@netlify/build-info'),
+    import('@netlify/build-info/node'),
+  ])
+  const files = new NodeFS()
+  files.logger = new NoopLogger()
+  // By default, the library would report its errors to Netlify.
+  const project = new Project(files, root, root).setReportFn(() => {})
+  await project.detectPackageManager()
+  const packages = new Set(Object.keys({ ...own.dependencies, ...own.devDependencies }))
+  // The library takes every config.json for that of Hugo, and every vite.config.js for that of Hydrogen.
+  const isSure = (id: string): boolean =>
+    id !== 'hugo' && (id !== 'hydrogen' || packages.has('@shopify/hydrogen'))
+  const found = ((await project.detectFrameworksInPath(root)) ?? []).find(({ id }) => isSure(id))
+  const framework = found ?? byFiles.find(({ files }) => firstExisting(root, files) !== undefined)
+  const script = project.getNpmScriptCommand('build')
+  // A library for servers, such as Hono, has no build of its own.
+  const hasBuild = framework !== undefined && ![script, 'npm run build'].includes(framework.build.command)
+  return {
+    id: framework?.id,
+    name: framework?.name,
+    build: 'build' in own.scripts ? script : hasBuild ? framework.build.command : undefined,
+    folder: hasBuild ? framework.build.directory.replace(/\/$/, '') : undefined,
+    packageName: own.name,
+    packages,
+  }
+}

@@ -1,0 +1,47 @@
+// Prepares the publication of a folder that may belong to a project, for the command and for the library.
+
+import { resolve } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import type { FolderRequest } from '../publish/hash-and-upload.ts'
+import { type Project, requireSupported } from './project.ts'
+
+export interface PreparedFolder
+  extends Pick<FolderRequest, 'folder' | 'generated' | 'omitted' | 'secretFolders'> {
+  /** The notes say what has changed, or has no effect, on the way from the project to the site. */
+  readonly notes: readonly string[]
+}
+
+export interface FolderOptions {
+  /** What edges cannot run is left out, instead of stopping the publication. */
+  readonly skipUnsupported?: boolean | undefined
+  readonly encrypt?: boolean | undefined
+}
+
+/** One of `project` and `folder` must be given. Faults: publish/unsupported, and those of `Project.site`. */
+export async function prepareFolder(
+  project: Project | undefined,
+  folder: string | undefined,
+  { skipUnsupported, encrypt }: FolderOptions,
+): Promise<PreparedFolder> {
+  const { unsupported, notes, ...site } = (await project?.site(folder)) ?? {
+    folder: folder!,
+    notes: [],
+    unsupported: [],
+  }
+  if (!skipUnsupported) requireSupported({ unsupported })
+  if (encrypt && 'generated' in site && site.generated?.has(optionsFile))
+    throw new Fault(
+      'input/invalid',
+      'an encrypted site cannot have functions, because edges cannot read them',
+      {
+        hint: 'Publish it without --encrypt, and let a middleware check the visitors.',
+      },
+    )
+  const folders = [site.folder, project?.root ?? [], '.'].flat().map(path => resolve(path))
+  return {
+    ...site,
+    secretFolders: [...new Set(folders)],
+    notes: [...unsupported.map(({ what }) => `left out: ${what}`), ...notes],
+  }
+}

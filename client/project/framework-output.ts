@@ -1,0 +1,80 @@
+// What the build of a framework leaves beside static files: a server, a single-page application, hashed names.
+
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { bundleWorker } from '../../content/io/bundle-functions.ts'
+import { isHashed, viteName } from '../../edge/sites/file-cache-control.ts'
+import { firstExisting } from './config-files.ts'
+import type { Framework } from './detect-framework.ts'
+import type { SiteDraft } from './site-draft.ts'
+
+/** Builds for Node.js and for other hosts write their server to one of these paths. */
+const servers = [
+  'dist/server',
+  'build/server',
+  '.output/server',
+  '.vercel/output/functions',
+  '.netlify/v1/functions',
+  '.netlify/functions-internal',
+]
+const adapters: Readonly<Record<string, string>> = {
+  astro: 'Use the adapter @astrojs/cloudflare, or a static build.',
+  'svelte-kit': 'Use @sveltejs/adapter-cloudflare or @sveltejs/adapter-static.',
+  nuxt: "Set nitro: { preset: 'cloudflare_pages' }, or build with `nuxt generate`.",
+  next: "Set output: 'export' in the configuration of Next.js.",
+}
+/** These route in the browser. */
+const applications = new Set(
+  'vite create-react-app angular vue svelte solid-js tanstack-router react-router parcel ember quasar expo'.split(
+    ' ',
+  ),
+)
+/** `_headers` has room for this many paths beside those of the author. */
+const hashedNamesMax = 300
+
+export const adviceFor = ({ id = '' }: Framework): string =>
+  adapters[id] ?? 'Build the project for Cloudflare Workers, or as static files.'
+
+/** Call it for a site without functions so far. Faults: config/invalid, tool/missing. */
+export async function addServer(draft: SiteDraft, framework: Framework): Promise<void> {
+  const server = framework.id === undefined ? undefined : firstExisting(draft.root, servers)
+  if (server === undefined || readdirSync(join(draft.root, server)).length === 0) return
+  draft.omit(server)
+  const build = join(draft.root, server, 'index.js')
+  if (framework.id !== 'react-router' || !existsSync(build))
+    return draft.refuse(`the server in ${server}/, which is not built for Workers`, adviceFor(framework))
+  const main = `import { createRequestHandler } from 'react-router'
+import * as build from ${JSON.stringify(build)}
+const handle = createRequestHandler({ ...build }, 'production')
+export default { fetch: request => handle(request) }`
+  const code = await bundleWorker(
+    draft.root,
+    { prelude: '', main },
+    { platform: 'node', conditions: ['module'] },
+  )
+  draft.setFunctions({ compatibilityDate: '2026-01-01', compatibilityFlags: ['nodejs_compat'] }, code)
+}
+
+/** Call it for a site without functions and without the rules of another host. */
+export function addApplicationFallback(draft: SiteDraft, { id = '' }: Framework): void {
+  if (!applications.has(id) || draft.folder === undefined || draft.has('404.html')) return
+  const pages = readdirSync(draft.folder).filter(name => name.endsWith('.html'))
+  if (pages.includes('__spa-fallback.html')) draft.addFallback('/__spa-fallback.html')
+  else if (pages.length === 1) draft.addFallback()
+}
+
+/** Edges recognise most of Vite's hashes. Here it is known which files are the author's own. */
+export function addHashedNames(draft: SiteDraft, { packages }: Framework): void {
+  if (
+    !packages.has('vite') ||
+    !draft.has('assets') ||
+    draft.headers.some(line => /cache-control/i.test(line))
+  )
+    return
+  const missed = readdirSync(join(draft.folder!, 'assets'))
+    .map(name => `assets/${name}`)
+    .filter(path => viteName.test(path) && /^[\w./-]+$/.test(path) && !isHashed(path.split('/')))
+    .filter(path => firstExisting(draft.root, [`public/${path}`, `static/${path}`]) === undefined)
+  for (const path of missed.slice(0, hashedNamesMax))
+    draft.headers.push(`/${path}`, '  Cache-Control: public, max-age=31536000, immutable')
+}

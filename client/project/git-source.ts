@@ -1,0 +1,36 @@
+// The git commit and branch from which a version is published.
+
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import type { VersionSource } from '../publish/version-notes.ts'
+
+/** Build servers check out a commit without its branch, and name the branch in one of these. */
+const branchVariables = ['GITHUB_HEAD_REF', 'GITHUB_REF_NAME', 'CI_COMMIT_REF_NAME']
+
+/** Returns undefined if git is missing, or the folder is not in a repository. */
+async function git(folder: string, ...words: string[]): Promise<string | undefined> {
+  const ran = promisify(execFile)('git', ['--no-optional-locks', ...words], { cwd: folder, timeout: 10_000 })
+  return (await ran.catch(() => undefined))?.stdout.trim()
+}
+
+export async function gitSource(folder: string): Promise<VersionSource> {
+  const commit = await git(folder, 'rev-parse', '--verify', 'HEAD')
+  if (commit === undefined) return {}
+  const [own, changes] = await Promise.all([
+    git(folder, 'symbolic-ref', '--short', 'HEAD'),
+    git(folder, 'status', '--porcelain', '--untracked-files=no'),
+  ])
+  const branch = own ?? branchVariables.map(name => process.env[name]).find(Boolean)
+  return { commit, ...(branch && { branch: branch.slice(0, 255) }), ...(changes && { isModified: true }) }
+}
+
+/** Returns the subjects of those commits that the repository has. They are never sent to edges. */
+export async function commitSubjects(
+  folder: string,
+  commits: readonly string[],
+): Promise<Map<string, string>> {
+  if (commits.length === 0) return new Map()
+  const text = await git(folder, 'log', '--no-walk', '--ignore-missing', '--format=%H %s', ...commits, '--')
+  const lines = text ? text.split('\n') : []
+  return new Map(lines.map(line => [line.split(' ', 1)[0]!, line.slice(line.indexOf(' ') + 1)]))
+}

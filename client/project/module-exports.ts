@@ -1,0 +1,75 @@
+// Reads what a module exports, without running it: the form of its handlers, and its literal `config`.
+
+import { type AnyNode, parse } from 'acorn'
+import { Fault } from '../../base/fault.ts'
+import { readTextFile } from '../../base/io/file.ts'
+import { withoutTypes } from '../../content/io/bundle-functions.ts'
+
+export interface ModuleExports {
+  readonly names: ReadonlySet<string>
+  readonly imports: readonly string[]
+  readonly isDefaultFunction: boolean
+  /** Returns the value of an export that is a literal. The parts that are computed are `computed`. */
+  valueOf(name: string): unknown
+}
+
+export const computed = Symbol('computed')
+
+/** `shown` is the path for errors. Faults: config/invalid, config/unreadable, tool/missing. */
+export async function readExports(path: string, shown: string): Promise<ModuleExports> {
+  const { body } = parseModule(await withoutTypes(await readTextFile(path, 16 * 1024 * 1024), shown), shown)
+  const declared = new Map<string, AnyNode | null | undefined>()
+  const exported = new Map<string, AnyNode>()
+  const imports: string[] = []
+  for (const statement of body) {
+    if (statement.type === 'ImportDeclaration') imports.push(`${statement.source.value}`)
+    if (statement.type === 'ExportDefaultDeclaration') exported.set('default', statement.declaration)
+    const isExport = statement.type === 'ExportNamedDeclaration'
+    const node = isExport ? statement.declaration : statement
+    const declarations =
+      node?.type === 'VariableDeclaration'
+        ? node.declarations.map(({ id, init }) => [id, init] as const)
+        : node?.type === 'FunctionDeclaration'
+          ? [[node.id, node] as const]
+          : []
+    for (const [id, value] of declarations) {
+      if (id.type !== 'Identifier') continue
+      declared.set(id.name, value)
+      if (isExport) exported.set(id.name, id)
+    }
+    for (const { exported: name, local } of isExport ? statement.specifiers : [])
+      exported.set(keyOf(name), local)
+  }
+  const definitionOf = (node: AnyNode | null | undefined, depth = 0): AnyNode | null | undefined =>
+    node?.type === 'Identifier' && depth < 8 ? definitionOf(declared.get(node.name), depth + 1) : node
+  const literalOf = (given: AnyNode | null | undefined, depth = 0): unknown => {
+    const node = depth < 8 ? definitionOf(given) : undefined
+    if (node?.type === 'Literal') return node.value
+    if (node?.type === 'TemplateLiteral' && node.expressions.length === 0) return node.quasis[0]!.value.cooked
+    if (node?.type === 'ArrayExpression') return node.elements.map(element => literalOf(element, depth + 1))
+    if (node?.type !== 'ObjectExpression') return computed
+    const entries = node.properties.map(property =>
+      property.type === 'Property' && !property.computed
+        ? [keyOf(property.key), literalOf(property.value, depth + 1)]
+        : undefined,
+    )
+    return entries.includes(undefined) ? computed : Object.fromEntries(entries as [string, unknown][])
+  }
+  return {
+    names: new Set(exported.keys()),
+    imports,
+    isDefaultFunction: /Function/.test(definitionOf(exported.get('default'))?.type ?? ''),
+    valueOf: name => (exported.has(name) ? literalOf(exported.get(name)) : undefined),
+  }
+}
+
+function parseModule(code: string, shown: string): ReturnType<typeof parse> {
+  try {
+    return parse(code, { ecmaVersion: 'latest', sourceType: 'module' })
+  } catch (cause) {
+    throw new Fault('config/invalid', `${shown}: ${(cause as Error).message}`, { cause })
+  }
+}
+
+const keyOf = (node: AnyNode): string =>
+  node.type === 'Identifier' ? node.name : `${(node as { value?: unknown }).value}`

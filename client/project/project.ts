@@ -1,0 +1,227 @@
+// A project as its author has written it for a framework or another host, and the site that it becomes.
+//
+// Nothing is written into the project. What a site needs beside the files of the build is generated in memory.
+
+import { existsSync, realpathSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import type { SelectionOptions } from '../../content/io/excluded-files.ts'
+import { requireFolder } from '../../content/io/scan-folder.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { addCloudflare, pagesFunctionsOf } from './cloudflare.ts'
+import { firstExisting } from './config-files.ts'
+import { detectFramework, type Framework } from './detect-framework.ts'
+import { addApplicationFallback, addHashedNames, addServer, adviceFor } from './framework-output.ts'
+import { addNetlify, type Netlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
+import { projectFileName } from './project-file.ts'
+import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
+import { addVercel, readVercel, type Vercel, vercelFiles } from './vercel.ts'
+import {
+  assetsFolderOf,
+  readWrangler,
+  redirectFile,
+  type Wrangler,
+  wranglerFiles,
+} from './wrangler-config.ts'
+
+export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted'> {
+  readonly folder: string
+  readonly notes: readonly string[]
+  readonly unsupported: readonly Unsupported[]
+}
+
+interface Hosts {
+  readonly wrangler?: Wrangler | undefined
+  readonly netlify?: Netlify | undefined
+  readonly vercel?: Vercel | undefined
+}
+
+const hostFiles = [...wranglerFiles, redirectFile, netlifyFile, ...vercelFiles]
+const builtFolders = ['dist', 'build', 'out']
+const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
+/** A site in the project's own folder does not include these. */
+const toolFiles = [
+  projectFileName,
+  'package.json',
+  'package-lock.json',
+  'yarn.lock',
+  'pnpm-lock.yaml',
+  'tsconfig.json',
+]
+
+export class Project {
+  readonly root: string
+  readonly #framework: Framework
+  readonly #hosts: Hosts
+
+  private constructor(root: string, framework: Framework, hosts: Hosts) {
+    this.root = root
+    this.#framework = framework
+    this.#hosts = hosts
+  }
+
+  /** A project with files for several hosts is read as one for the first. Faults: config/invalid, config/unreadable. */
+  static async open(folder: string): Promise<Project> {
+    const root = requireFolder(folder)
+    const wrangler = await readWrangler(root, { isBuilt: false })
+    const isForCloudflare = wrangler !== undefined || pagesFunctionsOf(root).length > 0
+    const netlify = isForCloudflare ? undefined : await readNetlify(root)
+    const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
+    const base = resolve(root, `./${netlify?.build.base ?? ''}`)
+    return new Project(root, await detectFramework(requireFolder(base)), { wrangler, netlify, vercel })
+  }
+
+  /** Returns the project that has `folder` as its root or as its output. Faults as those of `open`. */
+  static async around(folder: string): Promise<Project | undefined> {
+    const path = requireFolder(folder)
+    if (existsSync(join(path, optionsFile))) return undefined
+    const isHosted = (root: string): boolean => firstExisting(root, hostFiles) !== undefined
+    // Builds write a wrangler.json among their files, too.
+    for (const root of [dirname(path), dirname(dirname(path))]) {
+      const isOutput = /^(dist|build|out|\.output|\.svelte-kit)\b/.test(pathWithin(root, path)!)
+      const hasServer = firstExisting(root, ['functions', netlifyFolder]) !== undefined
+      if (!isHosted(root) && !hasServer && !(isOutput && existsSync(join(root, 'package.json')))) continue
+      const project = await Project.open(root)
+      const output = await project.#findOutput(await readWrangler(root))
+      if (output !== undefined && pathWithin(path, output) !== undefined) return project
+      if (output === undefined && pagesFunctionsOf(root).length > 0) return project
+    }
+    return isHosted(path) || pagesFunctionsOf(path).length > 0 ? Project.open(path) : undefined
+  }
+
+  /** It names the framework and the host, and is undefined for finished pages. */
+  get kind(): string | undefined {
+    const { wrangler, netlify, vercel } = this.#hosts
+    const host = wrangler ? 'Cloudflare' : netlify ? 'Netlify' : vercel ? 'Vercel' : undefined
+    const { name = host && 'A project' } = this.#framework
+    return host === undefined ? name : `${name} for ${host}`
+  }
+
+  get name(): string {
+    return this.#hosts.wrangler?.name ?? this.#framework.packageName ?? basename(this.root)
+  }
+
+  get build(): string | undefined {
+    const { wrangler, netlify, vercel } = this.#hosts
+    const { base, command = this.#framework.build } = netlify?.build ?? {}
+    const inBase =
+      command && base && !/^\.?\/?$/.test(base) ? `cd "${base.replace(/^\//, '')}" && ${command}` : command
+    return (wrangler?.build?.command ?? vercel?.buildCommand ?? inBase) || undefined
+  }
+
+  /** The build runs with these variables, unless they are set already. */
+  get buildVariables(): Record<string, string> {
+    const own = Object.entries(this.#hosts.netlify?.build.environment ?? {}).map(([name, value]) => [
+      name,
+      `${value}`,
+    ])
+    const isNuxtServer = this.#framework.id === 'nuxt' && this.#hosts.wrangler === undefined
+    return { ...(isNuxtServer && { NITRO_PRESET: 'cloudflare_pages' }), ...Object.fromEntries(own) }
+  }
+
+  /** Returns the folder of the site if no configuration of a host or adapter decides it, and it is known by now. */
+  fixedFolder(): string | undefined {
+    const { id, folder, build } = this.#framework
+    if (Object.values(this.#hosts).some(Boolean) || id === 'svelte-kit' || id === 'nuxt') return undefined
+    if (id === 'next') return 'out'
+    return folder ?? (build === undefined ? this.#finishedFolder() : undefined)
+  }
+
+  /**
+   * Call it after the build. `named` is the folder that the user has named, if any. Faults: config/invalid,
+   * config/unreadable, input/invalid, tool/missing.
+   */
+  async site(named?: string): Promise<ProjectSite> {
+    const { root } = this
+    const wrangler = await readWrangler(root)
+    const folder = await this.#folderOf(wrangler, named)
+    const draft = await SiteDraft.open(root, folder)
+    const { netlify, vercel } = this.#hosts
+    const isOwnLayout = draft.has(optionsFile)
+    if (netlify !== undefined) await addNetlify(draft, netlify)
+    if (vercel !== undefined) await addVercel(draft, vercel)
+    if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler)
+    if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
+    if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
+      addApplicationFallback(draft, this.#framework)
+    if (isOwnLayout && wrangler !== undefined)
+      draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
+    const unread = [
+      netlify ? [] : netlifyFile,
+      vercel ? [] : 'vercel.json',
+      'firebase.json',
+      'staticwebapp.config.json',
+    ]
+    for (const file of unread.flat())
+      if (existsSync(join(root, file)) && !draft.has(file))
+        draft.notes.push(`${file} is not read: its rules have no effect`)
+    if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
+    addHashedNames(draft, this.#framework)
+    await draft.finish()
+    const { generated, omitted, notes, unsupported } = draft
+    return { folder: relative('.', folder ?? root) || '.', generated, omitted, notes, unsupported }
+  }
+
+  async #folderOf(wrangler: Wrangler | undefined, named: string | undefined): Promise<string | undefined> {
+    const output = await this.#findOutput(wrangler)
+    const given = named !== undefined && existsSync(named) ? realpathSync(named) : named && resolve(named)
+    const isHosted = (wrangler ?? this.#hosts.netlify ?? this.#hosts.vercel) !== undefined
+    // The folder that contains the static files may contain the server as well.
+    const containsOutput =
+      given &&
+      output &&
+      pathWithin(given, output) &&
+      (isHosted || given !== this.root || !existsSync(join(given, 'index.html')))
+    if (given && !containsOutput && !(given === this.root && wrangler?.main)) return requireFolder(given)
+    if (output === undefined && wrangler?.main !== undefined) return undefined
+    if (output !== undefined && existsSync(output)) return realpathSync(output)
+    const what =
+      output === undefined
+        ? 'the project has no folder with a site'
+        : `${relative('.', output)} does not exist`
+    const advice =
+      this.#framework.id === undefined
+        ? 'Name the folder: inxt init --folder PATH'
+        : adviceFor(this.#framework)
+    throw new Fault('input/invalid', what, { hint: `Build the project first. ${advice}` })
+  }
+
+  /** Returns an absolute path, which may not exist. */
+  async #findOutput(wrangler: Wrangler | undefined): Promise<string | undefined> {
+    const assets = wrangler && assetsFolderOf(wrangler)
+    if (assets !== undefined || wrangler?.main !== undefined) return assets
+    const { netlify, vercel } = this.#hosts
+    const base = resolve(this.root, `./${netlify?.build.base ?? ''}`)
+    const isNext = this.#framework.id === 'next'
+    const folder =
+      (isNext ? 'out' : (netlify?.build.publish ?? vercel?.outputDirectory)) ??
+      this.#frameworkFolder(base) ??
+      (vercel && (firstExisting(base, ['public']) ?? '.')) ??
+      this.#finishedFolder()
+    if (folder === undefined) return undefined
+    const output = resolve(base, `./${folder}`)
+    const hasServer =
+      this.#framework.id !== undefined && ['client', 'server'].every(name => existsSync(join(output, name)))
+    return hasServer ? join(output, 'client') : output
+  }
+
+  #frameworkFolder(base: string): string | undefined {
+    const { id, folder, packages } = this.#framework
+    if (id === 'svelte-kit' && packages.has('@sveltejs/adapter-cloudflare')) return '.svelte-kit/cloudflare'
+    if (id === 'nuxt' && !existsSync(join(base, 'dist', '_worker.js'))) return '.output/public'
+    return folder
+  }
+
+  #finishedFolder(): string | undefined {
+    const hasIndex = (folder: string): boolean => existsSync(join(this.root, folder, 'index.html'))
+    const built = this.build === undefined ? [] : builtFolders
+    return [...built, '.'].find(hasIndex) ?? firstExisting(this.root, finishedFolders)
+  }
+}
+
+/** Fault publish/unsupported. */
+export function requireSupported({ unsupported }: Pick<ProjectSite, 'unsupported'>): void {
+  if (unsupported.length === 0) return
+  const lines = unsupported.map(({ what, advice }) => `edges cannot run ${what}. ${advice}`)
+  throw new Fault('publish/unsupported', lines.join('\n'))
+}

@@ -1,0 +1,123 @@
+// What a project becomes while its configuration is read: generated files, rules, and what cannot be published.
+
+import { existsSync } from 'node:fs'
+import { isAbsolute, join, relative, sep } from 'node:path'
+import { utf8 } from '../../base/bytes.ts'
+import { readOptionalText } from '../../base/io/file.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { parseHeaders } from '../../edge/sites/headers.ts'
+import { parseRedirects } from '../../edge/sites/redirects.ts'
+import { routesFile } from '../../edge/sites/routes-file.ts'
+
+export interface Unsupported {
+  readonly what: string
+  /** It says what to do instead. */
+  readonly advice: string
+}
+
+/** Returns the path of `path` within `folder` with slashes, '' for the folder itself, and undefined outside it. */
+export function pathWithin(folder: string, path: string): string | undefined {
+  const within = relative(folder, path).replaceAll(sep, '/')
+  return within === '..' || within.startsWith('../') || isAbsolute(within) ? undefined : within
+}
+
+export class SiteDraft {
+  /** Both paths are absolute. A Worker without assets has no folder. */
+  readonly root: string
+  readonly folder: string | undefined
+  readonly generated = new Map<string, Uint8Array>()
+  /** The patterns have the syntax of .gitignore. */
+  readonly omitted: string[] = []
+  readonly notes: string[] = []
+  readonly unsupported: Unsupported[] = []
+  /** Both begin with the lines of the folder's own file. */
+  redirects: string[] = []
+  headers: string[] = []
+
+  private constructor(root: string, folder: string | undefined) {
+    this.root = root
+    this.folder = folder
+  }
+
+  static async open(root: string, folder: string | undefined): Promise<SiteDraft> {
+    const draft = new SiteDraft(root, folder)
+    if (folder === undefined) draft.omitted.push('*')
+    draft.redirects = await draft.linesOf('_redirects')
+    draft.headers = await draft.linesOf('_headers')
+    return draft
+  }
+
+  /** `path` is within the folder of the site. */
+  has(path: string): boolean {
+    return this.generated.has(path) || (this.folder !== undefined && existsSync(join(this.folder, path)))
+  }
+
+  async linesOf(path: string): Promise<string[]> {
+    const text = this.folder === undefined ? undefined : await readOptionalText(join(this.folder, path))
+    return text ? text.split(/\r\n|\r|\n/) : []
+  }
+
+  /** Leaves a file or folder of the project out, if the folder of the site contains it. */
+  omit(path: string): void {
+    const within = this.folder && pathWithin(this.folder, isAbsolute(path) ? path : join(this.root, path))
+    if (within) this.omitted.push(`/${within.replace(/[[\]*?\\]/g, '\\$&')}`)
+  }
+
+  refuse(what: string, advice: string): void {
+    this.unsupported.push({ what, advice })
+  }
+
+  /** Adds a line of `_redirects`, or refuses the rule that `source` names if edges would not apply it. */
+  addRedirect(line: string, source: string): void {
+    const { errors, notes } = parseRedirects(line)
+    const [problem] = [...errors, ...notes]
+    if (problem === undefined) this.redirects.push(line)
+    else
+      this.refuse(
+        `${source} (${problem.what.replace(/^skipped: /, '')})`,
+        'Rewrite the rule, or use a function.',
+      )
+  }
+
+  addHeaders(path: string, fields: readonly (readonly [string, string])[], source: string): void {
+    const lines = [
+      path,
+      ...fields.map(([name, value]) => `  ${name}: ${value.replace(/\s*\n\s*/g, ' ').trim()}`),
+    ]
+    const { errors, notes } = parseHeaders(lines.join('\n'))
+    const [problem] = [...errors, ...notes.filter(({ line }) => line === 1)]
+    if (problem === undefined) this.headers.push(...lines)
+    else
+      this.refuse(
+        `${source} (${problem.what.replace(/^skipped: /, '')})`,
+        'Rewrite the rule, or use a function.',
+      )
+  }
+
+  /** Every path without a file or another rule shows this page, as a single-page application needs. */
+  addFallback(page = '/index.html'): void {
+    if (!this.has(page) || this.redirects.some(line => /^\s*\/\*\s/.test(line))) return
+    this.redirects.push(`/* ${page} 200`)
+    this.notes.push(`paths without a file show ${page}, as a single-page application needs`)
+  }
+
+  /** `paths` are those for which the functions run before the files. */
+  setFunctions(
+    options: object,
+    code: ReadonlyMap<string, Uint8Array>,
+    paths?: { readonly include: readonly string[]; readonly exclude?: readonly string[] },
+  ): void {
+    for (const [path, bytes] of code) this.generated.set(path, bytes)
+    this.generated.set(optionsFile, utf8(JSON.stringify(options)))
+    if (paths !== undefined) this.generated.set(routesFile, utf8(JSON.stringify(paths)))
+  }
+
+  /** Writes the rule files that have changed. */
+  async finish(): Promise<void> {
+    const files = { _redirects: this.redirects, _headers: this.headers }
+    for (const [name, lines] of Object.entries(files)) {
+      const text = lines.join('\n')
+      if (text !== (await this.linesOf(name)).join('\n')) this.generated.set(name, utf8(`${text}\n`))
+    }
+  }
+}

@@ -1,0 +1,160 @@
+// Joins the functions of Netlify or Vercel that take a Request and return a Response into one program for the site.
+
+import { bundleWorker } from '../../content/io/bundle-functions.ts'
+import type { SiteDraft } from './site-draft.ts'
+
+export interface WebFunction {
+  /** The path is absolute. */
+  readonly file: string
+  /** The patterns have the syntax of URLPattern. */
+  readonly paths: readonly string[]
+  readonly excludedPaths?: readonly string[]
+  readonly methods?: readonly string[] | undefined
+  /** A file of the site precedes the function. */
+  readonly prefersFiles?: boolean
+}
+
+/** `from` has the syntax of URLPattern. `to` is the path of a function, and may contain the names of `from`. */
+export interface FunctionRewrite {
+  readonly from: string
+  readonly to: string
+}
+
+/** At the times of `cron`, a function is called: that of a path, or that in a file. */
+export type Schedule = { readonly cron: string } & ({ readonly path: string } | { readonly file: string })
+
+export interface WebFunctions {
+  readonly host: 'netlify' | 'vercel'
+  readonly functions: readonly WebFunction[]
+  readonly rewrites: readonly FunctionRewrite[]
+  readonly schedules: readonly Schedule[]
+  readonly env?: Readonly<Record<string, string>> | undefined
+}
+
+/** With this date and flag, `process.env` contains the values of `env`. */
+const runtime = { compatibilityDate: '2026-01-01', compatibilityFlags: ['nodejs_compat'] }
+
+const prelude = `globalThis.Netlify = {
+  env: { get: name => process.env[name], has: name => name in process.env, toObject: () => ({ ...process.env }) },
+}`
+
+/** Faults: config/invalid, tool/missing. */
+export async function addWebFunctions(draft: SiteDraft, all: WebFunctions): Promise<void> {
+  const { functions, rewrites, schedules, env } = all
+  if (functions.length === 0) return
+  const code = await bundleWorker(draft.root, { prelude, main: routerOf(all) })
+  // Files precede a rewrite, which matters if it covers the whole site.
+  const patterns = [
+    ...functions.flatMap(({ paths, prefersFiles }) => paths.map(path => ({ path, prefersFiles }))),
+    ...rewrites.map(({ from }) => ({ path: from, prefersFiles: prefixOf(from) === '/*' })),
+  ]
+  const include = patterns.flatMap(({ path, prefersFiles }) => (prefersFiles ? [] : prefixOf(path)))
+  const options = {
+    ...runtime,
+    env,
+    crons: [...new Set(schedules.map(({ cron }) => cron))],
+    answersRest: patterns.some(({ prefersFiles }) => prefersFiles),
+  }
+  draft.setFunctions(options, code, include.length === 0 ? undefined : { include: [...new Set(include)] })
+}
+
+/** Returns the rule of `_routes.json` that covers a pattern. */
+function prefixOf(pattern: string): string {
+  const start = pattern.split(/[:*({?+\\]/, 1)[0]!
+  const path = start.replace(/\/$/, '') || '/'
+  return start === pattern ? path : `${path}*`
+}
+
+function routerOf({ host, functions, rewrites, schedules }: WebFunctions): string {
+  const imports = functions.map(({ file }, i) => `import * as m${i} from ${JSON.stringify(file)}`)
+  const table = functions.map(({ paths, excludedPaths = [], methods }) => ({ paths, excludedPaths, methods }))
+  const runs = schedules.map(run =>
+    'file' in run ? { cron: run.cron, position: functions.findIndex(({ file }) => file === run.file) } : run,
+  )
+  return `${imports.join('\n')}
+const modules = [${functions.map((_, i) => `m${i}`).join(', ')}]
+const isVercel = ${host === 'vercel'}
+const compile = pathname => new URLPattern({ pathname: pathname.replace(/(.)\\/$/, '$1') })
+const routes = ${JSON.stringify(table)}.map((route, i) => ({
+  ...route, module: modules[i], paths: route.paths.map(compile), excludedPaths: route.excludedPaths.map(compile),
+}))
+const rewrites = ${JSON.stringify(rewrites)}.map(({ from, to }) => ({ from: compile(from), to }))
+const groupsOf = (pattern, path) => pattern.exec({ pathname: path.replace(/(.)\\/$/, '$1') })?.pathname.groups
+function routeOf(path, method) {
+  for (const { module, paths, excludedPaths, methods } of routes) {
+    if (methods?.includes(method) === false || excludedPaths.some(pattern => groupsOf(pattern, path))) continue
+    const params = paths.map(pattern => groupsOf(pattern, path)).find(Boolean)
+    if (params) return { module, params }
+  }
+}
+function find(url, method) {
+  const route = routeOf(url.pathname, method)
+  if (route) return route
+  for (const { from, to } of rewrites) {
+    const groups = groupsOf(from, url.pathname)
+    const fill = (text, name) => name in groups ? groups[name] ?? '' : text
+    const target = groups && new URL(to.replace(/:([A-Za-z]\\w*)/g, fill), url)
+    const route = target && routeOf(target.pathname, method)
+    if (route) return { ...route, query: target.searchParams }
+  }
+}
+function cookiesOf(request, changes) {
+  const set = (name, value) => {
+    const cookie = typeof name === 'string' ? { name, value } : name
+    const { domain, path, maxAge, expires, sameSite, secure, httpOnly } = cookie
+    const attributes = { Domain: domain, Path: path, 'Max-Age': maxAge, SameSite: sameSite }
+    if (expires !== undefined) attributes.Expires = new Date(expires).toUTCString()
+    const texts = Object.entries(attributes).flatMap(entry => (entry[1] === undefined ? [] : entry.join('=')))
+    const flags = [secure && 'Secure', httpOnly && 'HttpOnly']
+    changes.push([cookie.name + '=' + cookie.value, ...texts, ...flags].filter(Boolean))
+  }
+  const sent = (request.headers.get('cookie') ?? '').split(/;\\s*/)
+  return {
+    set,
+    get: name => sent.find(text => text.startsWith(name + '='))?.slice(name.length + 1),
+    delete: name => set({ ...(typeof name === 'string' ? { name } : name), value: '', expires: 0 }),
+  }
+}
+async function call({ module, params = {}, query = [] }, sent, ctx) {
+  const url = new URL(sent.url)
+  for (const [name, value] of query) url.searchParams.set(name, value)
+  const decoded = Object.entries(params).map(([name, value]) => [name, value && decodeURIComponent(value)])
+  if (isVercel) for (const [name, value] of decoded) if (value) url.searchParams.set(name, value)
+  const request = url.href === sent.url ? sent : new Request(url, sent)
+  const main = module.default?.fetch?.bind(module.default) ?? module.default
+  const handler = (isVercel && (module[request.method] ?? (request.method === 'HEAD' && module.GET))) || main
+  if (typeof handler !== 'function') return new Response(null, { status: 405 })
+  const changes = []
+  const response = await handler(request, {
+    params: Object.fromEntries(decoded),
+    url,
+    ip: sent.headers.get('cf-connecting-ip'),
+    geo: { country: { code: sent.cf?.country }, timezone: sent.cf?.timezone },
+    requestId: crypto.randomUUID(),
+    cookies: cookiesOf(sent, changes),
+    waitUntil: promise => ctx.waitUntil(promise),
+    log: console.log,
+  }) ?? new Response(null, { status: 204 })
+  if (changes.length === 0) return response
+  const changed = new Response(response.body, response)
+  for (const parts of changes) changed.headers.append('Set-Cookie', parts.join('; '))
+  return changed
+}
+export default {
+  fetch(request, env, ctx) {
+    const route = find(new URL(request.url), request.method)
+    return route ? call(route, request, ctx) : env.ASSETS.fetch(request)
+  },
+  async scheduled({ cron }, env, ctx) {
+    for (const { path, position } of ${JSON.stringify(runs)}.filter(run => run.cron === cron)) {
+      const url = new URL(path ?? '/', 'https://localhost')
+      const headers = env.CRON_SECRET ? { authorization: 'Bearer ' + env.CRON_SECRET } : {}
+      const request = new Request(url, path ? { headers } : { method: 'POST', body: '{}' })
+      const route = path ? find(url, 'GET') : { module: modules[position] }
+      const { status } = route ? await call(route, request, ctx) : { status: 404 }
+      if (status >= 400) throw new Error('the scheduled function answered with status ' + status)
+    }
+  },
+}
+`
+}

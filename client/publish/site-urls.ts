@@ -1,0 +1,17 @@
+// The URLs at which edges serve a host.
+
+import type { NetworkEdge } from '../network-profile.ts'
+
+/** The URLs of a site at these edges, without duplicates and default ports. */
+export function siteUrls(host: string, edges: readonly NetworkEdge[]): string[] {
+  const urls = [
+    ...edges.map(({ httpPort }) => `http://${host}:${httpPort}/`),
+    ...edges.filter(({ httpsPort }) => httpsPort > 0).map(({ httpsPort }) => `https://${host}:${httpsPort}/`),
+  ]
+  return [...new Set(urls.map(url => new URL(url).href))]
+}
+
+/** Prefers HTTPS at the usual port. */
+export function bestUrl(urls: readonly string[]): string | undefined {
+  return urls.find(url => /^https:\/\/[^:]+\/$/.test(url)) ?? urls[0]
+}

@@ -1,0 +1,41 @@
+// Requests the start page of a site from one edge, as a visitor would.
+
+import { createHttpClient } from '../../base/io/http-client.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+
+export interface StartPage {
+  /** It is null if the edge did not answer. */
+  readonly status: number | null
+  /** This is the title of a page, the target of a redirect, the cause of an error, or the media type. */
+  readonly about: string
+}
+
+/** The rest of a larger page is not read. */
+const bytesMax = 256 * 1024
+const totalMs = 15_000
+const entities: Record<string, string> = {
+  '&amp;': '&',
+  '&lt;': '<',
+  '&gt;': '>',
+  '&quot;': '"',
+  '&#39;': "'",
+}
+
+/** Never throws. */
+export async function requestStartPage({ address, httpPort }: NetworkEdge, host: string): Promise<StartPage> {
+  const client = createHttpClient({ connectionsMax: 1 })
+  try {
+    const request = { headers: { host, accept: 'text/html,*/*', 'user-agent': 'inxt' }, bytesMax, totalMs }
+    const { status, headers, body } = await client.request(`http://${address}:${httpPort}/`, request)
+    const text = body?.toString() ?? ''
+    const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
+    const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined
+    const about =
+      headers.location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headers['content-type']
+    return { status, about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity) }
+  } catch (error) {
+    return { status: null, about: (error as Error).message }
+  } finally {
+    client.close()
+  }
+}

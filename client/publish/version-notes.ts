@@ -1,0 +1,161 @@
+// The notes by which edges serve the previews and kept versions of a site (registry-contract/signed/version-note.ts).
+
+import {
+  keptVersionsMax,
+  type NotedVersion,
+  publisherApi,
+  type VersionNote,
+} from '../../base/api/publisher.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { contentHistory } from '../../registry-contract/io/name-history.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
+import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import type { EdgeMonitor } from '../io/edge-monitor.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { changeBlocksOf } from '../registry-from-edges.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { type Account, cidOf, type OwnedName } from './point-name.ts'
+import { whenRegistered } from './upload-missing-blocks.ts'
+import { readAccess } from './version-access.ts'
+
+interface NoteSession {
+  readonly account: Account
+  readonly monitor: EdgeMonitor
+}
+
+/** Anybody can read these members. */
+export type VersionSource = Omit<NotedVersion, 'root'>
+
+export interface SentNote {
+  /** These edges serve the note's versions from now on. */
+  readonly edges: readonly NetworkEdge[]
+  /** The last edge that refused the note gave this reason. */
+  readonly refusal: Fault | undefined
+  /** Only a preview expires. */
+  readonly expiresAt: number | undefined
+}
+
+const edgesAsked = 3
+const timeoutMs = 5000
+
+/** Returns the host of a version, or undefined if the name of the site is too long for one. */
+export function versionHost(root: string, name: string, suffix: string): string | undefined {
+  const label = versionLabel(root, name)
+  return label && `${label}.ipfs.${suffix}`
+}
+
+export function branchHost(branch: string | undefined, name: string, suffix: string): string | undefined {
+  const label = branch && branchLabel(branch, name)
+  return label && `${label}.ipfs.${suffix}`
+}
+
+/** Returns the notes that publishers of the name have signed, the newest first. Faults: chain/*. */
+export async function readNotes(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+): Promise<VersionNote[]> {
+  const ask = (edge: NetworkEdge) =>
+    callEdge(edge, publisherApi.keptVersions, { params: { name }, timeoutMs }).catch(withoutFault)
+  const answers = await Promise.all(edges.slice(0, edgesAsked).map(ask))
+  const notes = new Map(
+    answers.flatMap(answer => answer?.notes ?? []).map(note => [JSON.stringify(note), note]),
+  )
+  if (notes.size === 0) return []
+  const { owner, delegate } = await readName(chain.reader, chain.addresses, name)
+  const signed = [...notes.values()].map(note => ({
+    note,
+    by: signerOfNote(networkIdOf(chain.addresses), name, note),
+  }))
+  const publishers = new Set<string | undefined>([owner, delegate])
+  // A deploy key that has been replaced may have published the live version.
+  if (signed.some(({ by }) => !publishers.has(by))) publishers.add(await lastPublisher(chain, name))
+  return signed.flatMap(({ note, by }) => (publishers.has(by) ? note : [])).sort((a, b) => b.at - a.at)
+}
+
+async function lastPublisher({ rpc, addresses, edges }: OpenChain, name: string): Promise<string> {
+  const node = childNode(addresses.suffixNode, name)
+  const [last] = await contentHistory(rpc, addresses, node, 1, why => changeBlocksOf({ edges }, name, why))
+  return last?.sender.toLowerCase() ?? ''
+}
+
+export interface NextLiveVersion {
+  readonly root: string
+  /** Without it, the version keeps what an earlier note says about it. */
+  readonly source?: VersionSource | undefined
+  readonly dropEarlier?: boolean | undefined
+}
+
+/**
+ * Tells the edges which versions the site keeps. Call it before the name changes. The earlier versions are dropped if
+ * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: chain/*, wallet/*.
+ */
+export async function keepVersions(
+  session: NoteSession,
+  name: OwnedName,
+  { root, source, dropEarlier }: NextLiveVersion,
+): Promise<SentNote & { readonly droppedEarlier: boolean }> {
+  const notes = await readNotes(session.account.chain, session.monitor.live(), name.label)
+  const live = cidOf(name.contenthash)
+  const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
+  const kept = last?.versions ?? (live === undefined ? [] : [{ root: live }])
+  const earlier = kept.filter(version => version.root !== root)
+  const isDropped =
+    earlier.length > 0 &&
+    (dropEarlier === true || name.isClearedFirst || (await addsGuard(session, live!, root)))
+  const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
+  const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
+  const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
+  const at = Math.max(Date.now(), (last?.at ?? 0) + 1)
+  return {
+    ...(await sendNote(session, name.label, { at, isPreview: false, versions })),
+    droppedEarlier: isDropped,
+  }
+}
+
+/** A version that cannot be read counts as one without guards. */
+async function addsGuard({ monitor }: NoteSession, live: string, next: string): Promise<boolean> {
+  if (live === next) return false
+  using blocks = readBlocksFrom(monitor.live())
+  const guardsOf = async (root: string) =>
+    (await readAccess(blocks.get, parseCid(root)).catch(withoutFault))?.guards ?? new Set<string>()
+  const wanted = await guardsOf(next)
+  return wanted.size > 0 && !wanted.isSubsetOf(await guardsOf(live))
+}
+
+/** Signs a note and sends it to every live edge. Faults: wallet/*. */
+export async function sendNote(
+  { account, monitor }: NoteSession,
+  name: string,
+  note: Omit<VersionNote, 'signature'>,
+): Promise<SentNote> {
+  const signature = await account.wallet.sign(noteText(networkIdOf(account.chain.addresses), name, note))
+  let refusal: Fault | undefined
+  const expiries = new Map<NetworkEdge, number | undefined>()
+  const live = monitor.live()
+  const sending = live.map(async edge => {
+    const call = { params: { name }, body: { ...note, signature }, timeoutMs, signal: monitor.signalOf(edge) }
+    try {
+      expiries.set(
+        edge,
+        (await whenRegistered(() => callEdge(edge, publisherApi.keepVersions, call))).expiresAt,
+      )
+    } catch (error) {
+      if (!isFault(error)) throw error
+      refusal = error
+    }
+  })
+  await Promise.all(sending)
+  const times = [...expiries.values()].filter(at => at !== undefined)
+  return {
+    edges: live.filter(edge => expiries.has(edge)),
+    refusal,
+    expiresAt: times.length > 0 ? Math.min(...times) : undefined,
+  }
+}

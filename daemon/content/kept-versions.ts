@@ -1,0 +1,145 @@
+// The previews and earlier versions of sites that this edge serves at hosts of their own, by the notes of publishers.
+//
+// The list of kept versions counts only while it contains the version that the name points to. So it ends with an
+// unpublish, also at an edge that was off then. All notes end when the name gets another owner.
+
+import { LRUCache } from 'lru-cache'
+import type { VersionNote } from '../../base/api/publisher.ts'
+import { Fault } from '../../base/fault.ts'
+import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
+import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
+
+export interface KeptVersionsOptions {
+  readonly network: string
+  /** Returns undefined for a name that is not registered, or that the operator refuses. */
+  readonly nameOf: (
+    label: string,
+  ) => { owner: string; delegate: string; root: string | undefined } | undefined
+  /** It is 0 if previews are off. */
+  readonly previewTtlMs: number
+  /** This edge stores at most this much of the previews and earlier versions of one name. */
+  readonly bytesMax: number
+  /** Returns the size of a version that this edge stores completely. */
+  readonly sizeOf: (root: string) => number | undefined
+  /** Returns the system time, because notes outlive the process. */
+  readonly now: () => number
+}
+
+export interface NotesOfName {
+  readonly label: string
+  readonly owner: string
+  /** The newest note comes first. */
+  readonly notes: readonly VersionNote[]
+}
+
+const previewsMax = 20
+/** Whoever wants to fill this list must pay the rent of as many names. */
+const namesMax = 5000
+/** The clocks of publishers and edges may differ by this. */
+const aheadMsMax = 300_000
+/** A page that was opened this many publications ago still finds its hashed files. */
+const earlierMax = 3
+
+export class KeptVersions {
+  readonly #options: KeptVersionsOptions
+  readonly #names = new LRUCache<string, NotesOfName>({ max: namesMax })
+  /** A size stays known after its version is released, so that the version is not fetched again and again. */
+  readonly #sizes = new LRUCache<string, number>({ max: 10 * namesMax })
+
+  constructor(options: KeptVersionsOptions, restored: readonly NotesOfName[] = []) {
+    this.#options = options
+    for (const entry of restored) this.#names.set(entry.label, entry)
+  }
+
+  /** Returns whether the note is new. Faults: name/invalid, publish/refused. */
+  add(label: string, note: VersionNote): boolean {
+    const { nameOf, network, previewTtlMs, now } = this.#options
+    const name = nameOf(label)
+    if (name === undefined) throw new Fault('name/invalid', `this edge serves no name ${label}`)
+    if (note.isPreview && previewTtlMs === 0) throw refused('this edge serves no previews')
+    if (note.at > now() + aheadMsMax) throw refused('the date is in the future: is one of the clocks wrong?')
+    const known = this.#names.get(label)
+    const before = known?.owner === name.owner ? known.notes : []
+    const replaced = before.find(other => subjectOf(other) === subjectOf(note))
+    if (replaced !== undefined && replaced.at >= note.at) return false
+    if (![name.owner, name.delegate].includes(signerOfNote(network, label, note) ?? ''))
+      throw refused(`no publisher of ${label} has signed the list of versions`)
+    const all = [note, ...before.filter(other => other !== replaced)].sort((a, b) => b.at - a.at)
+    const previews = all.filter(other => other.isPreview && this.expiryOf(other)! > now())
+    // The newest preview of each branch outlasts the older ones of all branches.
+    const isNewest = (one: VersionNote): boolean =>
+      previews.find(other => branchOf(other) === branchOf(one)) === one
+    const kept = [...previews.filter(isNewest), ...previews.filter(one => !isNewest(one))].slice(
+      0,
+      previewsMax,
+    )
+    const notes = all.filter(other => !other.isPreview || kept.includes(other))
+    this.#names.set(label, { label, owner: name.owner, notes })
+    return notes.includes(note)
+  }
+
+  expiryOf({ isPreview, at }: VersionNote): number | undefined {
+    return isPreview ? at + this.#options.previewTtlMs : undefined
+  }
+
+  /** Returns the notes that count now, the newest first. */
+  notesOf(label: string): readonly VersionNote[] {
+    const known = this.#names.peek(label)
+    const name = known && this.#options.nameOf(label)
+    if (name === undefined || known?.owner !== name.owner) return []
+    return known.notes.filter(note =>
+      note.isPreview
+        ? this.expiryOf(note)! > this.#options.now()
+        : note.versions.some(({ root }) => root === name.root),
+    )
+  }
+
+  /** A version that has been live is no preview at its own host, but still is one at that of its branch. */
+  find(label: string, hostLabel: string): { readonly root: string; readonly isPreview: boolean } | undefined {
+    const notes = this.notesOf(label)
+    for (const { versions, isPreview } of notes.toSorted((a, b) => Number(a.isPreview) - Number(b.isPreview)))
+      for (const { root } of versions) if (versionLabel(root, label) === hostLabel) return { root, isPreview }
+    const isOfBranch = (note: VersionNote): boolean =>
+      note.isPreview && branchOf(note) !== undefined && branchLabel(branchOf(note)!, label) === hostLabel
+    const root = notes.find(isOfBranch)?.versions[0]?.root
+    return root === undefined ? undefined : { root, isPreview: true }
+  }
+
+  /** Returns nothing unless the name points to `root`. */
+  earlierRoots(label: string, root: string): string[] {
+    if (this.#options.nameOf(label)?.root !== root) return []
+    const versions = this.notesOf(label).find(note => !note.isPreview)?.versions ?? []
+    return versions.flatMap(version => (version.root === root ? [] : version.root)).slice(0, earlierMax)
+  }
+
+  /** Returns the roots to store: two previews, the kept versions, and the other previews, as far as they fit. */
+  *roots(): Generator<string> {
+    const { bytesMax, sizeOf, nameOf } = this.#options
+    for (const label of this.#names.keys()) {
+      const notes = this.notesOf(label)
+      const [earlier, previews] = [false, true].map(isPreview =>
+        notes
+          .filter(note => note.isPreview === isPreview)
+          .flatMap(({ versions }) => versions.map(one => one.root)),
+      )
+      const live = nameOf(label)?.root
+      let bytes = 0
+      for (const root of new Set([...previews!.slice(0, 2), ...earlier!, ...previews!])) {
+        if (root === live) continue
+        if (!this.#sizes.has(root) && sizeOf(root) !== undefined) this.#sizes.set(root, sizeOf(root))
+        bytes += this.#sizes.peek(root) ?? 0
+        if (bytes > bytesMax) break
+        yield root
+      }
+    }
+  }
+
+  save(): NotesOfName[] {
+    return [...this.#names.rvalues()] as NotesOfName[]
+  }
+}
+
+const branchOf = ({ versions }: VersionNote): string | undefined => versions[0]!.branch
+const subjectOf = (note: VersionNote): string =>
+  note.isPreview ? `${note.versions[0]!.root} ${branchOf(note) ?? ''}` : 'live'
+const refused = (what: string): Fault => new Fault('publish/refused', what)

@@ -1,0 +1,110 @@
+// Connects the kept versions (kept-versions.ts) to the registry, the store, their file, and other edges.
+//
+// Publishers send their notes to every live edge. An edge that was off then asks its neighbours when a visitor requests
+// a version of that site.
+
+import { join } from 'node:path'
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import { publisherApi } from '../../base/api/publisher.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
+import type { Routes, Site } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import type { ContentPart } from './content.ts'
+import { KeptVersions } from './kept-versions.ts'
+
+export interface VersionsPart {
+  readonly kept: KeptVersions
+  readonly routes: Routes
+  /** Returns the version that the first label of a host names. */
+  find(hostLabel: string): Promise<Site | undefined>
+}
+
+const savedFile = v.object({
+  version: v.literal(1),
+  names: v.array(
+    v.object({ label: v.string(), owner: v.string(), notes: v.array(publisherApi.keepVersions.body) }),
+  ),
+})
+/** A name may use the space of this many sites of the largest size, beside its live version. */
+const sitesMax = 3
+const neighboursAsked = 3
+const askedAgainMs = 10_000
+const answerMs = 2000
+/** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
+const askedMax = 100
+
+export async function openKeptVersions(
+  { settings, folder, log, stack }: EdgeContext,
+  network: Network,
+  { denied, pinnedSites }: ContentPart,
+  networkId: string,
+): Promise<VersionsPart> {
+  const parse = (json: unknown) => (v.is(savedFile, json) ? json.names : undefined)
+  const text = (): string => JSON.stringify({ version: 1, names: kept.save() })
+  const file = await openStateFile(join(folder, 'kept-versions.json'), { parse, text }, log)
+  stack.defer(() => file.close())
+  const hasHosts = settings['gateway.subdomains'] === 'on'
+  const kept: KeptVersions = new KeptVersions(
+    {
+      network: networkId,
+      nameOf(label) {
+        const name = network.name(label)
+        if (name === undefined || denied.sites().has(label)) return undefined
+        return { owner: name.owner, delegate: name.delegate, root: network.rootOf(name) }
+      },
+      previewTtlMs: hasHosts ? settings['content.previewTtlMs'] : 0,
+      bytesMax: sitesMax * settings['content.siteBytesMax'],
+      sizeOf: root => pinnedSites.bytesOf(root),
+      now: Date.now,
+    },
+    file.restored,
+  )
+  network.addReferences(() => kept.roots())
+  const changed = (): void => {
+    file.write()
+    network.changed()
+  }
+  const askNeighbours = async (name: string): Promise<void> => {
+    const others = network.liveEdges().filter(({ peer }) => peer !== network.overlay.peer)
+    const asking = network.nearest(others, neighboursAsked).map(async edge => {
+      const call = { params: { name }, timeoutMs: answerMs }
+      const { notes = [] } = (await callEdge(edge, publisherApi.keptVersions, call).catch(withoutFault)) ?? {}
+      let isChanged = false
+      try {
+        // The list of kept versions comes last, because a former deploy key may have signed it.
+        for (const note of notes.toSorted((a, b) => Number(b.isPreview) - Number(a.isPreview)))
+          isChanged = kept.add(name, note) || isChanged
+      } catch (error) {
+        if (!isFault(error))
+          log.error({ err: error }, 'reading the versions of a site failed because of a bug')
+      }
+      if (isChanged) changed()
+    })
+    await Promise.all(asking)
+  }
+  const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
+  return {
+    kept,
+    async find(hostLabel) {
+      const label = splitVersionLabel(hostLabel)?.site
+      if (!hasHosts || label === undefined || network.name(label) === undefined) return undefined
+      if (!asked.has(label) && asked.size < askedMax) asked.set(label, askNeighbours(label))
+      if (kept.find(label, hostLabel) === undefined) await asked.get(label)
+      const found = kept.find(label, hostLabel)
+      return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
+    },
+    routes: {
+      ...serve(publisherApi.keptVersions, ({ params }) => ({ notes: kept.notesOf(params.name) })),
+      ...serve(publisherApi.keepVersions, ({ params, body }) => {
+        if (kept.add(params.name, body)) changed()
+        return { expiresAt: kept.expiryOf(body) }
+      }),
+    },
+  }
+}

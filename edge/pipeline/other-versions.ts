@@ -1,0 +1,92 @@
+// Serves the versions of a site that its name does not point to: previews and earlier versions at their own hosts, and
+// hashed files of the previous versions for pages that were opened before a publication.
+
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Content, Sites } from '../dependencies.ts'
+import { errorPage } from '../error-page.ts'
+import { labelIn } from '../gateway/cid-subdomains.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { discard } from '../semantics/body.ts'
+import { fieldValue, type IngressResponse } from '../semantics/message.ts'
+import { mayBeHashed } from '../sites/file-cache-control.ts'
+import { splitVersionLabel } from '../sites/version-hosts.ts'
+import { faultPage } from './handle-faults.ts'
+
+/** Hosts that name no version go to `otherwise`. */
+export function versionHosts(sites: Sites, suffixes: readonly string[], otherwise: IngressStep): IngressStep {
+  const refusal = (context: RequestContext, label: string, root: string): IngressResponse | undefined => {
+    const { segments } = required(context, 'target')
+    if (!sites.refusesPath?.(label, root, segments)) return undefined
+    return faultPage(new Fault('content/denied', `/${segments.join('/')} is on the deny list of this edge`))
+  }
+  return (context, next) => {
+    const own = context.request.filesOf
+    if (own !== undefined) {
+      const site = { label: own.label, root: own.filesRoot, sequence: 0 }
+      return refusal(context, own.label, own.root) ?? next({ ...context, site })
+    }
+    const { host } = required(context, 'authority')
+    const label = labelIn(host, suffixes)?.label
+    if (label === undefined || splitVersionLabel(label) === undefined) return otherwise(context, next)
+    return andThen(sites.findVersion?.(label), site => {
+      if (site === undefined) return notKept(host)
+      return refusal(context, site.label, site.root) ?? andThen(next({ ...context, site }), withoutIndexing)
+    })
+  }
+}
+
+/** Search engines would list the site several times. The representation is left out, because it lacks the field. */
+function withoutIndexing({ representation: _, ...response }: IngressResponse): IngressResponse {
+  return { ...response, fields: [...response.fields, ['X-Robots-Tag', 'noindex']] }
+}
+
+function notKept(host: string): IngressResponse {
+  return errorPage({
+    status: 404,
+    title: 'This version is not served',
+    what: `The request was for ${host}.`,
+    meaning: 'The site has no such preview or earlier version, or it has expired.',
+    hint: 'If you own the site, `inxt history` lists the addresses of its versions.',
+  })
+}
+
+/** The whole request goes to the earlier version, so that its rules and functions apply. */
+export function earlierFiles(sites: Sites, content: Pick<Content, 'resolve'>): IngressStep {
+  return (context, next) =>
+    andThen(next(context), response => {
+      if (!mayBeMissing(response)) return response
+      const { request } = context
+      const site = required(context, 'site')
+      const { segments } = required(context, 'target')
+      if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
+      const roots = sites.earlierRoots?.(site.label, site.root) ?? []
+      if (roots.length === 0) return response
+      return findRoot(content, roots, context).then(root => {
+        if (root === undefined || sites.refusesPath?.(site.label, root, segments)) return response
+        discard(response.body)
+        const answer = next({ ...context, site: { ...site, root } })
+        return andThen(answer, earlier => ({ ...earlier, representation: undefined }))
+      })
+    })
+}
+
+/** A single-page application answers every path that it lacks with its page. */
+function mayBeMissing({ status, representation, fields }: IngressResponse): boolean {
+  if (status !== 200) return status === 404
+  return (representation?.mediaType ?? fieldValue(fields, 'content-type') ?? '').startsWith('text/html')
+}
+
+/** An earlier version that cannot be fetched counts as one without the file. */
+async function findRoot(
+  content: Pick<Content, 'resolve'>,
+  roots: readonly string[],
+  context: RequestContext,
+): Promise<string | undefined> {
+  const path = required(context, 'target').segments.join('/')
+  for (const root of roots) {
+    const found = await content.resolve(root, path, context.request.signal).catch(() => undefined)
+    if (found?.kind === 'file') return root
+  }
+  return undefined
+}

@@ -1,0 +1,98 @@
+// Projects of other hosts on a devnet, and what their authors need from day to day: previews and earlier versions.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { prepareFolder } from '../../client/project/folder-request.ts'
+import { Project } from '../../client/project/project.ts'
+import { type Preview, previewFolder } from '../../client/publish/preview.ts'
+import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { hostProjects } from '../frameworks/host-projects.ts'
+import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
+import { toolsMissing } from '../tools.ts'
+import { inxt, until } from './devnet.ts'
+import { shareDevnet } from './suite-devnet.ts'
+
+describe('projects', { skip: toolsMissing('bwrap') }, () => {
+  const shared = shareDevnet('projects')
+
+  async function requestFor(name: string, files: Files): Promise<PublishRequest> {
+    const folder = join(shared.folder, name)
+    await writeFiles(folder, files)
+    return {
+      ...(await prepareFolder(await Project.open(folder), undefined, {})),
+      name,
+      network: shared.network,
+    }
+  }
+
+  async function succeed(line: string): Promise<string> {
+    const { code, stdout, stderr } = await inxt([...line.split(' '), '--data', shared.data], {
+      cwd: join(shared.folder, 'club'),
+    })
+    assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
+    return stdout
+  }
+
+  /** Returns the status and the body. The last edge has not received the upload. */
+  async function read(url: string): Promise<string> {
+    const { hostname: host, pathname: path } = new URL(url)
+    const { address, httpPort: port } = shared.network.edges.at(-1)!
+    return (await answerText({ address, port, host }, { path })).replace(/\n.*?\n\n/s, ' ')
+  }
+
+  for (const project of hostProjects)
+    test(`a project for ${project.name} is published unchanged, and its code is not public`, async () => {
+      const { root } = await publishFolder(await requestFor(project.name, project.files))
+      await checkPublished(project, shared.network, root)
+    })
+
+  const club = (version: string): Files => ({
+    'inxt.json': { name: 'club' },
+    'wrangler.toml': 'pages_build_output_dir = "public"',
+    '.dev.vars': 'KEY=key-of-the-previews-1\nEMPTY=\n',
+    'public/index.html': '<title>Club</title>',
+    'functions/count.js': `export async function onRequest({ env }) {
+      await env.KV.put('n', (await env.KV.get('n') ?? '') + '+')
+      return new Response(['${version}', env.KEY, await env.KV.get('n')].join(' ')) }`,
+  })
+
+  test('previews have functions, values and secrets of their own, and the address of their branch', async () => {
+    await requestFor('club', club('one'))
+    const printed = await succeed('publish -m First')
+    assert.match(printed, /server code is encrypted: the operators of all edges.*start page +200 Club/s)
+    await succeed('secret import .dev.vars --preview')
+    assert.equal(await read('http://club.inxt/count'), '200 one  +')
+    const previews: Preview[] = []
+    for (const version of ['a', 'b', 'c'])
+      previews.push(
+        await previewFolder({ ...(await requestFor('club', club(version))), source: { branch: 'fix/Menu' } }),
+      )
+    await until(
+      'the preview has its secret',
+      60_000,
+      async () => /^200 a key-of-the-previews-1/.test(await read(`${previews[0]!.url}count`)) || undefined,
+    )
+    assert.match(await read('http://fix-menu--club.ipfs.inxt/count'), /^200 c /)
+    assert.equal(await read('http://club.inxt/count'), '200 one  ++')
+    await succeed(`promote ${previews[1]!.url}`)
+    assert.equal(await read('http://club.inxt/count'), '200 b  +++')
+  })
+
+  test('versions keep their addresses and hashed files, and each rollback goes further back', async () => {
+    const publish = async (version: string, generated = new Map<string, Uint8Array>()) => {
+      const request = await requestFor('club', club(version))
+      return publishFolder({ ...request, generated: new Map([...request.generated!, ...generated]) })
+    }
+    const old = await publish('three', new Map([['assets/index-3f9a1c7e.js', Buffer.from('old script')]]))
+    await publish('four')
+    assert.equal(await read('http://club.inxt/assets/index-3f9a1c7e.js'), '200 old script')
+    assert.match(await read(`${old.versionUrls[0]}count`), /^200 three /)
+    for (const version of ['three', 'b']) {
+      assert.match(await succeed('rollback'), /is live again/)
+      assert.match(await read('http://club.inxt/count'), new RegExp(`^200 ${version} `))
+    }
+    assert.match(await succeed('history'), /live .*--club\.ipfs.*rollback.*First.*fix-menu--club/s)
+    assert.match(await succeed('sites'), /club +http:\/\/club\.localhost/)
+  })
+})

@@ -1,0 +1,81 @@
+// `npm run frameworks [NAME ...]`: publishes sample projects unchanged to a devnet, and uses each in Chromium.
+//
+// The installed and built projects stay in a folder outside the repository, and are built again only after a change.
+
+import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type Browser, chromium } from 'playwright-core'
+import { cacheFolder } from '../../base/io/environment-variables.ts'
+import { readOptionalText } from '../../base/io/file.ts'
+import type { Network } from '../../client/network-profile.ts'
+import { inxt, type Ran, ran, reservePlace, startDevnet } from '../e2e/devnet.ts'
+import { frameworkProjects } from './framework-projects.ts'
+import { hostProjects } from './host-projects.ts'
+import { checkPublished, type SampleProject, writeFiles } from './sample-project.ts'
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { folder: { type: 'string', default: join(cacheFolder(), 'frameworks') } },
+})
+const timeoutMs = 1_200_000
+for (const name of ['NEXT', 'ASTRO', 'NUXT']) process.env[`${name}_TELEMETRY_DISABLED`] = '1'
+process.env['WRANGLER_SEND_METRICS'] = 'false'
+
+function outputOf({ code, stdout, stderr }: Ran): string {
+  assert.ok(code === 0, stdout + stderr)
+  return stdout
+}
+
+/** Returns the root of the site. */
+async function publish({ name, files }: SampleProject, data: string): Promise<string> {
+  const cwd = join(values.folder, name)
+  const [stampFile, stamp] = [`${cwd}.built`, hash('sha256', JSON.stringify(files))]
+  const isBuilt = (await readOptionalText(stampFile)) === stamp
+  if (!isBuilt) {
+    await rm(cwd, { recursive: true, force: true })
+    await writeFiles(cwd, files)
+    if ('package.json' in files)
+      outputOf(await ran('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs }))
+  }
+  outputOf(await inxt(['init', name, '--force'], { cwd }))
+  const words = ['publish', '--data', data, '--json', ...(isBuilt ? ['--no-build'] : [])]
+  const { root } = JSON.parse(outputOf(await inxt(words, { cwd, timeoutMs })))
+  await writeFile(stampFile, stamp)
+  return root
+}
+
+async function visit(project: SampleProject, browser: Browser, { localhostPort }: Network): Promise<void> {
+  await using page = await browser.newPage()
+  const errors: string[] = []
+  page.on('pageerror', error => errors.push(error.message))
+  await page.goto(`http://${project.name}.localhost:${localhostPort}/`, { waitUntil: 'networkidle' })
+  await project.visit(page)
+  assert.deepEqual(errors, [])
+}
+
+const projects = [...frameworkProjects, ...hostProjects].filter(
+  ({ name }) => positionals.length === 0 || positionals.includes(name),
+)
+await using stack = new AsyncDisposableStack()
+const place = stack.adopt(await reservePlace(1), one => one.remove())
+const devnet = stack.adopt(await startDevnet(place), async one => void (await one.stop()))
+const network = await devnet.network()
+const browser = stack.use(
+  await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] }),
+)
+let passed = 0
+for (const project of projects) {
+  try {
+    await checkPublished(project, network, await publish(project, join(place.folder, '.inxt')))
+    await visit(project, browser, network)
+    passed++
+    console.log(`PASS ${project.name}`)
+  } catch (error) {
+    console.log(`FAIL ${project.name}: ${(error as Error).message}`)
+  }
+}
+console.log(`${passed} of ${projects.length} projects work unchanged`)
+process.exitCode = passed === projects.length && passed > 0 ? 0 : 1
