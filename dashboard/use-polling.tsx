@@ -4,8 +4,6 @@ import { useEffect, useState } from 'preact/hooks'
 import { ask } from './api.ts'
 import { afterFailure, type ShownAnswer } from './shown-answer.ts'
 
-const repeatMs = 10_000
-
 /**
  * Returns undefined while there is no question. `query` is the query of the URL. A new `round` asks again at once,
  * after the visitor has changed something.
@@ -14,6 +12,7 @@ export function useAnswer<Answer>(
   path: string,
   query: string | undefined,
   round = 0,
+  repeatMs = 10_000,
 ): { readonly answer: Answer | undefined; readonly problem: string } {
   const [shown, setShown] = useState<ShownAnswer<Answer>>({ question: '', answer: undefined, problem: '' })
   // Another round repeats the same request.
@@ -36,6 +35,6 @@ export function useAnswer<Answer>(
       isOver = true
       clearTimeout(timer)
     }
-  }, [path, query, round])
+  }, [path, query, round, repeatMs])
   return shown
 }

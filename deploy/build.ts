@@ -120,9 +120,16 @@ const forBrowsers = {
 } as const
 const page = await build({
   ...forBrowsers,
-  entryPoints: ['main.tsx', 'main.css', 'offline.ts', 'index.html', 'icon.svg', 'app.webmanifest'].map(
-    name => `dashboard/${name}`,
-  ),
+  entryPoints: [
+    'main.tsx',
+    'main.css',
+    'offline.ts',
+    'index.html',
+    'icon.svg',
+    'app.webmanifest',
+    'resolver/main.tsx',
+    'resolver/index.html',
+  ].map(name => `dashboard/${name}`),
   outdir: join(dist, 'dashboard'),
   format: 'esm',
 })

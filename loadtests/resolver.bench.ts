@@ -9,6 +9,7 @@ import type { ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { seededRandom } from '../base/random.ts'
 import { drive } from './dnsperf.ts'
 import {
   isInstalled,
@@ -19,8 +20,9 @@ import {
   whenAnswering,
 } from './server-process.ts'
 
-const spanS = 6
+const spanS = 3
 const hotNames = 10_000
+const spellings = 10
 const coldNames = 90_000
 const address = '127.0.94.1'
 const upstreamPort = 5410
@@ -44,8 +46,16 @@ function written(name: string, text: string): string {
   return file
 }
 
-function questions(file: string, prefix: string, count: number): string {
-  return written(file, Array.from({ length: count }, (_, i) => `${prefix}${i}.example.com A\n`).join(''))
+/** Each round asks for the same names in another letter case, as other resolvers and some stubs do. */
+function questions(file: string, prefix: string, count: number, rounds = 1): string {
+  const random = seededRandom(1)
+  const spelled = (name: string) =>
+    name.replace(/[a-z]/g, letter => (random.next() < 0.5 ? letter.toUpperCase() : letter))
+  const lines = Array.from(
+    { length: rounds * count },
+    (_, i) => `${spelled(`${prefix}${i % count}.example.com`)} A\n`,
+  )
+  return written(file, lines.join(''))
 }
 
 /** Answers every name below example.com. */
@@ -148,7 +158,7 @@ async function measure(server: Server): Promise<Figures> {
 
 async function run(): Promise<void> {
   if (!isInstalled('dnsperf')) return console.log('  dnsperf is not installed (apt: dnsperf)')
-  questions('hot', 'n', hotNames)
+  questions('hot', 'n', hotNames, spellings)
   questions('cold', 'c', coldNames)
   const source = await start(upstream(), 1)
   const figures = new Map<string, Figures>()

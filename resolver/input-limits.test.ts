@@ -31,7 +31,7 @@ function zone(text: string, included = ''): string {
 }
 
 function list(text: string): string {
-  const work = readBlockList(text, 'list', createBlockedNames())
+  const work = readBlockList(text, createBlockedNames('list'))
   for (let step = work.next(); ; step = work.next()) {
     if (!step.done) continue
     const { names, ignored, firstOverLimit: over } = step.value

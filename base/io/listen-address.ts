@@ -2,14 +2,19 @@
 // port.
 //
 // Host names are rejected because they may resolve to another address tomorrow. Wildcard addresses are rejected
-// because a UDP answer must leave from the address that received the query.
+// unless the caller expands them, because a UDP answer must leave from the address that received the query.
 
 import { isIP } from 'node:net'
 import { Fault } from '../fault.ts'
 import type { ListenAddress } from './listen.ts'
 
 /** Throws Fault `input/invalid` that names the option `flag`. */
-export function parseListenAddress(flag: string, text: string, standardPort: number): ListenAddress {
+export function parseListenAddress(
+  flag: string,
+  text: string,
+  standardPort: number,
+  takesWildcard = false,
+): ListenAddress {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d{1,5}))?$/.exec(text) ?? []
   const address = isIP(text) === 6 ? text : (bracketed ?? plain ?? '')
   const port = digits === undefined ? standardPort : Number(digits)
@@ -19,7 +24,7 @@ export function parseListenAddress(flag: string, text: string, standardPort: num
       hint: `For example ${flag} 127.0.0.1:${standardPort}, or ${flag} [::1]:${standardPort}`,
     })
   }
-  if (/^(0\.0\.0\.0|[0:]+)$/.test(address)) {
+  if (!takesWildcard && /^(0\.0\.0\.0|[0:]+)$/.test(address)) {
     throw new Fault('input/invalid', `${flag} ${text}: a wildcard address is not supported`, {
       hint: `Give ${flag} once for each address of the machine.`,
     })

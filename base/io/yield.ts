@@ -34,3 +34,15 @@ export async function runInSlices<T>(work: Work<T>): Promise<T> {
     if (turn !== undefined) await turn
   }
 }
+
+let deferred: (() => void)[] = []
+
+/** Like `setImmediate`, with one timer for all work of a turn of the event loop. */
+export function afterThisTurn(work: () => void): void {
+  if (deferred.push(work) > 1) return
+  globalThis.setImmediate(() => {
+    const all = deferred
+    deferred = []
+    for (const one of all) one()
+  })
+}

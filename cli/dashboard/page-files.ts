@@ -36,15 +36,18 @@ export const fileFields: readonly Field[] = [
   ['Content-Security-Policy', pagePolicy("'self'")],
 ]
 
-/** Fault `state/broken` without the built page. */
-export async function readPageFiles(): Promise<PageFiles> {
-  const folder = folders.find(path => existsSync(join(path, 'main.js')))
+/** The page of the local resolver has its own document and script. Fault `state/broken` without the built page. */
+export async function readPageFiles(page: 'dashboard' | 'resolver' = 'dashboard'): Promise<PageFiles> {
+  const own = page === 'resolver' ? 'resolver' : '.'
+  const folder = folders.find(path => existsSync(join(path, own, 'main.js')))
   if (folder === undefined)
     throw new Fault('state/broken', 'the page of the dashboard is missing', {
       hint: 'Build it with `npm install`.',
     })
   const names = Object.keys(types)
-  const files = await Promise.all(names.map(name => readFile(join(folder, name))))
+  const files = await Promise.all(
+    names.map(name => readFile(join(folder, /^(index|main\.js)/.test(name) ? own : '.', name))),
+  )
   return new Map(names.map((name, i) => [`/${name === 'index.html' ? '' : name}`, files[i]!]))
 }
 

@@ -3,15 +3,17 @@
 
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
+import { listenAddressText } from '../../base/io/listen.ts'
 import { createLog } from '../../base/io/log.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
-import { type LocalResolver, startLocalResolver } from '../../daemon/resolver/io/local-resolver.ts'
+import { LocalResolver } from '../../daemon/resolver/io/local-resolver.ts'
 import { rootAnchors } from '../../resolver/recursive/trust-chain.ts'
 import { resolverNetwork } from '../commands/resolver/network-options.ts'
+import { pageOf } from '../commands/resolver/resolver-page.ts'
 import type { DevnetPlan } from './plan.ts'
 
-const cacheBytesMax = 16 * 1024 * 1024
+const cacheMb = 16
 const pagePort = 5380
 
 /** Returns undefined if another resolver uses the port. */
@@ -22,27 +24,16 @@ export async function startDevnetResolver(
 ): Promise<LocalResolver | undefined> {
   const log = createLog({ name: 'resolver', level: 'error' })
   try {
-    const running = await startLocalResolver({
-      dot: [],
-      doh: [],
-      certificate: undefined,
-      listen: [{ address, port: resolverPort }],
-      allow: [],
-      page: { address, port: pagePort },
-      recursion: {
-        roots: settingDefinitions['domains.roots'].default.split(','),
-        serverPort: 53,
-        forwards: [],
-        anchors: rootAnchors,
-        negativeAnchors: [],
-        cacheBytesMax,
-        staleMaxS: 86_400,
-      },
+    const [listen, page] = [resolverPort, pagePort].map(port => listenAddressText({ address, port }))
+    const running = await LocalResolver.start({
+      given: { listen: [listen!], page: page!, cacheMb },
+      configurationFile: join(data, 'resolver', 'resolver.yaml'),
+      roots: settingDefinitions['domains.roots'].default.split(','),
+      serverPort: 53,
+      anchors: rootAnchors,
       network: await resolverNetwork(network, stack, log),
-      lists: { hosts: [], block: [], allow: [], records: [] },
-      privateDomains: [],
-      queryLog: 'off',
       folder: join(data, 'resolver'),
+      pageOf,
       gateway: undefined,
       cacheFile: undefined,
       log,

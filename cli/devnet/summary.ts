@@ -76,7 +76,8 @@ export function printGuide(
 /** The resolver proves names by the chain, and answers for the rest of the Internet too. */
 function resolverTries(resolver: LocalResolver | undefined, host: string): [what: string, command: string][] {
   if (resolver === undefined) return []
-  const [, address, port] = /^(.*):(\d+)$/.exec(resolver.addresses[0]!)!
-  const page: [string, string][] = resolver.page === undefined ? [] : [['resolver page', resolver.page]]
+  const [, address, port] = /^(.*):(\d+)$/.exec(resolver.listeners.addresses[0]!)!
+  const page: [string, string][] =
+    resolver.listeners.page === undefined ? [] : [['resolver page', resolver.listeners.page]]
   return [['resolve the site', `dig @${address} -p ${port} ${host}`], ...page]
 }

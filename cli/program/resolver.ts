@@ -9,7 +9,7 @@ const defaultPage = '127.0.0.1:5380'
 const lists: readonly (readonly [flags: string, description: string])[] = [
   [
     '--listen <address:port>',
-    'UDP and TCP address (default: 127.0.0.1:5300, and port 53 if allowed); may be repeated',
+    'UDP and TCP address, or 0.0.0.0 for all (default: 127.0.0.1:5300, and port 53 if allowed); may be repeated',
   ],
   ['--dot <address:port>', 'address for DNS over TLS; may be repeated'],
   ['--doh <address:port>', 'address for DNS over HTTPS at /dns-query; may be repeated'],
@@ -17,6 +17,10 @@ const lists: readonly (readonly [flags: string, description: string])[] = [
   [
     '--forward <url>',
     'forward queries to this resolver: udp://, tcp://, tls:// or https://; DOMAIN=URL for one domain',
+  ],
+  [
+    '--fallback <url>',
+    'tls:// or https:// forwarder for networks that block other DNS servers; may be repeated',
   ],
   [
     '--beacon <url>',
@@ -40,6 +44,16 @@ export function addResolver(program: Command): void {
   for (const [flags, description] of lists)
     resolver.addOption(new Option(flags, description).argParser(collect).default([]))
   resolver
+    .option(
+      '--config <file>',
+      'settings in YAML, applied when they change (default: ~/.config/inxt/resolver.yaml)',
+    )
+    .addOption(
+      new Option(
+        '--router <use>',
+        "when the network's own DNS server may be the last resort (default: validated)",
+      ).choices(['validated', 'always', 'never']),
+    )
     .option('--tls-cert <file>', 'certificate chain for --dot and --doh (PEM)')
     .option('--tls-key <file>', 'private key of the certificate (PEM)')
     .option('--root-hints <file>', 'addresses of the root servers (default: those of IANA)')
@@ -49,25 +63,31 @@ export function addResolver(program: Command): void {
       'block of the beacon chain that you trust, for the first start with --beacon',
     )
     .option('--server-port <port>', 'port of authoritative servers', wholeNumber, 53)
-    .option('--cache-mb <megabytes>', 'memory for cached answers', wholeNumber, 64)
+    .option('--cache-mb <megabytes>', 'memory for cached answers (default: 64)', wholeNumber)
     .option('--cache-file <file>', 'file that keeps the cache over a restart (default: in ~/.cache/inxt)')
     .option(
       '--stale-hours <hours>',
-      'time for which expired answers are used if no server answers',
+      'time for which expired answers are used if no server answers (default: 24)',
       wholeNumber,
-      24,
     )
     .addOption(
-      new Option('--query-log <level>', 'show the latest queries on the page')
-        .choices(['off', 'names', 'clients'])
-        .default('off'),
+      new Option('--query-log <level>', 'keep a log of queries for the page (default: off)').choices([
+        'off',
+        'names',
+        'clients',
+      ]),
+    )
+    .option(
+      '--log-days <days>',
+      'time for which the log is kept; 0 keeps it in memory only (default: 7)',
+      wholeNumber,
     )
     .option('--gateway <address:port>', 'serve the sites of the network here, fetched by hash and checked')
     .option('--gateway-https <address:port>', 'the same over HTTPS, with a certificate authority of your own')
     .option('--share <address:port>', 'share visited sites with the local network, found by mDNS')
     .option('--gateway-folder <folder>', 'folder for visited sites (default: in ~/.cache/inxt)')
     .option('--gateway-gb <gigabytes>', 'size of visited sites', wholeNumber, 2)
-    .option('--page <address:port>', 'address of the page with the state, or off', defaultPage)
+    .option('--page <address:port>', `address of the page, or off (default: ${defaultPage})`)
     .action(async options => (await import('../commands/resolver/resolver.ts')).resolver(options))
 
   addControl(resolver)
@@ -92,11 +112,32 @@ function addControl(resolver: Command): void {
 
   example(control('why'), 'inxt resolver why www.example.com AAAA')
     .description('show how a name is answered, and why')
-    .argument('<name>', 'name to look up')
+    .argument('<name>', 'name or URL to look up')
+    .option('--client <address>', 'apply the rules for this client')
     .argument('[type]', 'record type', 'A')
     .action(async (name, type, options) =>
       (await import('../commands/resolver/control.ts')).resolverWhy(name, type, options),
     )
+
+  for (const name of ['block', 'unblock'] as const) {
+    example(control(name), `inxt resolver ${name} ads.example`)
+      .description(`${name} a domain and the names below it, by a rule in the configuration file`)
+      .argument('<name>', 'domain or URL')
+      .option('--client <address>', 'change the rules of this client, if it has its own')
+      .action(async (domain, options) =>
+        (await import('../commands/resolver/control.ts')).resolverRule(domain, name === 'block', options),
+      )
+  }
+
+  example(control('pause'), 'inxt resolver pause --minutes 30')
+    .description('block no name for some minutes')
+    .option('--minutes <count>', 'for how long; 0 ends it', wholeNumber, 5)
+    .action(async options => (await import('../commands/resolver/control.ts')).resolverPause(options))
+
+  example(control('password'), 'inxt resolver password')
+    .description('set the password with which other machines sign in at the page')
+    .option('--passphrase-file <file>', 'file with the password (default: INXT_PASSPHRASE, or a prompt)')
+    .action(async options => (await import('../commands/resolver/control.ts')).resolverPassword(options))
 
   example(control('login'), 'inxt resolver login')
     .description(
@@ -111,13 +152,16 @@ function addInstall(resolver: Command): void {
     .default('/')
     .hideHelp()
   example(resolver.command('install'), 'inxt resolver install')
-    .description('make the programs of this machine use the running resolver (Linux)')
+    .description('make the programs of this machine use the running resolver')
+    .option('--service', 'macOS and Windows: first start the resolver as a service of the system', false)
     .option('--server <address:port>', 'address of the resolver (default: that of the running one)')
     .addOption(root)
     .action(async options => (await import('../commands/resolver/install.ts')).resolverInstall(options))
 
   example(resolver.command('uninstall'), 'inxt resolver uninstall')
-    .description('restore the DNS configuration that was there before the installation')
+    .description(
+      'restore the DNS configuration that was there before the installation, and remove its service',
+    )
     .option('--force', 'also replace files that were changed since', false)
     .addOption(root)
     .action(async options => (await import('../commands/resolver/install.ts')).resolverUninstall(options))

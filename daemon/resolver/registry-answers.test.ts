@@ -1,8 +1,12 @@
 // Names with recorded proofs, an endpoint that can fail, and edges that can lie.
 
 import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { nodeOf } from '../../registry-contract/names/label.ts'
 import { readHeader } from '../../registry-contract/proofs/block-header.ts'
@@ -18,8 +22,9 @@ import { createTestClock } from '../../resolver/recursive/testing-recursor.ts'
 import { parseType, rcodeText } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
+import { openSavedNames } from './io/saved-names.ts'
 import { createRegistryAnswers } from './registry-answers.ts'
-import { createRegistryNames } from './registry-names.ts'
+import { createRegistryNames, type SavedName } from './registry-names.ts'
 
 const { bytes: anyProof, target } = proofFixture('mysite')
 const header = readHeader(decodeProof(anyProof).header)
@@ -30,13 +35,19 @@ const headers: HeaderSource = {
   at: async number => (number === header.number ? trusted : undefined),
 }
 
-function setUp({ endpoint = true, lies = false, clockErrorMs = 0 } = {}) {
+function setUp({
+  endpoint = true,
+  lies = false,
+  clockErrorMs = 0,
+  restored = [] as readonly SavedName[],
+} = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
   const names = createRegistryNames({
     suffix: 'inxt',
     suffixNode: nodeOf('inxt'),
     headers,
+    restored,
     clock,
     wallNow: () => wallAt + clockErrorMs,
     registry: { address: target.registry, codeHash: target.codeHash! },
@@ -52,7 +63,7 @@ function setUp({ endpoint = true, lies = false, clockErrorMs = 0 } = {}) {
       return { record, source: 'the endpoint' }
     },
     edges: () =>
-      ['203.0.113.1', '203.0.113.2'].map((label, i) => ({
+      (restored.length > 0 ? [] : ['203.0.113.1', '203.0.113.2']).map((label, i) => ({
         label,
         records: async key => {
           const name = key.replace('name/inxt/', '') as FixtureLabel
@@ -113,6 +124,18 @@ describe('without an endpoint', () => {
     assert.deepEqual([state.reported, names.liars()], [['203.0.113.1'], ['203.0.113.1']])
     assert.equal(names.latest('mysite')!.source, 'record of edge 203.0.113.2')
   })
+})
+
+test('a proved name is answered after a restart without a network, in its own registry only', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-names-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const { ask, names } = setUp()
+  const open = (place: string) => openSavedNames(join(folder, 'names.json'), place, () => names, silentLog)
+  const content = await ask('_dnslink.mysite.inxt TXT')
+  await (await open('here')).close()
+  assert.deepEqual((await open('elsewhere')).restored, [])
+  const { restored } = await open('here')
+  assert.equal(await setUp({ endpoint: false, restored }).ask('_dnslink.mysite.inxt TXT'), content)
 })
 
 test('a wrong clock of this machine ends no name', async () => {

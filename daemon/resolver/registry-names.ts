@@ -26,6 +26,10 @@ export interface ProvenSite {
   readonly provedAt: number
 }
 
+export interface SavedName extends Omit<ProvenSite, 'site'> {
+  readonly label: string
+}
+
 /** An edge that can be asked for records of the P-Grid. */
 export interface RecordSource {
   readonly label: string
@@ -48,6 +52,10 @@ export interface RegistryNamesOptions {
   readonly clock: Clock
   /** Returns the system clock in ms. The term of a name ends by it, unless the newest block shows that it is wrong. */
   readonly wallNow: () => number
+  /** An earlier run has proved these names, the oldest first. */
+  readonly restored?: readonly SavedName[]
+  /** It is called after each proof. `isNew`: the site differs from that of the last proof. */
+  readonly onChange?: (isNew: boolean) => void
   /** Is called when an edge gave an invalid proof. */
   readonly onLie: (edge: string, label: string, what: string) => void
 }
@@ -73,6 +81,7 @@ export interface RegistryNames {
 const freshMs = 5_000
 /** An earlier proof is better than no answer when no endpoint can be reached. */
 const keptMs = 7 * 86_400_000
+const patienceMs = 3000
 const dayMs = 86_400_000
 /**
  * Proofs a second. Each costs some milliseconds of CPU time and a request to an endpoint with a limit of its own,
@@ -88,6 +97,9 @@ const headerMs = 1_000
 export function createRegistryNames(options: RegistryNamesOptions): RegistryNames {
   const { suffixNode, registry, headers, clock, wallNow } = options
   const names = createKeptNames()
+  for (const { label, ...saved } of options.restored ?? [])
+    if (clock.now() - saved.provedAt < keptMs)
+      names.keep(label, { ...saved, site: siteOf(saved.record, wallNow()) })
   const proofs = createSingleFlight<ProvenSite>()
   const liars = new Set<string>()
   const [unknownProofs, renewals] = [limits.unknown, limits.existing].map(
@@ -119,7 +131,9 @@ export function createRegistryNames(options: RegistryNamesOptions): RegistryName
     const { minedAt = wallNow() } = (await arrived) ?? {}
     const now = Math.min(Math.max(wallNow(), minedAt), minedAt + dayMs)
     const proven = { ...found, site: siteOf(found.record, now), provedAt: clock.now() }
+    const isNew = names.get(label)?.site?.sequence !== proven.site?.sequence
     names.keep(label, proven)
+    options.onChange?.(isNew)
     return proven
   }
   const known = (label: string, ageMs = freshMs): ProvenSite | undefined => {
@@ -130,13 +144,18 @@ export function createRegistryNames(options: RegistryNamesOptions): RegistryName
     known,
     async find(label) {
       if (!isLabel(label)) throw new Fault('name/invalid', `${JSON.stringify(label)} is not a label.`)
-      return proofs
-        .join(label, () => prove(label))
+      const proving = proofs.join(label, () => prove(label))
+      const earlier = known(label, keptMs)
+      if (earlier === undefined) return proving
+      // Without a network, requests may take longer to fail than clients wait.
+      const waited = Promise.withResolvers<ProvenSite>()
+      const cancel = clock.after(patienceMs, () => waited.resolve(earlier))
+      return Promise.race([proving, waited.promise])
         .catch(error => {
-          const earlier = isFault(error) ? known(label, keptMs) : undefined
-          if (earlier === undefined) throw error
+          if (!isFault(error)) throw error
           return earlier
         })
+        .finally(cancel)
     },
     latest: names.get,
     recent: names.recent,

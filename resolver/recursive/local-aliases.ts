@@ -18,7 +18,7 @@ export function followAliases(
   inspect: LocalResponderOptions['inspect'],
   recursor: Pick<Recursor, 'resolve'>,
 ): Local {
-  const follow = async (name: Name, type: number, first: Resolution): Promise<Resolution> => {
+  const follow = async (name: Name, type: number, client: string, first: Resolution): Promise<Resolution> => {
     const steps = [first]
     for (let target = aliasIn(first, type); target !== undefined; ) {
       if (steps.length > aliasesMax) {
@@ -28,18 +28,18 @@ export function followAliases(
         }
         return localResolution(rcodes.SERVFAIL, [], { ttlS: 0, source: first.source, reason })
       }
-      const own = local(target, type)
-      steps.push(own ? await own : inspect(target, await recursor.resolve(target, type)))
+      const own = local(target, type, client)
+      steps.push(own ? await own : inspect(target, await recursor.resolve(target, type), client))
       target = own && aliasIn(steps.at(-1)!, type)
     }
     return joined(steps)
   }
-  return (name, type) => {
-    const found = local(name, type)
+  return (name, type, client) => {
+    const found = local(name, type, client)
     if (found === undefined) return undefined
     if (found instanceof Promise)
-      return found.then(late => (aliasIn(late, type) === undefined ? late : follow(name, type, late)))
-    return aliasIn(found, type) === undefined ? found : follow(name, type, found)
+      return found.then(late => (aliasIn(late, type) === undefined ? late : follow(name, type, client, late)))
+    return aliasIn(found, type) === undefined ? found : follow(name, type, client, found)
   }
 }
 

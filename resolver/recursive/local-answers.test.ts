@@ -2,15 +2,16 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { types } from '../wire/codes.ts'
-import { nameText, parseName, rootName } from '../wire/name.ts'
+import { isWithin, nameText, parseName, rootName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
 import { readMaster } from '../zone/parse-zone-file.ts'
 import { type Rrset, setsByOwner } from '../zone/rrset.ts'
-import { blockOf, createBlockedNames } from './blocked-names.ts'
+import { createBlockedNames, decide } from './blocked-names.ts'
 import { followAliases } from './local-aliases.ts'
 import { createLocalAnswers } from './local-answers.ts'
 import { readBlockList, readHosts } from './parse-block-lists.ts'
 import type { Resolution } from './recursor.ts'
+import { createMatcher } from './regular-expressions.ts'
 import { localResolution } from './responder.ts'
 
 const blockList = `[Adblock Plus 2.0]
@@ -51,13 +52,21 @@ none.example CNAME *.
 $TTL 60
 @ SOA localhost. root.localhost. 1 2 3 4 5
 fe80::1%lo0 localhost
+^(.+[_.-])?adse?rv(er?|ice)?s?[[:digit:]]*[_.-]
+@@/^banner7\\./
+/^(x+x+)+y$/
+/^(a)\\1$/
+^pixel\\.;querytype=AAAA
+/ads/banner/
+||service.example^$3p
+||docs.example^$document,script
 `
 
 describe('block lists', () => {
-  const rules = createBlockedNames()
-  const { names, ignored, firstIgnored } = runToEnd(readBlockList(blockList, 'a list', rules))
+  const rules = createBlockedNames('a list', createMatcher())
+  const { names, ignored, firstIgnored } = runToEnd(readBlockList(blockList, rules))
   runToEnd(
-    readBlockList('once.below.example\n0.0.0.0 hosts.below.example\n', 'allowed', rules, {
+    readBlockList('once.below.example\n0.0.0.0 hosts.below.example\n', rules, {
       isAllowList: true,
     }),
   )
@@ -102,14 +111,36 @@ describe('block lists', () => {
     ['open.wild.example', false],
     ['none.example', true],
     ['hosts.below.example', false],
+    ['banner12.example', true],
+    ['banner7.example', false],
+    ['eu.adserver2.example', true],
+    [`${'x'.repeat(60)}.example`, false],
+    ['service.example', false],
     ['localhost', false],
     ['example', false],
   ]
   for (const [name, isBlocked] of rows) {
-    test(name, () => assert.equal(blockOf(rules, parseName(name)) === 'a list', isBlocked))
+    test(name, () =>
+      assert.equal(decide({ own: [], lists: [rules] }, parseName(name))?.isBlocked === true, isBlocked),
+    )
   }
+  test('a decision names its line, and the rules of the user win', () => {
+    const own = createBlockedNames('rules')
+    runToEnd(readBlockList('@@||important.example^\n||fine.below.example^\n', own))
+    const names = ['a.below.example', 'banner1.example', 'important.example', 'fine.below.example']
+    assert.deepEqual(
+      names.map(name => Object.values(decide({ own: [own], lists: [rules] }, parseName(name))!).join()),
+      ['true,a list,10', 'true,a list,14', 'false,rules,1', 'true,rules,2'],
+    )
+  })
+  test('a path in a list for browsers is no regular expression', () => {
+    const list = createBlockedNames('list', createMatcher())
+    runToEnd(readBlockList('/ads/\n||service.example^$third-party\n', list))
+    for (const name of ['downloads.example', 'service.example'])
+      assert.equal(decide({ own: [], lists: [list] }, parseName(name)), undefined)
+  })
   test('names are counted, and rules for parts of pages ignored', () => {
-    assert.deepEqual([names, ignored, firstIgnored], [29, 4, { line: 12, text: '||part.example/path' }])
+    assert.deepEqual([names, ignored, firstIgnored], [33, 8, { line: 12, text: '||part.example/path' }])
   })
 })
 
@@ -118,18 +149,18 @@ function shown({ rcode, answers }: Resolution): string {
 }
 
 describe('local answers', () => {
-  const rules = createBlockedNames()
-  runToEnd(readBlockList('ads.example', 'a list', rules))
-  runToEnd(readHosts('192.168.1.9 nas.home nas\nfd00::9 nas.home\n', 'hosts', rules))
+  const rules = createBlockedNames('a list')
+  runToEnd(readBlockList('ads.example', rules))
+  runToEnd(readHosts('192.168.1.9 nas.home nas\nfd00::9 nas.home\n', rules))
   const zone =
     'web.lan. A 192.168.1.7\n*.dev.lan. A 127.0.0.1\na.dev.lan. A 127.0.0.2\nwww.lan. CNAME web.lan.\n'
   const { records } = readMaster(zone, { origin: rootName, file: 'records', defaultTtlS: 60 })
   const own = setsByOwner(records)
   const local = createLocalAnswers({
-    rules: () => rules,
+    filterOf: () => ({ own: [], lists: [rules] }),
+    hosts: () => rules.hosts,
     records: () => own,
-    blocksPrivateAddresses: true,
-    privateDomains: [parseName('corp.example')],
+    isPrivate: name => isWithin(name, parseName('corp.example')),
   })
   const rows: [name: string, type: number, expected: string | undefined][] = [
     ['ads.example', types.A, '0 0.0.0.0'],
@@ -153,7 +184,7 @@ describe('local answers', () => {
   ]
   for (const [name, type, expected] of rows) {
     test(`${name} ${type}`, () => {
-      const answer = local.answer(parseName(name), type)
+      const answer = local.answer(parseName(name), type, '')
       assert.equal(answer && shown(answer), expected)
     })
   }
@@ -180,7 +211,7 @@ describe('local answers', () => {
           localResolution(0, [set(nameText(name), types.A, '')], { ttlS: 5, source: 'a server' }),
       },
     )
-    const answer = async (name: string, type: number) => shown((await follow(parseName(name), type))!)
+    const answer = async (name: string, type: number) => shown((await follow(parseName(name), type, ''))!)
     assert.equal(await answer('shop.lan', types.A), '0 Www.lan. shop.example. 192.0.2.1')
     assert.equal(await answer('shop.lan', types.CNAME), '0 Www.lan.')
     assert.equal(await answer('loop.lan', types.A), '2')
@@ -201,6 +232,8 @@ describe('local answers', () => {
     ['a public address passes', 'www.example', answered([192, 0, 2, 1]), '0 192.0.2.1'],
     ['a private address does not', 'www.example', answered([192, 168, 1, 1]), '0'],
     ['nor does loopback', 'www.example', answered([127, 0, 0, 1]), '0'],
+    ['Plex may have one', '10-0-0-1.a.plex.direct', answered([10, 0, 0, 1]), '0 10.0.0.1'],
+    ['so may a DNSBL', '2.0.0.127.zen.spamhaus.org', answered([127, 0, 0, 2]), '0 127.0.0.2'],
     ['except in a private domain', 'a.corp.example', answered([10, 0, 0, 1]), '0 10.0.0.1'],
     [
       'an alias to a blocked name is blocked',
@@ -211,6 +244,6 @@ describe('local answers', () => {
   ]
   for (const [what, name, resolution, expected] of inspected) {
     test(`${what}: ${nameText(parseName(name))}`, () =>
-      assert.equal(shown(local.inspect(parseName(name), resolution)), expected))
+      assert.equal(shown(local.inspect(parseName(name), resolution, '')), expected))
   }
 })

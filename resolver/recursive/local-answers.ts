@@ -11,27 +11,30 @@ import { rcodes, types } from '../wire/codes.ts'
 import { childOf, foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import { type BlockedNames, blockOf } from './blocked-names.ts'
+import { type BlockedNames, type Decision, decide, type Filter, ownDecision } from './blocked-names.ts'
 import { reasons } from './extended-dns-error.ts'
+import { privateReverseZones } from './local-domains.ts'
+import { mayBePrivate } from './private-address-users.ts'
 import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
 
+/** Each query calls these functions, so that changes take effect. */
 export interface LocalAnswersOptions {
-  /** Each query calls it, so that changed lists take effect. */
-  readonly rules: () => BlockedNames
+  /** Returns the rules for the client with this address. */
+  readonly filterOf: (client: string) => Filter
+  readonly hosts: () => BlockedNames['hosts']
   /** Returns the user's own records, by name in lower case. */
   readonly records: () => ReadonlyMap<Name, readonly Rrset[]>
-  /** Domains that a forwarder or the user answers for: they may have private addresses, and may be special names. */
-  readonly privateDomains: readonly Name[]
-  readonly blocksPrivateAddresses: boolean
+  /** Returns whether the user or the local network answers for the name, which may then be a special name. */
+  readonly isPrivate: (name: Name, client: string) => boolean
 }
 
 export interface LocalAnswers {
   /** `name` is in lower case. Undefined if others must be queried. */
-  answer(name: Name, type: number): Resolution | undefined
+  answer(name: Name, type: number, client: string): Resolution | undefined
   /** The answer that a client may have in place of `resolution`. */
-  inspect(name: Name, resolution: Resolution): Resolution
+  inspect(name: Name, resolution: Resolution, client: string): Resolution
 }
 
 const localTtlS = 60
@@ -43,18 +46,18 @@ const missingNames = [
   'local',
   'onion',
   'invalid',
-  '10.in-addr.arpa',
-  '168.192.in-addr.arpa',
   '254.169.in-addr.arpa',
   '0.in-addr.arpa',
   '127.in-addr.arpa',
-  'd.f.ip6.arpa',
   '8.e.f.ip6.arpa',
   '9.e.f.ip6.arpa',
   'a.e.f.ip6.arpa',
   'b.e.f.ip6.arpa',
-  ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa`),
-].map(parseName)
+]
+  .map(parseName)
+  .concat(privateReverseZones)
+/** One test spares most names the comparison with each special name. */
+const specialEnding = /(?:localhost|local|onion|invalid|arpa)$/
 const noAddress = new Map([
   [types.A, parseIpv4('0.0.0.0')!],
   [types.AAAA, parseIpv6('::')!],
@@ -71,40 +74,41 @@ function addressSet(name: Name, type: number, addresses: readonly Uint8Array[], 
   return { name, type, ttlS, data, signatures: [] }
 }
 
-export function createLocalAnswers(options: LocalAnswersOptions): LocalAnswers {
-  const { rules, records, privateDomains } = options
-  const isPrivate = (name: Name): boolean => privateDomains.some(domain => isWithin(name, domain))
-  const blocked = (name: Name, type: number, list: string): Resolution => {
-    const address = noAddress.get(type)
-    const answers = address === undefined ? [] : [addressSet(name, type, [address], blockedTtlS)]
-    const reason = { code: reasons.blocked, text: `blocked by ${list}` }
-    return localResolution(rcodes.NOERROR, answers, {
-      ttlS: blockedTtlS,
-      source: `blocked by ${list}`,
-      reason,
-    })
-  }
+export function createLocalAnswers({
+  filterOf,
+  hosts,
+  records,
+  isPrivate,
+}: LocalAnswersOptions): LocalAnswers {
   return {
-    answer(name, type) {
-      const own = ownRecords(name, type, rules(), records())
+    answer(name, type, client) {
+      const own = ownRecords(name, type, hosts(), records())
       if (own !== undefined) return own
-      const list = blockOf(rules(), name)
-      if (list !== undefined) return blocked(name, type, list)
-      return isPrivate(name) ? undefined : specialName(name, type)
+      const decision = decide(filterOf(client), name)
+      if (decision?.isBlocked) return blocked(name, type, decision)
+      const special = specialName(name, type)
+      return special?.rcode === rcodes.NXDOMAIN && isPrivate(name, client) ? undefined : special
     },
-    inspect(name, resolution) {
-      const type = resolution.answers.at(-1)?.type ?? types.A
+    inspect(name, resolution, client) {
+      const filter = filterOf(client)
+      let inner: Uint8Array | undefined
       for (const set of resolution.answers) {
+        for (const data of set.data)
+          if (data.kind === 'address' && isPrivateAddress(data.bytes)) inner = data.bytes
         const target = set.type === types.CNAME ? targetOf({ sets: [set] }) : undefined
-        const list = target && blockOf(rules(), foldCase(target))
-        if (list !== undefined) return blocked(name, type, `${list}, for its alias ${nameText(target!)}`)
+        const decision = target ? decide(filter, foldCase(target)) : undefined
+        // An exception for the name covers its aliases.
+        if (target && decision?.isBlocked && decide(filter, name) === undefined)
+          return blocked(
+            name,
+            resolution.answers.at(-1)!.type,
+            decision,
+            `, for its alias ${nameText(target)}`,
+          )
       }
-      if (!options.blocksPrivateAddresses || isPrivate(name)) return resolution
-      const inner = resolution.answers
-        .flatMap(({ data }) => data)
-        .find(data => data.kind === 'address' && isPrivateAddress(data.bytes))
-      if (inner?.kind !== 'address') return resolution
-      const text = `${nameText(name)} has the private address ${addressText(inner.bytes)}`
+      if (inner === undefined || isPrivate(name, client) || mayBePrivate(name) || ownDecision(filter, name))
+        return resolution
+      const text = `${nameText(name)} has the private address ${addressText(inner)}`
       const reason = { code: reasons.blocked, text }
       const source = 'protection of private addresses'
       return localResolution(rcodes.NOERROR, [], { ttlS: blockedTtlS, source, reason })
@@ -112,12 +116,22 @@ export function createLocalAnswers(options: LocalAnswersOptions): LocalAnswers {
   }
 }
 
+function blocked(name: Name, type: number, rule: Decision, detail = ''): Resolution {
+  const address = noAddress.get(type)
+  const answers = address === undefined ? [] : [addressSet(name, type, [address], blockedTtlS)]
+  // Clients see this text, and the rest of a path or a URL is none of their business.
+  const source = `blocked by ${rule.source.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')}${detail}`
+  const reason = { code: reasons.blocked, text: source }
+  return localResolution(rcodes.NOERROR, answers, { ttlS: blockedTtlS, source, reason, rule })
+}
+
 function ownRecords(
   name: Name,
   type: number,
-  { hosts }: BlockedNames,
+  hosts: BlockedNames['hosts'],
   records: ReadonlyMap<Name, readonly Rrset[]>,
 ): Resolution | undefined {
+  if (hosts.size + records.size === 0) return undefined
   const sets = records.size === 0 ? undefined : (records.get(name) ?? wildcardFor(name, records))
   const addresses = hosts.get(name)
   const host = type === types.PTR && sets === undefined ? hostAt(name, hosts) : undefined
@@ -157,6 +171,7 @@ function hostSet(name: Name, host: Name): Rrset {
 }
 
 function specialName(name: Name, type: number): Resolution | undefined {
+  if (!specialEnding.test(name)) return undefined
   const source = 'special names'
   if (isWithin(name, localhost)) {
     const address = loopback.get(type)

@@ -6,6 +6,7 @@
 //   ad*.example                 names of this form; with || also those below
 //   |ads.example^               this name
 //   @@||ok.example^             an exception
+//   /^ads?[0-9]*\./             names that match; Pi-hole writes it without the slashes
 //   address=/ads.example/       this name and those below; also local=/ads.example/
 //   local-zone: "ads.example." always_nxdomain
 //   ads.example CNAME .         this name
@@ -26,8 +27,9 @@ export const listLimits = {
   lineCharactersMax: 8192,
   /** All lists count together. The largest lists that are published have about two million names. */
   namesMax: 5_000_000,
-  /** Each query is compared with each rule that has an asterisk. Lists have up to a few hundred. */
+  /** Each query is compared with each rule of a list that has an asterisk. Lists have up to a few hundred. */
   patternsMax: 10_000,
+  expressionCharactersMax: 1000,
   addressesPerNameMax: 1000,
 } as const
 
@@ -53,33 +55,59 @@ interface Rule {
 }
 
 /** Reads a hosts file: its addresses are answered, and 0.0.0.0 blocks a name. */
-export function readHosts(text: string, list: string, rules: BlockedNames): Work<ListCounts> {
-  return readLines(text, rules, line => {
+export function readHosts(text: string, rules: BlockedNames): Work<ListCounts> {
+  return readLines(text, rules, listLimits.namesMax, (line, number) => {
     const [address = '', ...names] = line.split(/\s+/)
-    if (unspecified.test(address)) return applyRule({ names: names.filter(isNoHostName) }, list, rules)
+    if (unspecified.test(address)) return applyRule({ names: names.filter(isNoHostName) }, number, rules)
     return addHost(address, names, rules)
   })
 }
 
-/**
- * Reads a block list in any of the formats above. `isAllowList`: its names are exceptions. `hasAddresses`: lines with
- * other addresses than 0.0.0.0 are answered as in a hosts file.
- */
+export interface BlockListOptions {
+  /** The names of the list are exceptions. */
+  readonly isAllowList?: boolean
+  /** Lines with other addresses than 0.0.0.0 are answered as in a hosts file. */
+  readonly hasAddresses?: boolean
+  /** The other lists leave room for this many names. */
+  readonly namesMax?: number
+}
+
+/** Reads a block list in any of the formats above. */
 export function readBlockList(
   text: string,
-  list: string,
   rules: BlockedNames,
-  { isAllowList = false, hasAddresses = true }: { isAllowList?: boolean; hasAddresses?: boolean } = {},
+  { isAllowList = false, hasAddresses = true, namesMax = listLimits.namesMax }: BlockListOptions = {},
 ): Work<ListCounts> {
-  return readLines(text, rules, line => {
+  const isForBrowsers = text.includes('$third-party') || text.includes('$script')
+  return readLines(text, rules, namesMax, (line, number) => {
     const rule = ruleIn(line)
-    if (rule !== undefined) return applyRule(isAllowList ? { ...rule, isAllowed: true } : rule, list, rules)
+    if (rule !== undefined) return applyRule(isAllowList ? { ...rule, isAllowed: true } : rule, number, rules)
+    const expression = expressionIn(line.replace(/^@@/, ''), isForBrowsers)
+    if (expression !== undefined) {
+      if (expression.length > listLimits.expressionCharactersMax || !rules.matcher?.add(expression))
+        return undefined
+      rules.expressions.push({ line: number, isAllowed: isAllowList || line.startsWith('@@') })
+      return 1
+    }
     const [address = '', ...names] = line.split(/\s+/)
     return hasAddresses && !isAllowList ? addHost(address, names.filter(isNoHostName), rules) : undefined
   })
 }
 
-function* readLines(text: string, rules: BlockedNames, read: (line: string) => LineResult): Work<ListCounts> {
+/** Lists for browsers have rules such as `/ads/` for paths, which as expressions would block many good names. */
+function expressionIn(line: string, isForBrowsers: boolean): string | undefined {
+  const [, slashed] = /^\/([^/\s]+)\/$/.exec(line) ?? []
+  if (slashed !== undefined) return isForBrowsers && !slashed.includes('\\.') ? undefined : slashed
+  const isExpression = /^[\^(]|\\\.|\$$/.test(line) && !/^\||[\s/#;&=<>"']/.test(line)
+  return isExpression && !isForBrowsers ? line : undefined
+}
+
+function* readLines(
+  text: string,
+  rules: BlockedNames,
+  namesMax: number,
+  read: (line: string, number: number) => LineResult,
+): Work<ListCounts> {
   let [names, ignored, number] = [0, 0, 0]
   let firstIgnored: ListCounts['firstIgnored']
   let firstOverLimit: ListCounts['firstOverLimit']
@@ -88,7 +116,8 @@ function* readLines(text: string, rules: BlockedNames, read: (line: string) => L
     const commentAt = whole.search(/(?:^|\s)[#;]/)
     const line = (commentAt < 0 ? whole : whole.slice(0, commentAt)).trim()
     if (line === '' || line.startsWith('!')) continue
-    const result = limitOf(line, rules) ?? (isNoRule.test(line) ? 0 : read(line))
+    const result =
+      limitOf(line, namesMax - nameCountOf(rules)) ?? (isNoRule.test(line) ? 0 : read(line, number))
     if (typeof result === 'number') {
       names += result
       continue
@@ -100,17 +129,15 @@ function* readLines(text: string, rules: BlockedNames, read: (line: string) => L
   return { names, ignored, firstIgnored, ...(firstOverLimit && { firstOverLimit }) }
 }
 
-function limitOf(line: string, rules: BlockedNames): LineResult {
+function limitOf(line: string, namesLeft: number): LineResult {
   const { lineCharactersMax, namesMax } = listLimits
   if (line.length > lineCharactersMax)
     return { overLimit: `the line has more than ${lineCharactersMax} characters` }
-  return nameCountOf(rules) < namesMax
-    ? undefined
-    : { overLimit: `the lists have more than ${namesMax} names` }
+  return namesLeft > 0 ? undefined : { overLimit: `the lists have more than ${namesMax} names` }
 }
 
 /** Lines end with LF, CRLF, or CR. */
-function* linesOf(text: string): Iterable<string> {
+export function* linesOf(text: string): Iterable<string> {
   const lineEnd = /\r\n?|\n/g
   let at = 0
   for (let end = lineEnd.exec(text); end !== null; end = lineEnd.exec(text)) {
@@ -121,7 +148,7 @@ function* linesOf(text: string): Iterable<string> {
 }
 
 /** Titles of ad blockers, and what else a policy zone or a configuration of unbound contains. */
-const isNoRule = /^(\[.*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
+const isNoRule = /^(\[[\w .]*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
 /** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
 const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
@@ -139,15 +166,15 @@ function nameIn(text: string): Name | undefined {
 }
 
 /** The valid names of a line count, whatever else it contains. */
-function applyRule({ names, ...rule }: Rule, list: string, rules: BlockedNames): LineResult {
+function applyRule({ names, ...rule }: Rule, line: number, rules: BlockedNames): LineResult {
   if (rules.patterns.length >= listLimits.patternsMax && names.some(name => name.lastIndexOf('*') > 0))
-    return { overLimit: `the lists have more than ${listLimits.patternsMax} rules with an asterisk` }
+    return { overLimit: `the list has more than ${listLimits.patternsMax} rules with an asterisk` }
   let count = 0
-  for (const text of names) if (applyTo(text, rule, list, rules)) count++
+  for (const text of names) if (applyTo(text, rule, line, rules)) count++
   return count === 0 && names.length > 0 ? undefined : count
 }
 
-function applyTo(text: string, rule: Omit<Rule, 'names'>, list: string, rules: BlockedNames): boolean {
+function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: BlockedNames): boolean {
   const { isAllowed = false, isImportant = false } = rule
   const isWild = /^\*?\./.test(text)
   const plain = isWild ? text.replace(/^\*?\./, '') : text
@@ -155,14 +182,14 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, list: string, rules: B
   if (!namePattern.test(plain)) return false
   if (plain.includes('*')) {
     const parts = plain.toLowerCase().replace(/\.$/, '').split('*')
-    rules.patterns.push({ parts, isBelow, isAllowed, list })
+    rules.patterns.push({ parts, isBelow, isAllowed, line })
     return true
   }
   const name = nameIn(plain)
   if (name === undefined || name === '' || parseIpv4(plain) !== undefined) return false
-  if (isAllowed) (isBelow ? rules.allowedBelow : rules.allowed).add(name)
-  else if (isImportant) rules.blockedAlways.set(name, list)
-  else (isBelow ? rules.blockedBelow : rules.blocked).set(name, list)
+  if (isAllowed) (isBelow ? rules.allowedBelow : rules.allowed).set(name, line)
+  else if (isImportant) rules.blockedAlways.set(name, line)
+  else (isBelow ? rules.blockedBelow : rules.blocked).set(name, line)
   return true
 }
 
@@ -199,7 +226,8 @@ function ruleIn(line: string): Rule | undefined {
 
 /** `||name^`, perhaps with options that do not narrow the rule. */
 const adblockPattern = /^(\|\||\|(?:https?:\/\/)?|:\/\/|)([^\s/^$|]+)\^?\|?(?:\$([\w,-]+))?$/
-const wideOptions = /^(important|all|doc|document|third-party|3p)$/
+/** A resolver cannot tell which page asks, so `$third-party` would block the site of a service too. */
+const wideOptions = /^(important|all|doc|document)$/
 
 function adblockRule(line: string): Rule | undefined {
   const isAllowed = line.startsWith('@@')

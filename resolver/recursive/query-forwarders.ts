@@ -25,10 +25,12 @@ const triesMax = 3
 /** A forwarder needs several round trips of its own for a name that it has not cached. */
 export const overdueMs = 1000
 
+/** With `isOrdered`, the forwarders are asked in their order, until one has records. */
 export function createForwarderQueries(
   forwarders: readonly Forwarder[],
   times: ServerTimes,
   clock: Clock,
+  isOrdered = false,
 ): Upstream {
   const whenOverdue = createTimeoutQueue(clock, overdueMs)
   const askOne = (
@@ -52,7 +54,10 @@ export function createForwarderQueries(
   return (name, type, endsAt, avoided) => {
     const rank = ({ label }: Forwarder): number =>
       avoided?.includes(label) ? Number.MAX_VALUE : times.rank(label)
-    const left = forwarders.toSorted((a, b) => rank(a) - rank(b)).slice(0, triesMax)
+    const left = isOrdered
+      ? [...forwarders]
+      : forwarders.toSorted((a, b) => rank(a) - rank(b)).slice(0, triesMax)
+    let denial: Found | undefined
     let open = 0
     return new Promise((resolve, reject) => {
       const askNext = (): void => {
@@ -63,8 +68,14 @@ export function createForwarderQueries(
         askOne(forwarder, name, type, endsAt).then(found => {
           cancel()
           open--
-          if (typeof found !== 'string') left.length = 0
-          if (typeof found !== 'string' || left.length + open === 0) resolve(found)
+          const isAnswer = typeof found !== 'string'
+          if (isAnswer && (!isOrdered || found.answers.get(name)!.sets.length > 0)) {
+            left.length = 0
+            resolve(found)
+            return
+          }
+          if (isAnswer && (denial === undefined || found.answers.get(name)!.kind === 'nodata')) denial = found
+          if (left.length + open === 0) resolve(denial ?? found)
           else askNext()
         }, reject)
       }

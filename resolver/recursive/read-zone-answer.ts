@@ -3,7 +3,7 @@
 // A chain of aliases is read step by step, so that each step can be validated and cached under its own name. The CNAME
 // of a DNAME is computed here, because servers do not sign it (RFC 6672 §5.3.1).
 
-import { rcodes, types } from '../wire/codes.ts'
+import { classes, rcodes, types } from '../wire/codes.ts'
 import { type Message, rcodeOf } from '../wire/message.ts'
 import { childOf, foldCase, isWithin, labelsOf, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
@@ -26,6 +26,18 @@ const proofsMax = 8
 const recordsMax = 2000
 const stepsMax = 12
 const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
+
+/** Loops take less time than `flatMap`, and each answer passes here twice. */
+export function recordsIn(sets: readonly Rrset[], hasSignatures: boolean): ResourceRecord[] {
+  const records: ResourceRecord[] = []
+  for (const { name, type, ttlS, data, signatures } of sets) {
+    for (const one of data) records.push({ name, type, class: classes.IN, ttlS, data: one })
+    if (!hasSignatures) continue
+    for (const one of signatures)
+      records.push({ name, type: types.RRSIG, class: classes.IN, ttlS, data: one })
+  }
+  return records
+}
 
 /** Returns the name to which an alias leads. */
 export function targetOf({ sets }: Pick<ZoneAnswer, 'sets'>): Name | undefined {
@@ -53,7 +65,10 @@ export function readAnswers(
   if (signatures !== undefined)
     return steps.set(name, { kind: 'answer', sets: [signatures], authorities: [], zone })
   const answers = setsByOwner(message.answers.slice(0, recordsMax).filter(mayRead).map(plainCase))
-  const authorities = rrsetsOf(message.authorities.slice(0, 100).filter(mayRead).map(plainCase))
+  const authorities =
+    message.authorities.length === 0
+      ? []
+      : rrsetsOf(message.authorities.slice(0, 100).filter(mayRead).map(plainCase))
   const soa = authorities.find(set => set.type === types.SOA)
   const soaZone = soa && foldCase(soa.name)
   const isOwn = (at: Name): boolean => soaZone !== undefined && isWithin(at, soaZone)
@@ -85,7 +100,8 @@ function signaturesAt({ answers }: Message, name: Name): Rrset | undefined {
  * Converts names to lower case. Servers shorten names by pointing to the question, whose letters have a random case.
  */
 function plainCase(record: ResourceRecord): ResourceRecord {
-  return { ...record, name: foldCase(record.name), data: plainData(record) }
+  const [name, data] = [foldCase(record.name), plainData(record)]
+  return name === record.name && data === record.data ? record : { ...record, name, data }
 }
 
 function plainData({ data, type }: ResourceRecord): RecordData {
@@ -150,9 +166,11 @@ export function isExpanded({ name, signatures }: Rrset): boolean {
 
 /** Returns the ancestor of `name` with `count` labels. */
 export function ancestorOf(name: Name, count: number): Name {
-  let at = name
-  for (let left = labelsOf(name).length; left > count; left--) at = parentOf(at)
-  return at
+  let left = 0
+  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) left++
+  let start = 0
+  for (; left > count; left--) start += 1 + name.charCodeAt(start)
+  return name.slice(start) as Name
 }
 
 export function wildcardAt(encloser: Name): Name | undefined {

@@ -8,6 +8,7 @@ import { createTimeoutQueue } from '../../base/limits/timeout-queue.ts'
 import { rcodes } from '../wire/codes.ts'
 import { foldCase, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
+import type { Decision } from './blocked-names.ts'
 import type { DenialCache } from './denial-cache.ts'
 import { DomainLimit, tooMany } from './domain-limit.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
@@ -33,6 +34,8 @@ export interface Resolution {
   readonly isStale: boolean
   /** Proved by other means than DNSSEC, such as a chain. */
   readonly isProved?: boolean
+  /** This rule has blocked the name. */
+  readonly rule?: Decision
 }
 
 export interface ResolveOptions {
@@ -40,6 +43,8 @@ export interface ResolveOptions {
   readonly checksDisabled?: boolean
   /** Looks the name up although it is cached. */
   readonly isRefresh?: boolean
+  /** This address has asked. */
+  readonly client?: string
 }
 
 export interface Recursor {
@@ -52,6 +57,8 @@ export interface Recursor {
   /** Returns the number of look-ups that are running. */
   running(): number
   flush(matches: (name: Name) => boolean): number
+  /** What failed in one network may work in the next one. */
+  forgetFailures(): void
 }
 
 export interface RecursorOptions {
@@ -68,6 +75,8 @@ export interface RecursorOptions {
   readonly wallNow: () => number
   /** Expired answers are used for this long when no server answers. 0 disables that. */
   readonly staleMaxS: number
+  /** No answer is kept for longer. */
+  readonly ttlMaxS?: number
   /** Runs what clients need not wait for. */
   readonly later: (work: () => void) => void
 }
@@ -142,6 +151,7 @@ export function createRecursor(options: RecursorOptions): Recursor {
     },
     expectKeys: finder.expectKeys,
     running: finder.running,
+    forgetFailures: finder.forgetFailures,
     flush(matches) {
       finder.forget()
       return store.flush(matches)
@@ -158,9 +168,9 @@ function joined(steps: readonly Step[], now: number): Resolution {
   for (const { answer, isStale } of steps) {
     const leftS = isStale ? staleTtlS : Math.max(0, Math.ceil((answer.endsAt - now) / 1000))
     ttlS = Math.min(ttlS, leftS)
-    const aged = (set: Rrset): Rrset => ({ ...set, ttlS: Math.min(set.ttlS, leftS) })
-    answers.push(...answer.sets.map(aged))
-    authorities.push(...answer.authorities.map(aged))
+    const aged = (set: Rrset): Rrset => (set.ttlS <= leftS ? set : { ...set, ttlS: leftS })
+    for (const set of answer.sets) answers.push(aged(set))
+    for (const set of answer.authorities) authorities.push(aged(set))
   }
   const stale = steps.find(({ isStale }) => isStale)
   const isMissing = last.answer.kind === 'nxdomain'
@@ -190,6 +200,7 @@ interface Finder {
   expectKeys(zone: Name): void
   running(): number
   forget(): void
+  forgetFailures(): void
 }
 
 /** Finds one step: a cached answer, or that of a look-up that all clients share. */
@@ -200,9 +211,11 @@ function createFinder(options: RecursorOptions): Finder {
   const flights = new Map<string, Promise<StoredAnswer | Reason>>()
   const domains = new DomainLimit()
   const failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
+  /** Bogus answers from before this time do not count. */
+  let bogusUntil = Number.NEGATIVE_INFINITY
   const fly = (name: Name, type: number): Promise<StoredAnswer | Reason> => {
     const key = `${type} ${name}`
-    const before = failures.get(key)
+    const before = failures.size === 0 ? undefined : failures.get(key)
     if (before !== undefined && before.endsAt > clock.now()) return Promise.resolve(before.reason)
     const shared = flights.get(key)
     if (shared !== undefined) return shared
@@ -236,7 +249,8 @@ function createFinder(options: RecursorOptions): Finder {
     return found === undefined || lookUp.isUnchecked(name) ? undefined : found
   }
   const find: Find = (name, type, isRefresh) => {
-    const kept = store.get(name, type)
+    const stored = store.get(name, type)
+    const kept = stored?.security === 'bogus' && stored.storedAt <= bogusUntil ? undefined : stored
     const now = clock.now()
     const known = kept !== undefined && kept.endsAt > now ? kept : denial(name, type, now)
     if (known !== undefined && !isRefresh) return { answer: known, isCached: true, isStale: false }
@@ -257,6 +271,11 @@ function createFinder(options: RecursorOptions): Finder {
     },
     expectKeys: lookUp.expectKeys,
     running: () => flights.size,
+    forgetFailures() {
+      failures.clear()
+      lookUp.forgetBroken()
+      bogusUntil = clock.now()
+    },
     forget() {
       failures.clear()
       lookUp.forget()
@@ -272,7 +291,14 @@ function fresh(result: StoredAnswer | Reason): Step | Reason {
 }
 
 /** Queries an upstream, and validates its answer. */
-function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorOptions) {
+function createLookUp({
+  upstreamFor,
+  hints,
+  clock,
+  wallNow,
+  ttlMaxS = positiveMaxS,
+  ...rest
+}: RecursorOptions) {
   const ask = (
     name: Name,
     type: number,
@@ -314,7 +340,7 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
         avoided.push(other.source)
       }
       const { answer, source } = found
-      const ttlS = verdict.security === 'bogus' ? failureS : Math.min(lifeOf(answer), verdict.ttlS)
+      const ttlS = verdict.security === 'bogus' ? failureS : Math.min(lifeOf(answer), verdict.ttlS, ttlMaxS)
       const storedAt = clock.now()
       const { security, reason, authorities = answer.authorities } = verdict
       const endsAt = storedAt + 1000 * ttlS
@@ -333,6 +359,7 @@ function createLookUp({ upstreamFor, hints, clock, wallNow, ...rest }: RecursorO
     },
     expectKeys: (zone: Name) => void trust.trustOf(zone, newSteps()),
     isUnchecked: trust.isUnchecked,
+    forgetBroken: trust.forgetBroken,
     forget: () => trust.clear(),
   }
 }

@@ -16,14 +16,14 @@ import {
   readQuery,
   type Transport,
 } from '../authoritative/read-query.ts'
-import { recordsOf } from '../dnssec/rrsig.ts'
 import type { RespondLater } from '../io/serve-options.ts'
-import { classes, rcodes, types } from '../wire/codes.ts'
+import { rcodes, types } from '../wire/codes.ts'
 import { flagBits } from '../wire/header.ts'
 import type { Message } from '../wire/message.ts'
 import { foldCase, type Name } from '../wire/name.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
+import type { Decision } from './blocked-names.ts'
 import {
   createEncodedAnswers,
   type RepeatedAnswers,
@@ -32,6 +32,7 @@ import {
   wantsAd,
 } from './encoded-answer-cache.ts'
 import { type Reason, reasonOption, reasons } from './extended-dns-error.ts'
+import { recordsIn } from './read-zone-answer.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
 /** An event tells counters and the log what happened to a query. */
@@ -50,9 +51,11 @@ export interface LocalResponderOptions {
   /** Returns whether the client with this address may use the resolver. */
   readonly isAllowed: (address: string) => boolean
   /** Returns the answers of this machine itself: blocked and local names, and those of the registry. */
-  readonly local: (name: Name, type: number) => Resolution | Promise<Resolution> | undefined
+  readonly local: (name: Name, type: number, client: string) => Resolution | Promise<Resolution> | undefined
   /** The answer that a client may have in place of one from elsewhere. */
-  readonly inspect: (name: Name, resolution: Resolution) => Resolution
+  readonly inspect: (name: Name, resolution: Resolution, client: string) => Resolution
+  /** Returns whether the client gets the same answers as most others, and needs no entry in a log. */
+  readonly sharesAnswers: (client: string) => boolean
   /** Returns the time of a steady clock in ms. */
   readonly now: () => number
   readonly encodedMax: number
@@ -69,39 +72,47 @@ export interface LocalResponderOptions {
 export interface LocalResponder {
   readonly respond: RespondLater
   /** Returns what a client would get now, with the reasons. */
-  resolve(name: Name, type: number, options?: ResolveOptions): Promise<Resolution>
+  resolve(name: Name, type: number, client: string): Promise<Resolution>
   clear(): void
 }
 
 export function createLocalResponder(options: LocalResponderOptions): LocalResponder {
   const { now, isAllowed, onEncoded, onBug } = options
   const encoded = createEncodedAnswers(options.encodedMax, options.repeated)
+  /** An answer that was under way when the cache was cleared must not enter it. */
+  let generation = 0
 
   const resolve = (
     name: Name,
     type: number,
-    wanted: ResolveOptions = {},
+    wanted: ResolveOptions & { readonly client: string },
   ): Resolution | Promise<Resolution> => {
     const folded = foldCase(name)
-    const own = options.local(folded, type)
+    const { client } = wanted
+    const own = options.local(folded, type, client)
     if (own !== undefined) return own
     return options.recursor
       .resolve(folded, type, wanted)
-      .then(resolution => options.inspect(folded, resolution))
+      .then(resolution => options.inspect(folded, resolution, client))
   }
   const answer = async (packet: Uint8Array, query: Query, isRefresh = false): Promise<Uint8Array> => {
-    const startedAt = now()
+    const [startedAt, startedIn] = [now(), generation]
     try {
       const checksDisabled = (query.flags & flagBits.CD) !== 0
       const { name, type } = query.question
-      const resolution = await resolve(name, type, { checksDisabled, isRefresh })
+      const resolution = await resolve(name, type, {
+        checksDisabled,
+        isRefresh,
+        client: query.client.address,
+      })
       const { bytes, body, extra } = encode(query, resolution)
       const { rcode, ttlS, security } = resolution
       const isLasting = security !== 'bogus' && !resolution.isStale && rcode !== rcodes.SERVFAIL
       const answeredAt = now()
       options.later(() => {
         // Blocked names are counted, so each query takes the long way.
-        if (isLasting && options.encodedMax > 0 && resolution.reason?.code !== reasons.blocked) {
+        const isShared = startedIn === generation && options.sharesAnswers(query.client.address)
+        if (isLasting && isShared && resolution.reason?.code !== reasons.blocked) {
           const details = { dnssecOk: asksDnssec(query), rcode, options: extra }
           encoded.add(packet, bytes, body, details, { now: answeredAt, ttlS, transport: query.transport })
         }
@@ -119,8 +130,9 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     const result = checkHeader(packet)
     if (result === 'silence') return undefined
     if (result !== rcodes.NOERROR) return bareReply(packet, result)
-    if (!isAllowed(client.address)) return bareReply(packet, rcodes.REFUSED)
-    const found = encoded.find(packet, client, transport, now())
+    const { address } = client
+    if (!isAllowed(address)) return bareReply(packet, rcodes.REFUSED)
+    const found = options.sharesAnswers(address) ? encoded.find(packet, client, transport, now()) : undefined
     if (found !== undefined) {
       onEncoded(1)
       if (found.isEnding) {
@@ -146,8 +158,11 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
         return bareReply(packet, rcodes.SERVFAIL)
       }
     },
-    resolve: async (name, type, wanted) => resolve(name, type, wanted),
-    clear: encoded.clear,
+    resolve: async (name, type, client) => resolve(name, type, { client }),
+    clear() {
+      generation++
+      encoded.clear()
+    },
   }
 }
 
@@ -159,7 +174,7 @@ function refuseFlood(
   const { question, client, transport } = query
   const name = foldCase(question.name)
   const resolution = recursor.refusal(name, question.type)
-  if (resolution === undefined || local(name, question.type) !== undefined) return undefined
+  if (resolution === undefined || local(name, question.type, client.address) !== undefined) return undefined
   const { rcode } = resolution
   onAnswer({ ...question, client: client.address, transport, rcode, resolution, tookMs: 0 })
   return encode(query, resolution).bytes
@@ -194,6 +209,7 @@ export function localResolution(
     readonly source: string
     readonly reason?: Reason
     readonly isProved?: boolean
+    readonly rule?: Decision
     readonly authorities?: readonly Rrset[]
   },
 ): Resolution {
@@ -238,10 +254,7 @@ function sectionsOf(
   type: number,
   dnssecOk: boolean,
 ): Pick<Message, 'answers' | 'authorities'> {
-  const recordsIn = (sets: readonly Rrset[]) =>
-    sets.flatMap(set =>
-      recordsOf(dnssecOk || type === types.RRSIG ? set : { ...set, signatures: [] }, classes.IN),
-    )
+  const hasSignatures = dnssecOk || type === types.RRSIG
   const shown = dnssecOk ? authorities : authorities.filter(set => !proofTypes.has(set.type))
-  return { answers: recordsIn(answers), authorities: recordsIn(shown) }
+  return { answers: recordsIn(answers, hasSignatures), authorities: recordsIn(shown, hasSignatures) }
 }

@@ -1,8 +1,8 @@
-// Counts what the resolver did, for its page and `inxt resolver status`. Nothing here outlives the process, and names
-// of queries are only kept where the user needs them: blocked ones, and the log if it is switched on.
+// Counts what the resolver did, for its page and `inxt resolver status`. Names of queries are only kept where the user
+// needs them: blocked ones, and the log if it is switched on.
 
 import { rcodes, rcodeText, typeText } from '../wire/codes.ts'
-import { nameText } from '../wire/name.ts'
+import { foldCase, nameText } from '../wire/name.ts'
 import { reasons } from './extended-dns-error.ts'
 import type { Resolution } from './recursor.ts'
 import type { QueryEvent } from './responder.ts'
@@ -37,12 +37,36 @@ export interface StatisticsReport {
 }
 
 /** `names` leaves out the clients. */
-export type LogLevel = 'off' | 'names' | 'clients'
+export const logLevels = ['off', 'names', 'clients'] as const
+export type LogLevel = (typeof logLevels)[number]
+
+export interface DayCounts {
+  /** The day has the form `2026-12-24`, in the time zone of this machine. */
+  readonly day: string
+  queries: number
+  blocked: number
+  failed: number
+}
+
+export interface StatisticsOptions {
+  readonly level: () => LogLevel
+  /** Returns the system clock in ms. */
+  readonly now: () => number
+  /** An earlier run has counted these days. */
+  readonly days: readonly DayCounts[]
+  readonly onLogged: (query: LoggedQuery) => void
+}
+
+export function dayOf(at: number): string {
+  return new Date(at - 60_000 * new Date(at).getTimezoneOffset()).toISOString().slice(0, 10)
+}
 
 export interface Statistics {
   onAnswer(event: QueryEvent): void
   onEncoded(count: number): void
   read(): StatisticsReport
+  /** The oldest day comes first. */
+  days(): readonly DayCounts[]
 }
 
 /** Says in a word how far an answer can be trusted, or why there is none. */
@@ -56,17 +80,27 @@ const secondsKept = 300
 const blockedMax = 1000
 const blockedShown = 12
 const logMax = 200
+const daysMax = 90
 
-/** `now` is the system clock in ms. */
-export function createStatistics(level: LogLevel, now: () => number): Statistics {
+export function createStatistics(options: StatisticsOptions): Statistics {
+  const { now } = options
+  const days = [...options.days]
+  const countsOf = (day: string): DayCounts => {
+    if (!days.some(known => known.day === day)) days.push({ day, queries: 0, blocked: 0, failed: 0 })
+    if (days.length > daysMax) days.shift()
+    return days.findLast(known => known.day === day)!
+  }
+  let today = countsOf(dayOf(now()))
   const counts = { queries: 0, cached: 0, blocked: 0, failed: 0, stale: 0, secure: 0 }
   const perSecond = new Uint32Array(secondsKept)
   let latest = Math.floor(now() / 1000)
   const blocked = new Map<string, { list: string; count: number }>()
   const log: LoggedQuery[] = []
-  /** Clears the seconds since the last query. */
+  /** Clears the seconds since the last query, and finds the day. */
   const advance = (): void => {
     const second = Math.floor(now() / 1000)
+    if (second === latest) return
+    today = countsOf(dayOf(1000 * second))
     // A clock that was set back continues in the latest second.
     for (let left = Math.min(second - latest, secondsKept); left > 0; left--)
       perSecond[(second - left + 1) % secondsKept] = 0
@@ -76,9 +110,11 @@ export function createStatistics(level: LogLevel, now: () => number): Statistics
     advance()
     perSecond[latest % secondsKept]! += count
     counts.queries += count
+    today.queries += count
   }
   const countBlocked = (name: string, list: string): void => {
     counts.blocked++
+    today.blocked++
     const known = blocked.get(name) ?? { list, count: 0 }
     known.count++
     blocked.delete(name)
@@ -95,14 +131,18 @@ export function createStatistics(level: LogLevel, now: () => number): Statistics
       const { reason, isCached, isStale, security, source } = resolution
       if (isCached) counts.cached++
       if (isStale) counts.stale++
-      if (rcode === rcodes.SERVFAIL) counts.failed++
+      if (rcode === rcodes.SERVFAIL) {
+        counts.failed++
+        today.failed++
+      }
       if (security === 'secure') counts.secure++
-      if (reason?.code === reasons.blocked) countBlocked(nameText(name), reason.text)
+      if (reason?.code === reasons.blocked) countBlocked(nameText(foldCase(name)), reason.text)
+      const level = options.level()
       if (level === 'off') return
       const shownClient = level === 'clients' ? client : ''
       log.push({
         at: now(),
-        name: nameText(name),
+        name: nameText(foldCase(name)),
         type: typeText(type),
         client: shownClient,
         rcode: rcodeText(rcode),
@@ -110,10 +150,13 @@ export function createStatistics(level: LogLevel, now: () => number): Statistics
         tookMs,
         security: verdictOf(resolution),
       })
+      options.onLogged(log.at(-1)!)
       if (log.length > logMax) log.shift()
     },
+    days: () => days,
     read() {
       advance()
+      if (options.level() === 'off') log.length = 0
       const top = [...blocked].sort((a, b) => b[1].count - a[1].count).slice(0, blockedShown)
       return {
         ...counts,

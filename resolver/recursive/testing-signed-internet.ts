@@ -44,6 +44,7 @@ loop2 300 IN CNAME loop1
 leaf.empty 300 IN A 192.0.2.5
 tree 300 IN DNAME target
 www.target 300 IN A 192.0.2.6
+*.sites 300 IN A 192.0.2.7
 `
 const changed = (record: ResourceRecord): ResourceRecord =>
   record.data.kind === 'address'
@@ -69,17 +70,18 @@ export interface SignedWorld {
   readonly silent: Set<string>
 }
 
-export function createSignedWorld(): SignedWorld {
+/** The zones are signed at the time `at`. */
+export function createSignedWorld(at = worldAt): SignedWorld {
   const servers = new Map<string, Respond>()
   const delegations = Object.entries(children).map(([label, plan], i) => {
     const server = `203.0.113.${i + 1}`
-    const { ds } = serve(servers, `${label}.test`, server, plan)
+    const { ds } = serve(servers, at, `${label}.test`, server, plan)
     const line = ds === undefined ? '' : `${label} 3600 IN DS ${ds}\n`
     return `${label} 3600 IN NS ns.${label}\nns.${label} 3600 IN A ${server}\n${line}`
   })
-  const top = serve(servers, 'test', '192.0.2.1', { body: delegations.join('') })
+  const top = serve(servers, at, 'test', '192.0.2.1', { body: delegations.join('') })
   const body = `test 3600 IN NS ns.test.\nns.test 3600 IN A 192.0.2.1\ntest 3600 IN DS ${top.ds}\n`
-  const root = serve(servers, '.', rootServer, { body })
+  const root = serve(servers, at, '.', rootServer, { body })
   const log: string[] = []
   const silent = new Set<string>()
   return {
@@ -107,6 +109,7 @@ export function createSignedWorld(): SignedWorld {
 /** Adds a server for one zone. Returns the DS for its parent, as text and as octets. */
 function serve(
   servers: Map<string, Respond>,
+  at: number,
   zone: string,
   server: string,
   { body, how = {}, tamper = record => record, hasWrongDs }: ZonePlan,
@@ -121,7 +124,7 @@ ${body}`
     servers.set(server, respondFrom(records, zone))
     return {}
   }
-  const nowS = worldAt / 1000
+  const nowS = Math.floor(at / 1000)
   const keyOf = (fill: number) =>
     signingKey(apex, true, algorithms.ECDSAP256SHA256, new Uint8Array(32).fill(fill))
   const key = keyOf(7)

@@ -55,6 +55,7 @@ export interface TrustChain {
   trustOf(name: Name, steps: Steps): Trust | Promise<Trust>
   /** Returns whether no anchor applies to `name`, which is in lower case. */
   isUnchecked(name: Name): boolean
+  forgetBroken(): void
   clear(): void
 }
 
@@ -143,7 +144,14 @@ export function createTrustChain(options: TrustOptions): TrustChain {
     return broken(reasons.noReachableAuthority, `no server answers for DS of ${nameText(name)}`)
   }
 
-  return { trustOf: (name, steps) => trustOf(foldCase(name), steps), isUnchecked, clear: () => kept.clear() }
+  return {
+    trustOf: (name, steps) => trustOf(foldCase(name), steps),
+    isUnchecked,
+    forgetBroken() {
+      for (const [zone, { trust }] of kept) if ('kind' in trust && trust.kind === 'bogus') kept.delete(zone)
+    },
+    clear: () => kept.clear(),
+  }
 }
 
 /**

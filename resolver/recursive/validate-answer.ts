@@ -5,7 +5,7 @@ import { types } from '../wire/codes.ts'
 import { foldCase, isWithin, type Name, parentOf } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import type { Reason } from './extended-dns-error.ts'
+import { type Reason, reasons } from './extended-dns-error.ts'
 import { ancestorOf, isExpanded, type ZoneAnswer } from './read-zone-answer.ts'
 import { newSteps, type Trust, type TrustChain } from './trust-chain.ts'
 import { checkDenial, checkWildcard, type Denial, type ZoneKeys } from './validate-denial.ts'
@@ -74,6 +74,10 @@ function checkPositive(
   }
   const expanded = sets.find(isExpanded)
   if (expanded === undefined) return { security: 'secure', ttlS: lowestS }
+  if (expanded.type === types.DNAME) {
+    const reason = { code: reasons.bogus, text: 'a DNAME from a wildcard has no meaning (RFC 6672 §3.3)' }
+    return { security: 'bogus', reason, ttlS: 0 }
+  }
   const labels = Math.min(...expanded.signatures.map(data => dataOctets(data)[3]!))
   const encloser = ancestorOf(foldCase(expanded.name), labels)
   const denial = checkWildcard(answer, name, encloser, found, nowS)

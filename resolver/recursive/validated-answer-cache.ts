@@ -4,15 +4,13 @@
 // answer is better than none when no server can be reached (RFC 8767).
 
 import { isFault } from '../../base/fault.ts'
-import { recordsOf } from '../dnssec/rrsig.ts'
-import { classes } from '../wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../wire/message.ts'
 import type { Name } from '../wire/name.ts'
 import { rrsetsOf } from '../zone/rrset.ts'
 import type { Reason } from './extended-dns-error.ts'
 import type { HashKey } from './half-siphash.ts'
 import { PackedCache } from './packed-cache.ts'
-import type { ZoneAnswer } from './read-zone-answer.ts'
+import { recordsIn, type ZoneAnswer } from './read-zone-answer.ts'
 
 interface Facts {
   readonly security: 'secure' | 'insecure' | 'bogus'
@@ -47,6 +45,9 @@ const kinds = ['answer', 'alias', 'nodata', 'nxdomain'] as const
 const securities = ['secure', 'insecure', 'bogus'] as const
 const noReason = 0xffff
 const textBytesMax = 255
+const noText = Buffer.alloc(0)
+/** Most answers come from the same server as the last one. */
+let lastSource = { text: '', bytes: noText }
 
 /** `name` is in lower case. */
 function keyOf(name: Name, type: number): string {
@@ -94,8 +95,10 @@ export function createValidatedAnswers(bytesMax: number, hashKey: HashKey): Vali
  * source | message
  */
 function pack({ security, reason, storedAt, endsAt, source }: Facts, message: Uint8Array): Uint8Array {
-  const text = Buffer.from(reason?.text ?? '').subarray(0, textBytesMax)
-  const from = Buffer.from(source).subarray(0, textBytesMax)
+  const text = reason === undefined ? noText : Buffer.from(reason.text).subarray(0, textBytesMax)
+  if (source !== lastSource.text)
+    lastSource = { text: source, bytes: Buffer.from(source).subarray(0, textBytesMax) }
+  const from = lastSource.bytes
   const value = Buffer.allocUnsafe(17 + text.length + from.length + message.length)
   let at = value.writeDoubleLE(storedAt, 0)
   at = value.writeUInt32LE(Math.min(Math.max(0, Math.round(endsAt - storedAt)), 2 ** 32 - 1), at)
@@ -126,14 +129,13 @@ function unpack(value: Buffer): StoredEntry {
 
 /** Returns undefined for an answer that is larger than a message. */
 function encodeAnswer({ kind, sets, authorities, zone }: ZoneAnswer): Uint8Array | undefined {
-  const records = (sets: ZoneAnswer['sets']) => sets.flatMap(set => recordsOf(set, classes.IN))
   try {
     return encodeMessage({
       id: kinds.indexOf(kind),
       flags: 0,
       questions: [{ name: zone, type: 0, class: 0 }],
-      answers: records(sets),
-      authorities: records(authorities),
+      answers: recordsIn(sets, true),
+      authorities: recordsIn(authorities, true),
       additionals: [],
     })
   } catch (error) {

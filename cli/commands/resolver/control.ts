@@ -1,19 +1,24 @@
-// `inxt resolver status`, `flush` and `why`: ask the running resolver through its page's interface.
+// The commands for the running resolver, such as `status` and `why`. They use the interface of its page.
 
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
-import type { ResolverStatus } from '../../../daemon/resolver/page-api.ts'
-import { resolverApi } from '../../../daemon/resolver/page-api.ts'
-import { listText } from '../../../daemon/resolver/status-page-handler.ts'
+import { type ResolverStatus, resolverApi } from '../../../base/resolver-api.ts'
 import { parseType } from '../../../resolver/wire/codes.ts'
+import { choosePassphrase } from '../../passphrase-prompt.ts'
 import { createTerminal, durationText, printJson } from '../../terminal.ts'
+import { listText } from './list-text.ts'
 
 export interface ControlOptions {
   /** The page of the resolver listens at this address and port. */
   readonly page: string
   readonly json: boolean
+}
+
+interface ClientOptions extends ControlOptions {
+  /** This is the address of a client. */
+  readonly client?: string
 }
 
 async function ask<T>({ page }: ControlOptions, call: (resolver: EdgeEndpoint) => Promise<T>): Promise<T> {
@@ -43,8 +48,15 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   terminal.line(
     `  ${queries} queries, ${cached} from the cache${share}, ${blocked} blocked, ${failed} failed`,
   )
-  if (status.problem)
-    terminal.line(`  ${terminal.paint('red', 'names cannot be looked up:')} ${status.problem}`)
+  const { route, problem, pausedUntil, configuration } = status
+  const text = route?.text ?? (problem && `Names cannot be looked up, because ${problem}.`)
+  if (text) terminal.line(`  ${problem ? terminal.paint('red', text) : text}`)
+  for (const { domain, servers } of route?.localDomains ?? [])
+    terminal.line(`  names of ${domain}: ${servers.join(', ')}`)
+  if (pausedUntil)
+    terminal.line(`  ${terminal.paint('yellow', `nothing is blocked until ${timeText(pausedUntil)}`)}`)
+  if (configuration?.problem)
+    terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
   terminal.line(`  ${cache.entries} cached answers in ${megabytes} MB, ${stale} used after their time`)
@@ -90,18 +102,44 @@ export async function resolverLogin(options: ControlOptions & { minutes: number 
 }
 
 function logInText({ servers, until }: NonNullable<ResolverStatus['logIn']>): string {
-  const time = new Date(until).toTimeString().slice(0, 5)
-  return `until ${time}, ${servers.join(', ')} answers, and nothing is validated`
+  return `until ${timeText(until)}, ${servers.join(', ')} answers, and nothing is validated`
 }
 
-export async function resolverWhy(name: string, type: string, options: ControlOptions): Promise<void> {
+function timeText(at: number): string {
+  return new Date(at).toTimeString().slice(0, 5)
+}
+
+export async function resolverPause(options: ControlOptions & { minutes: number }): Promise<void> {
+  const query = { minutes: options.minutes }
+  const { pausedUntil } = await ask(options, resolver => callEdge(resolver, resolverApi.pause, { query }))
+  if (options.json) return printJson({ pausedUntil })
+  createTerminal().line(
+    pausedUntil ? `  nothing is blocked until ${timeText(pausedUntil)}` : '  names are blocked again',
+  )
+}
+
+export async function resolverRule(name: string, isBlocked: boolean, options: ClientOptions): Promise<void> {
+  const body = { name, isBlocked, client: options.client }
+  const { rule } = await ask(options, resolver => callEdge(resolver, resolverApi.setRule, { body }))
+  if (options.json) return printJson({ rule })
+  createTerminal().line(`  the rule ${rule} is saved and in force`)
+}
+
+export async function resolverPassword(options: ControlOptions & { passphraseFile?: string }): Promise<void> {
+  const body = { password: await choosePassphrase({ file: options.passphraseFile }) }
+  await ask(options, resolver => callEdge(resolver, resolverApi.setPassword, { body }))
+  if (options.json) return printJson({})
+  createTerminal().line('  other machines can sign in at the page with this password')
+}
+
+export async function resolverWhy(name: string, type: string, options: ClientOptions): Promise<void> {
   if (parseType(type) === undefined) {
     throw new Fault('input/invalid', `"${type}" is not a record type`, {
       hint: 'For example A, AAAA, CNAME, HTTPS, MX, NS, PTR, SOA, SRV or TXT.',
     })
   }
   const answer = await ask(options, resolver =>
-    callEdge(resolver, resolverApi.why, { query: { name, type } }),
+    callEdge(resolver, resolverApi.why, { query: { name, type, client: options.client } }),
   )
   if (options.json) return printJson(answer)
   const terminal = createTerminal()
@@ -115,6 +153,7 @@ export async function resolverWhy(name: string, type: string, options: ControlOp
   for (const record of answer.answers) line('', record)
   line('validation', terminal.paint(colour, answer.security))
   if (answer.reason !== '') line('reason', answer.reason)
+  if (answer.rule) line('rule', `${answer.rule.text} (${answer.rule.list}, line ${answer.rule.line})`)
   if (answer.source !== '')
     line('source', `${answer.source}${answer.isCached ? ', cached' : ''}${answer.isStale ? ', expired' : ''}`)
   line('valid for', `${answer.ttlS} s`)

@@ -3,13 +3,15 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { listenAddressText } from '../../../base/io/listen.ts'
+import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
-import { resolverApi } from '../../../daemon/resolver/page-api.ts'
+import { resolverApi } from '../../../base/resolver-api.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { createTerminal } from '../../terminal.ts'
+import { desktopSystem, installOnDesktop, uninstallOnDesktop } from './desktop-dns.ts'
 import { installDns, type SystemChange, uninstallDns } from './system-dns.ts'
 
 export interface InstallOptions {
@@ -17,28 +19,59 @@ export interface InstallOptions {
   readonly server?: string
   /** Folder of the system whose files are changed. */
   readonly root: string
+  readonly service: boolean
 }
 
 const usualServer = '127.0.0.1:5300'
 
-export async function resolverInstall({ server, root }: InstallOptions): Promise<void> {
-  requireLinux()
-  const address = parseListenAddress('--server', server ?? (await runningServer()), 53)
-  // Without an answering server, the machine would lose its DNS.
-  if (root === '/') {
-    const query = { server: address.address, port: address.port, name: 'localhost', type: types.A }
-    await queryDns({ ...query, timeoutMs: 2000 }).catch(cause => {
-      throw new Fault(
-        'net/unreachable',
-        `No resolver answers at ${listenAddressText(address)}, so nothing was changed.`,
-        {
-          hint: 'Start it first: `inxt resolver`.',
-          cause,
-        },
-      )
+/** A service needs this long at most for its first start. */
+const serviceStartMs = 30_000
+
+export async function resolverInstall({ server, root, service }: InstallOptions): Promise<void> {
+  const desktop = desktopSystem(root)
+  if (service && desktop === undefined) {
+    throw new Fault('input/invalid', '--service is for macOS and Windows.', {
+      hint: 'On Linux, use the systemd unit inxt-resolver.service, as docs/resolver.md describes.',
     })
   }
-  await report(await installDns(root, address), root, `the system asks ${listenAddressText(address)}`)
+  const address = parseListenAddress(
+    '--server',
+    server ?? (service ? '127.0.0.1' : await runningServer()),
+    53,
+  )
+  const done = `the system asks ${listenAddressText(address)}`
+  if (desktop !== undefined) {
+    const isAnswering = () => requireAnswer(address, service ? serviceStartMs : 0)
+    for (const line of [...(await installOnDesktop(desktop, address, service, isAnswering)), done])
+      createTerminal().line(`  ${line}`)
+    return
+  }
+  if (root === '/') await requireAnswer(address, 0)
+  await report(await installDns(root, address), root, done)
+}
+
+/** Without an answering server, the machine would lose its DNS. */
+async function requireAnswer(address: ListenAddress, waitMs: number): Promise<void> {
+  const endsAt = performance.now() + waitMs
+  const query = {
+    server: address.address,
+    port: address.port,
+    name: 'localhost',
+    type: types.A,
+    timeoutMs: 2000,
+  }
+  for (;;) {
+    const cause = await queryDns(query).then(
+      () => undefined,
+      (error: unknown) => error,
+    )
+    if (cause === undefined) return
+    if (performance.now() >= endsAt) {
+      const what = `No resolver answers at ${listenAddressText(address)}, so nothing was changed.`
+      throw new Fault('net/unreachable', what, { hint: 'Start it first: `inxt resolver`.', cause })
+    }
+    await delay(500)
+  }
 }
 
 /** The address of the running resolver that most systems can use, as its page says. */
@@ -49,23 +82,14 @@ async function runningServer(): Promise<string> {
 }
 
 export async function resolverUninstall({ root, force }: { root: string; force: boolean }): Promise<void> {
-  requireLinux()
-  await report(await uninstallDns(root, force), root, 'the system uses its former DNS servers')
-}
-
-function requireLinux(): void {
-  if (process.platform === 'linux') return
-  throw new Fault('input/invalid', 'This command only works on Linux.', {
-    hint: 'docs/resolver.md says where macOS and Windows set their DNS server.',
-  })
+  const desktop = desktopSystem(root)
+  const done = 'the system uses its former DNS servers'
+  if (desktop === undefined) return report(await uninstallDns(root, force), root, done)
+  for (const line of [...(await uninstallOnDesktop(desktop, force)), done]) createTerminal().line(`  ${line}`)
 }
 
 /** Makes the system read the changed files. */
-async function report(
-  { manager, files, commands, localDomains = [] }: SystemChange,
-  root: string,
-  done: string,
-): Promise<void> {
+async function report({ manager, files, commands }: SystemChange, root: string, done: string): Promise<void> {
   const terminal = createTerminal()
   terminal.line(`  ${manager}: ${files.map(file => `/${file}`).join(', ')}`)
   for (const [program, ...words] of commands) {
@@ -82,8 +106,4 @@ async function report(
     })
   }
   terminal.line(`  ${done}`)
-  if (localDomains.length > 0) {
-    const options = localDomains.map(domain => `--forward ${domain}`).join(' ')
-    terminal.line(`  to keep the names of your network, start the resolver with ${options}`)
-  }
 }

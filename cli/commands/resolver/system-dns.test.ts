@@ -115,8 +115,7 @@ describe('the system uses the resolver, and later exactly what it used before', 
 test('short names of the local network go on working', async () => {
   const text = 'search lan home.example\noptions ndots:2\nnameserver 192.168.1.1\nnameserver 9.9.9.9\n'
   const root = await systemWith({ 'etc/resolv.conf': { text } })
-  const { localDomains } = await installDns(root, server)
-  assert.deepEqual(localDomains, ['lan=192.168.1.1', 'home.example=192.168.1.1'])
+  await installDns(root, server)
   const written = await readFile(join(root, 'etc/resolv.conf'), 'utf8')
   assert.match(written, /^# before: nameserver 192\.168\.1\.1$/m)
   assert.match(written, /^search lan home\.example\noptions ndots:2\nnameserver 127\.0\.0\.1\noptions edns0/m)

@@ -10,7 +10,6 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, unreadable, unwritten, writeWhole } from '../../../base/io/file.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
-import { isPrivateAddress } from '../../../base/ip-address.ts'
 
 /** A file before it was changed; `content` in base64. */
 type SavedFile = { readonly path: string; readonly writtenHash: string } & (
@@ -38,8 +37,6 @@ export interface SystemChange {
   readonly files: readonly string[]
   /** These programs make the system read its configuration again. */
   readonly commands: readonly (readonly string[])[]
-  /** Domains of the local network, as `lan=192.168.1.1`, that its own resolver must go on answering. */
-  readonly localDomains?: readonly string[]
 }
 
 const stateFile = 'var/lib/inxt/resolver-install.json'
@@ -68,19 +65,7 @@ export async function installDns(root: string, server: ListenAddress): Promise<S
   await writeWhole(join(root, stateFile), `${JSON.stringify(state, null, 2)}\n`, { file: 0o600 })
   // A link is replaced, not written through: its target belongs to another program.
   await replace(join(root, path), content)
-  // systemd-resolved still queries the servers of a link for the domains of that link.
-  const localDomains = manager === 'systemd-resolved' ? [] : localDomainsIn(before)
-  return { manager, files: [path], commands: reloads[manager], localDomains }
-}
-
-/** Search domains with the private server that answers them. */
-function localDomainsIn(text: string): string[] {
-  const server = /^\s*nameserver\s+(\S+)/m.exec(text)?.[1] ?? ''
-  if (!isPrivateAddress(server)) return []
-  const domains = Array.from(text.matchAll(/^\s*(?:search|domain)\s+(.+)$/gm), ([, names]) =>
-    names!.trim().split(/\s+/),
-  )
-  return [...new Set(domains.flat())].filter(domain => domain !== '.').map(domain => `${domain}=${server}`)
+  return { manager, files: [path], commands: reloads[manager] }
 }
 
 /** Faults: input/invalid if nothing was installed, or if a file was changed since and `isForced` is not set. */
@@ -131,7 +116,7 @@ function configurationFor(
   }
   if (manager === 'NetworkManager')
     return ['etc/NetworkManager/conf.d/inxt.conf', `[global-dns-domain-*]\nservers=${address}\n`]
-  // A resolver with `--forward /etc/resolv.conf` still queries the servers that were here.
+  // The resolver still queries the servers that were here, for the names of their network.
   const former = Array.from(
     before.matchAll(/^[ \t]*(nameserver\s.*)$/gm),
     ([, line]) => `# before: ${line}\n`,

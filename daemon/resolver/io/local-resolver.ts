@@ -1,340 +1,336 @@
 // The process behind `inxt resolver`: connects the recursor, the names of a network, the user's lists, and the servers.
+//
+// Changed settings replace only the parts that depend on them. If a part cannot be opened, all stay as they were.
 
-import { isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { toHex } from '../../../base/bytes.ts'
+import * as v from 'valibot'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
+import { watchFiles } from '../../../base/io/file-watcher.ts'
 import { startInterval } from '../../../base/io/interval.ts'
-import { type ListenAddress, type Listener, listenAddressText } from '../../../base/io/listen.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { openStateFile } from '../../../base/io/state-file.ts'
+import { afterThisTurn } from '../../../base/io/yield.ts'
 import { createMeter } from '../../../base/meter.ts'
-import { serveHttp } from '../../../edge/io/server.ts'
+import { dayCounts, type ResolverStatus } from '../../../base/resolver-api.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import { createRepeatedTable, type RepeatedTable } from '../../../resolver/io/repeated-answers.ts'
-import { type ServeTlsOptions, serveTls, type TlsListener } from '../../../resolver/io/tls.ts'
-import { type CaptivePortal, createCaptivePortal } from '../../../resolver/recursive/captive-portal.ts'
-import { createFailureTexts, type FailureTexts } from '../../../resolver/recursive/explain-failures.ts'
+import { type Decision, decide, type Filter } from '../../../resolver/recursive/blocked-names.ts'
 import { clientFilter } from '../../../resolver/recursive/io/allowed-clients.ts'
-import {
-  type BlockListFiles,
-  type ListFile,
-  openBlockLists,
-} from '../../../resolver/recursive/io/block-list-files.ts'
-import { fingerprintOf, loadCache, saveCache } from '../../../resolver/recursive/io/cache-file.ts'
-import {
-  type OpenRecursor,
-  type OpenRecursorOptions,
-  openRecursor,
-} from '../../../resolver/recursive/io/open-recursor.ts'
+import type { NetworkRecursor } from '../../../resolver/recursive/io/network-recursor.ts'
 import { followAliases } from '../../../resolver/recursive/local-aliases.ts'
 import { createLocalAnswers } from '../../../resolver/recursive/local-answers.ts'
+import type { NetworkSource } from '../../../resolver/recursive/local-domains.ts'
 import type { Recursor, Resolution } from '../../../resolver/recursive/recursor.ts'
 import { createLocalResponder, type LocalResponder } from '../../../resolver/recursive/responder.ts'
-import { createStatistics, type LogLevel, type Statistics } from '../../../resolver/recursive/statistics.ts'
-import { isWithin, type Name, rootName } from '../../../resolver/wire/name.ts'
+import { createStatistics, type DayCounts, type Statistics } from '../../../resolver/recursive/statistics.ts'
+import { isWithin, type Name } from '../../../resolver/wire/name.ts'
+import { type GivenSettings, mergeSettings, type ResolverSettings } from '../resolver-settings.ts'
+import { readConfiguration, withFullPaths, writeConfiguration } from './configuration-file.ts'
+import { KeptRecursor, type RecursionBase, recursionKey } from './kept-recursor.ts'
+import { NamePolicy } from './name-policy.ts'
 import {
-  type CertificateFiles,
-  followCertificate,
-  readCertificate,
-} from '../../certificates/certificate-files.ts'
-import { serveDoh } from '../../dns/doh-server.ts'
-import { serveUdpAndTcp } from '../../standalone/name-server.ts'
-import type { ResolverStatus } from '../page-api.ts'
-import { createPageHandler } from '../status-page-handler.ts'
-import { type GatewayOptions, openNetworkNames, type ResolverNetwork } from './network-names.ts'
-import { networkServers } from './offered-dns-servers.ts'
-import type { SiteGateway } from './site-gateway.ts'
+  type GatewayOptions,
+  type NetworkNames,
+  openNetworkNames,
+  type ResolverNetwork,
+} from './network-names.ts'
+import { ResolverListeners } from './resolver-listeners.ts'
+import type { SavedQueries } from './saved-queries.ts'
+import { systemNetwork } from './system-network.ts'
 
-export interface LocalResolverOptions {
-  readonly listen: readonly ListenAddress[]
-  /** Further addresses, which are left out if the port is in use or needs more rights. */
-  readonly listenIfPossible?: readonly ListenAddress[]
-  /** DNS over TLS and over HTTPS need `certificate`. */
-  readonly dot: readonly ListenAddress[]
-  readonly doh: readonly ListenAddress[]
-  readonly certificate: CertificateFiles | undefined
-  /** Networks beside this machine whose clients are answered: `192.168.1.0/24`. */
-  readonly allow: readonly string[]
-  readonly recursion: OpenRecursorOptions
+/** `folder` also keeps the zones of owners, lists from the web, and the log. */
+export interface LocalResolverOptions extends RecursionBase {
+  /** These settings come from the command line. */
+  readonly given: GivenSettings
+  /** The file need not exist. */
+  readonly configurationFile: string
   readonly network: ResolverNetwork | undefined
   /** The gateway serves the sites of the network on this machine. Without it, answers name edges. */
   readonly gateway: GatewayOptions | undefined
-  readonly lists: BlockListFiles
-  /** Domains whose names may have private addresses. */
-  readonly privateDomains: readonly Name[]
-  readonly queryLog: LogLevel
-  /** The status page listens here, if there is one. */
-  readonly page: ListenAddress | undefined
-  /** The folder keeps zones that owners of names published, and lists from the web. */
-  readonly folder: string
-  /** The file keeps the cache over a restart. */
-  readonly cacheFile: string | undefined
+  readonly pageOf: (resolver: LocalResolver) => Handler
+  /** The default is the network of this machine. */
+  readonly system?: NetworkSource
   readonly log: Log
-}
-
-export interface LocalResolver extends AsyncDisposable {
-  /** An address has the form `127.0.0.1:5300`. */
-  readonly addresses: readonly string[]
-  /** `http://127.0.0.1:5380/`; undefined if the port is in use. */
-  readonly page: string | undefined
-  readonly gateway: SiteGateway | undefined
-  readonly lists: readonly ListFile[]
 }
 
 /** This many encoded answers are cached. Each takes about 500 bytes. */
 const encodedMax = 32_768
 /** The size must be a power of two. */
 const repeatedMax = 16_384
-const savedEveryMs = 10 * 60_000
-
-/** Faults: input/invalid, net/port-taken, config/*. */
-export async function startLocalResolver(options: LocalResolverOptions): Promise<LocalResolver> {
-  const { network, log, recursion } = options
-  await using stack = new AsyncDisposableStack()
-  const opened = openRecursor(recursion)
-  stack.defer(opened.close)
-  if (options.cacheFile !== undefined) await keepCache(options.cacheFile, opened.store, options, stack)
-  const meter = createMeter()
-  const names =
-    network &&
-    (await openNetworkNames(network, options.gateway, join(options.folder, 'zones'), { meter, log, stack }))
-  let forget = (): void => {}
-  const logIn = stack.use(openLogInMode(options, opened.recursor, () => forget()))
-  const responder = stack.use(await openResponder(options, logIn, names?.answer))
-  forget = responder.clear
-  const closeAtEnd = <T extends Listener>(listener: T): T => {
-    stack.defer(() => listener.close())
-    return listener
-  }
-  const addresses: string[] = []
-  for (const address of options.listen) {
-    const { respond, repeated } = responder
-    const port = await serveUdpAndTcp({ ...address, respond, repeated, meter, log }, closeAtEnd)
-    addresses.push(listenAddressText({ ...address, port }))
-  }
-  for (const address of options.listenIfPossible ?? []) {
-    const { respond, repeated } = responder
-    const serving = serveUdpAndTcp({ ...address, respond, repeated, meter, log }, closeAtEnd)
-    const port = await serving.catch(error => {
-      if (!isFault(error)) throw error
-    })
-    if (port !== undefined) addresses.push(listenAddressText({ ...address, port }))
-  }
-  addresses.push(...(await serveEncrypted(options, { respond: responder.respond, meter, log }, stack)))
-  const startedAt = Date.now()
-  const status = (): ResolverStatus => {
-    responder.repeated?.countSent()
-    return {
-      addresses,
-      startedAt,
-      statistics: responder.statistics.read(),
-      cache: opened.store.usage(),
-      upstreams: opened.times.read(upstreamsShown),
-      network: names?.status() ?? null,
-      lists: responder.lists(),
-      logIn: logIn.read(),
-      problem: logIn.read() === null ? responder.problem() : null,
-    }
-  }
-  const flush = (name: Name): number => {
-    responder.clear()
-    return opened.recursor.flush(other => isWithin(other, name))
-  }
-  const page = await openPage(
-    options,
-    createPageHandler({ status, resolve: responder.resolve, flush, logIn }),
-    stack,
-  )
-  const running = stack.move()
-  return {
-    addresses,
-    page,
-    gateway: names?.gateway,
-    lists: responder.lists(),
-    [Symbol.asyncDispose]: () => running.disposeAsync(),
-  }
-}
-
 const upstreamsShown = 12
+const checkedEveryMs = 5000
+const noFilter: Filter = { own: [], lists: [] }
+const savedDays = v.object({ version: v.literal(1), days: v.array(dayCounts) })
 
-/** Asking the kernel takes as long as several answers, and a flood of names can fail. */
-const networkMs = 1000
+export class LocalResolver implements AsyncDisposable {
+  /** These settings are in force. */
+  settings!: ResolverSettings
+  /** These are the settings of the configuration file, as they are written there. */
+  fileSettings: GivenSettings = {}
+  hasFile = false
+  policy!: NamePolicy
+  savedQueries: SavedQueries | undefined
+  isAllowed = clientFilter([])
+  names: NetworkNames | undefined
+  readonly listeners: ResolverListeners
+  readonly #options: LocalResolverOptions
+  readonly #stack = new AsyncDisposableStack()
+  readonly #inTurn = createKeyedMutex()
+  readonly #meter = createMeter()
+  readonly #repeated: RepeatedTable | undefined
+  readonly #responder: LocalResponder
+  readonly #startedAt = Date.now()
+  #statistics!: Statistics
+  #kept!: KeptRecursor
+  #fileProblem: string | null = null
+  #pause: { readonly until: number; readonly cancel: () => void } | undefined
 
-/** Returns whether this machine has an address that others can reach, or had one a moment ago. */
-function createNetworkCheck(): () => boolean {
-  let checkedAt = Number.NEGATIVE_INFINITY
-  let hasNetwork = true
-  return () => {
-    const now = realClock.now()
-    if (now - checkedAt < networkMs) return hasNetwork
-    checkedAt = now
-    const addresses = Object.values(networkInterfaces()).flatMap(found => found ?? [])
-    return (hasNetwork = addresses.some(({ internal }) => !internal))
-  }
-}
-
-interface Responder extends LocalResponder, Disposable {
-  readonly statistics: Statistics
-  readonly repeated: RepeatedTable | undefined
-  readonly lists: () => readonly ListFile[]
-  readonly problem: FailureTexts['read']
-}
-
-/** `onChange`: earlier answers are wrong. */
-function openLogInMode(
-  { recursion, log }: LocalResolverOptions,
-  usual: Recursor,
-  onChange: () => void,
-): CaptivePortal {
-  return createCaptivePortal({
-    usual,
-    clock: realClock,
-    wallNow: Date.now,
-    findServers: networkServers,
-    open(servers) {
-      const forwarders = servers.map(address => (isIPv6(address) ? `udp://[${address}]` : address))
-      return openRecursor({
-        roots: recursion.roots,
-        serverPort: recursion.serverPort,
-        anchors: recursion.anchors,
-        forwards: [{ domain: rootName, forwarders }],
-        negativeAnchors: [rootName],
-        cacheBytesMax: 1024 * 1024,
-        staleMaxS: 0,
-      })
-    },
-    onChange(state) {
-      onChange()
-      const servers = state?.servers.join(', ')
-      log.warn(
-        servers === undefined
-          ? 'names are validated again'
-          : `for the log-in page of the network, ${servers} is asked, and nothing is validated`,
-      )
-    },
-  })
-}
-
-async function openResponder(
-  { allow, lists, privateDomains, queryLog, folder, log }: LocalResolverOptions,
-  { recursor, read: readLogIn }: CaptivePortal,
-  registry: ((name: Name, type: number) => Promise<Resolution> | undefined) | undefined,
-): Promise<Responder> {
-  const statistics = createStatistics(queryLog, Date.now)
-  let clear = (): void => {}
-  const names = await openBlockLists(lists, join(folder, 'lists'), log, () => clear())
-  const local = createLocalAnswers({
-    rules: names.rules,
-    records: names.records,
-    privateDomains,
-    blocksPrivateAddresses: !privateDomains.includes(rootName),
-  })
-  const repeated = createRepeatedTable(log, repeatedMax, statistics.onEncoded)
-  const problems = createFailureTexts({
-    hasNetwork: createNetworkCheck(),
-    onChange: what =>
-      log.warn(what === null ? 'names are answered again' : `names cannot be looked up: ${what}`),
-  })
-  // A log-in page has a private address.
-  const inspect: typeof local.inspect = (name, resolution) =>
-    readLogIn() === null ? problems.explain(local.inspect(name, resolution)) : resolution
-  const responder = createLocalResponder({
-    repeated,
-    recursor,
-    isAllowed: clientFilter(allow),
-    now: oncePerTurn(realClock.now),
-    // Answers from the cache of encoded ones are not logged.
-    encodedMax: queryLog === 'off' ? encodedMax : 0,
-    local: followAliases(
-      (name, type) => registry?.(name, type) ?? local.answer(name, type),
-      inspect,
-      recursor,
-    ),
-    inspect,
-    onAnswer: statistics.onAnswer,
-    onEncoded: statistics.onEncoded,
-    onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
-    later: setImmediate,
-  })
-  clear = responder.clear
-  return {
-    ...responder,
-    statistics,
-    repeated,
-    lists: names.files,
-    problem: problems.read,
-    [Symbol.dispose]: () => names[Symbol.dispose](),
-  }
-}
-
-/** Serves DNS over TLS and HTTPS to other devices. The certificate is read again when its files change. */
-async function serveEncrypted(
-  { dot, doh, certificate: files, log }: LocalResolverOptions,
-  serving: Pick<ServeTlsOptions, 'respond' | 'meter' | 'log'>,
-  stack: AsyncDisposableStack,
-): Promise<string[]> {
-  if (dot.length + doh.length === 0) return []
-  if (files === undefined) throw new Fault('input/invalid', '--dot and --doh need --tls-cert and --tls-key')
-  const listeners: TlsListener[] = []
-  const addresses: string[] = []
-  const open = async (
-    serve: typeof serveTls,
-    listenAt: readonly ListenAddress[],
-    form: (at: string) => string,
-  ) => {
-    for (const address of listenAt) {
-      const certificate = await readCertificate(files)
-      const listener = await serve({ ...serving, ...address, certificate })
-      stack.defer(() => listener.close())
-      listeners.push(listener)
-      addresses.push(form(listenAddressText({ ...address, port: listener.port })))
+  /** Faults: input/invalid, net/port-taken, config/*. */
+  static async start(options: LocalResolverOptions): Promise<LocalResolver> {
+    const resolver = new LocalResolver(options)
+    try {
+      await resolver.#start()
+      return resolver
+    } catch (error) {
+      await resolver[Symbol.asyncDispose]()
+      throw error
     }
   }
-  await open(serveTls, dot, at => `tls://${at}`)
-  await open(serveDoh, doh, at => `https://${at}/dns-query`)
-  stack.use(await followCertificate(() => files, listeners, log))
-  return addresses
-}
 
-/** Several resolvers may run on one machine, so a port in use is no error. */
-async function openPage(
-  { page, log }: LocalResolverOptions,
-  ingress: Handler,
-  stack: AsyncDisposableStack,
-): Promise<string | undefined> {
-  if (page === undefined) return undefined
-  try {
-    const server = await serveHttp({ ...page, ingress, log, meter: createMeter() })
-    stack.defer(() => server.close(0))
-    return `http://${listenAddressText({ ...page, port: server.port })}/`
-  } catch (error) {
-    if (!isFault(error, 'net/port-taken')) throw error
-    log.warn({ what: error.message }, 'there is no page: choose another address with --page')
-    return undefined
+  private constructor(options: LocalResolverOptions) {
+    const { log } = options
+    this.#options = options
+    const onEncoded = (count: number): void => this.#statistics.onEncoded(count)
+    const repeated = (this.#repeated = createRepeatedTable(log, repeatedMax, onEncoded))
+    const recursor: Pick<Recursor, 'resolve' | 'refusal'> = {
+      resolve: (name, type, wanted) => this.recursor.resolve(name, type, wanted),
+      refusal: (name, type) => this.recursor.refusal(name, type),
+    }
+    const local = createLocalAnswers({
+      filterOf: client => this.#filterOf(client),
+      hosts: () => this.policy.hosts,
+      records: () => this.policy.records,
+      isPrivate: (name, client) => this.policy.isPrivate(name) || this.recursor.isLocal(name, client),
+    })
+    const inspect: typeof local.inspect = (name, resolution, client) =>
+      local.inspect(name, this.recursor.explain(name, resolution), client)
+    const answer = (name: Name, type: number, client: string) =>
+      local.answer(name, type, client) ?? this.names?.answer(name, type)
+    this.#responder = createLocalResponder({
+      // The add-on cannot tell the clients on this machine apart.
+      repeated: repeated && {
+        set: (packet, answer, aging) => this.policy.hasClients || repeated.set(packet, answer, aging),
+        clear: () => repeated.clear(),
+      },
+      recursor,
+      isAllowed: address => this.isAllowed(address),
+      sharesAnswers: client =>
+        this.settings.queryLog === 'off' &&
+        this.policy.clientAt(client) === undefined &&
+        !this.recursor.link.servers.includes(client),
+      now: oncePerTurn(realClock.now),
+      encodedMax,
+      local: followAliases(answer, inspect, recursor),
+      inspect,
+      onAnswer: event => this.#statistics.onAnswer(event),
+      onEncoded,
+      onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
+      later: afterThisTurn,
+    })
+    const serving = { respond: this.#responder.respond, repeated, meter: this.#meter, log }
+    this.listeners = new ResolverListeners(serving, options.pageOf(this))
   }
-}
 
-/** Reads the saved cache, and saves it at intervals and at the end. */
-async function keepCache(
-  file: string,
-  store: OpenRecursor['store'],
-  { recursion, log }: LocalResolverOptions,
-  stack: AsyncDisposableStack,
-): Promise<void> {
-  const { roots, forwards, anchors, negativeAnchors } = recursion
-  const digests = anchors.map(({ zone, ds }) => [zone, toHex(ds)])
-  const fingerprint = fingerprintOf([roots, forwards, digests, negativeAnchors])
-  const warn = (error: unknown): void => {
-    if (!isFault(error)) throw error
-    log.warn({ what: error.message }, 'the cache is not kept over a restart')
+  get recursor(): NetworkRecursor {
+    return this.#kept.recursor
   }
-  await loadCache(file, store, fingerprint).catch(warn)
-  const save = (): Promise<void> => saveCache(file, store, fingerprint).catch(warn)
-  const stop = startInterval(savedEveryMs, save, warn)
-  stack.defer(async () => {
-    stop()
-    await save()
-  })
+
+  status(): Omit<ResolverStatus, 'access'> {
+    this.#repeated?.countSent()
+    const { configurationFile: file, given } = this.#options
+    return {
+      addresses: this.listeners.addresses,
+      startedAt: this.#startedAt,
+      statistics: this.#statistics.read(),
+      cache: this.recursor.store.usage(),
+      upstreams: this.recursor.link.times.read(upstreamsShown),
+      network: this.names?.status() ?? null,
+      lists: this.policy.lists.files(),
+      ...this.recursor.status(),
+      pausedUntil: this.#pause?.until ?? null,
+      configuration: {
+        file,
+        problem: this.#fileProblem,
+        queryLog: this.settings.queryLog,
+        isLogFixed: given.queryLog !== undefined,
+      },
+    }
+  }
+
+  days(): readonly DayCounts[] {
+    this.#repeated?.countSent()
+    return this.#statistics.days()
+  }
+
+  /** Returns what the client would get now. */
+  resolve(name: Name, type: number, client: string): Promise<Resolution> {
+    return this.#responder.resolve(name, type, client)
+  }
+
+  /** Returns the rule for the name, also during a pause. */
+  decide(name: Name, client: string): Decision | undefined {
+    return decide(this.policy.filterOf(client), name)
+  }
+
+  /** Returns the number of removed entries. */
+  flush(name: Name): number {
+    this.#responder.clear()
+    return this.recursor.flush(other => isWithin(other, name))
+  }
+
+  /** No list blocks a name for this time; 0 ends the pause. Returns its end. */
+  pause(minutes: number): number | null {
+    const pauseMs = minutes * 60_000
+    this.#pause?.cancel()
+    this.#pause =
+      minutes > 0
+        ? { until: Date.now() + pauseMs, cancel: realClock.after(pauseMs, () => this.pause(0)) }
+        : undefined
+    this.#responder.clear()
+    return this.#pause?.until ?? null
+  }
+
+  /** Applies changes to the settings of the file, and saves them. After a Fault, nothing has changed. */
+  change(changesOf: (before: GivenSettings) => GivenSettings): Promise<void> {
+    const { configurationFile: file } = this.#options
+    return this.#inTurn('', async () => {
+      const before = (await readConfiguration(file)) ?? {}
+      const changes = changesOf(before)
+      await this.#apply({ ...before, ...changes }, () => writeConfiguration(file, changes))
+      this.hasFile = true
+    })
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#inTurn('', () => this.#stack.disposeAsync())
+  }
+
+  #filterOf(client: string): Filter {
+    return this.#pause === undefined ? this.policy.filterOf(client) : noFilter
+  }
+
+  async #start(): Promise<void> {
+    const { network, gateway, folder, configurationFile: file, log } = this.#options
+    const stack = this.#stack
+    const parse = (json: unknown) => (v.is(savedDays, json) ? json.days : undefined)
+    const text = (): string => JSON.stringify({ version: 1, days: this.days() })
+    const days = await openStateFile(join(folder, 'days.json'), { parse, text }, log)
+    this.#statistics = createStatistics({
+      level: () => this.settings.queryLog,
+      now: oncePerTurn(Date.now),
+      days: days.restored,
+      onLogged: query => this.savedQueries?.add(query),
+    })
+    this.names =
+      network && (await openNetworkNames(network, gateway, folder, { meter: this.#meter, log, stack }))
+    stack.defer(async () => {
+      await this.listeners[Symbol.asyncDispose]()
+      this.#pause?.cancel()
+      this.policy?.[Symbol.dispose]()
+      this.savedQueries?.[Symbol.dispose]()
+      await this.#kept?.[Symbol.asyncDispose]()
+    })
+    const logBug = (err: unknown): void => log.error({ err }, 'applying the settings failed because of a bug')
+    stack.use(await watchFiles([file], () => void this.#reload().catch(logBug), log))
+    await this.#inTurn('', async () => {
+      const read = await readConfiguration(file)
+      this.hasFile = read !== undefined
+      await this.#apply(read ?? {})
+    })
+    stack.defer(() => days.close())
+    const check = async (): Promise<void> => {
+      days.touch()
+      // The timer stands still while the machine sleeps.
+      if (this.#pause !== undefined && this.#pause.until <= Date.now()) this.pause(0)
+      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings))
+    }
+    stack.defer(startInterval(checkedEveryMs, check, error => isFault(error) || logBug(error)))
+  }
+
+  #reload(): Promise<void> {
+    const { configurationFile: file, log } = this.#options
+    return this.#inTurn('', async () => {
+      if (this.#stack.disposed) return
+      try {
+        const read = await readConfiguration(file)
+        if (read === undefined && this.hasFile)
+          throw new Fault('config/unreadable', `${file}: the file is gone`)
+        this.hasFile = read !== undefined
+        if (JSON.stringify(read ?? {}) !== JSON.stringify(this.fileSettings)) await this.#apply(read ?? {})
+        this.#fileProblem = null
+      } catch (error) {
+        if (!isFault(error)) throw error
+        this.#fileProblem = error.message
+        log.warn({ what: error.message }, 'the configuration file is not applied, and the last settings stay')
+      }
+    })
+  }
+
+  /** `save` is called when all parts are open. */
+  async #apply(fileSettings: GivenSettings, save?: () => Promise<void>): Promise<void> {
+    const { given, configurationFile, folder, log, system = systemNetwork() } = this.#options
+    const settings = mergeSettings(given, withFullPaths(fileSettings, configurationFile))
+    const before = {
+      settings: this.settings as ResolverSettings | undefined,
+      policy: this.policy,
+      kept: this.#kept,
+    }
+    const onChange = this.#responder.clear
+    const isAllowed = clientFilter(settings.allow)
+    await using opened = new AsyncDisposableStack()
+    let { kept } = before
+    if (before.settings === undefined || recursionKey(settings) !== recursionKey(before.settings))
+      kept = opened.use(new KeptRecursor(settings, this.#options, { system, log, onChange }))
+    const lists = { folder: join(folder, 'lists'), log, onChange }
+    const policy = opened.use(await NamePolicy.open(settings, lists, before.policy))
+    if (kept !== before.kept) {
+      await before.kept?.save()
+      await kept.start()
+    }
+    await save?.()
+    if (before.settings !== undefined) await this.listeners.update(settings)
+    opened.move()
+    this.settings = settings
+    this.fileSettings = fileSettings
+    this.policy = policy
+    this.isAllowed = isAllowed
+    this.#kept = kept
+    onChange()
+    before.policy?.[Symbol.dispose]()
+    if (kept !== before.kept) await before.kept?.[Symbol.asyncDispose]()
+    // At the start, all parts must be there before the first query. The log waits for the ports, which show that no
+    // other resolver uses this folder.
+    if (before.settings === undefined) await this.listeners.update(settings)
+    if (settings.queryLog !== before.settings?.queryLog || settings.logDays !== before.settings.logDays)
+      await this.#openLog(settings)
+  }
+
+  /** A log that is switched off is deleted. */
+  async #openLog({ queryLog, logDays }: ResolverSettings): Promise<void> {
+    const { folder, log } = this.#options
+    const file = join(folder, 'log', 'queries.sqlite')
+    this.savedQueries?.[Symbol.dispose]()
+    this.savedQueries = undefined
+    try {
+      if (queryLog === 'off' || logDays === 0) await rm(join(folder, 'log'), { recursive: true, force: true })
+      if (queryLog === 'off') return
+      const { SavedQueries } = await import('./saved-queries.ts')
+      this.savedQueries = await SavedQueries.open(file, logDays, log)
+    } catch (error) {
+      log.warn({ what: (error as Error).message }, 'the query log cannot be used')
+    }
+  }
 }

@@ -1,6 +1,7 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
 import { isIP } from 'node:net'
+import { join } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { dateOf, realClock } from '../../../base/io/clock.ts'
@@ -8,18 +9,19 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Meter } from '../../../base/meter.ts'
+import type { ResolverStatus } from '../../../base/resolver-api.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource, TrustedHeader } from '../../../registry-contract/sync/header-sources.ts'
 import { discoveryApi } from '../../../services/discovery/api.ts'
-import type { ResolverStatus } from '../page-api.ts'
 import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
 import { createRegistryNames, type RegistryNames } from '../registry-names.ts'
 import type { SiteServices } from '../site-services.ts'
 import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
+import { openSavedNames } from './saved-names.ts'
 import type { SiteGateway, SiteGatewayOptions } from './site-gateway.ts'
 
 /** The resolver must know this much of a network to answer for its names. */
@@ -83,8 +85,8 @@ async function readRegistrations(
 export async function openNetworkNames(
   network: ResolverNetwork,
   gatewayOptions: GatewayOptions | undefined,
-  /** The zones of owners are stored here. */
-  contentFolder: string,
+  /** The zones of owners and the proved names are stored here. */
+  folder: string,
   { meter, log, stack }: { readonly meter: Meter; readonly log: Log; readonly stack: AsyncDisposableStack },
 ): Promise<NetworkNames> {
   const { addresses, endpoints, headers } = network
@@ -98,7 +100,11 @@ export async function openNetworkNames(
   const registry = addresses.contracts.NameRegistry
   // The first proof loads much code and opens the connections, so nobody should wait for it.
   void prove(headers.newest(Date.now()), { registry: registry.address, node: suffixNode }).catch(withoutFault)
-  const names = createRegistryNames({
+  const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
+  const saved = await openSavedNames(join(folder, 'names.json'), place, () => names, log)
+  const names: RegistryNames = createRegistryNames({
+    restored: saved.restored,
+    onChange: saved.onChange,
     suffix,
     suffixNode,
     registry,
@@ -119,6 +125,7 @@ export async function openNetworkNames(
       })),
     onLie: (edge, label, what) => log.warn({ edge, label, what }, 'an edge gave an invalid proof'),
   })
+  stack.defer(saved.close)
   const near = () => {
     void times.refresh()
     return times.near()
@@ -138,7 +145,7 @@ export async function openNetworkNames(
   // Read when the first name with a zone is asked for.
   let zones: Promise<PublishedZones> | undefined
   let opened: PublishedZones | undefined
-  const content = { folder: contentFolder, bytesMax: zonesBytesMax, near, onMismatch, meter }
+  const content = { folder: join(folder, 'zones'), bytesMax: zonesBytesMax, near, onMismatch, meter }
   const loadZone = async (label: string): Promise<void> => {
     zones ??= import('./published-zones.ts').then(({ openPublishedZones }) =>
       openPublishedZones({ ...content, suffix, names, log }, stack),

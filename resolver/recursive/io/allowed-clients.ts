@@ -8,31 +8,39 @@ import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 const clientsMax = 10_000
 const decisionMs = 10_000
 
-/** `allow` has networks such as `192.168.1.0/24`. Throws Fault `input/invalid`. */
-export function clientFilter(allow: readonly string[]): (address: string) => boolean {
+/** `networks` are such as `192.168.1.0/24`, or single addresses. Throws Fault `input/invalid` that names `subject`. */
+export function networkTest(networks: readonly string[], subject: string): (address: string) => boolean {
   const named = new BlockList()
-  for (const text of allow) {
+  for (const text of networks) {
     const [, network = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
     const family = isIP(network)
     const widest = family === 6 ? 128 : 32
     const prefix = bits === undefined ? widest : Number(bits)
     if (family === 0 || prefix > widest) {
-      throw new Fault('input/invalid', `--allow ${text}: must be a network`, {
-        hint: 'For example --allow 192.168.1.0/24',
+      throw new Fault('input/invalid', `${subject} ${text}: must be an address or a network`, {
+        hint: 'For example 192.168.1.0/24',
       })
     }
     named.addSubnet(network, prefix, family === 6 ? 'ipv6' : 'ipv4')
   }
+  return address => named.check(address.replace(/%.*/, ''), address.includes(':') ? 'ipv6' : 'ipv4')
+}
+
+export function isThisMachine(address: string): boolean {
+  if (address.startsWith('127.') || address === '::1') return true
+  return Object.values(networkInterfaces()).some(entries => entries?.some(own => own.address === address))
+}
+
+/** Throws Fault `input/invalid`. */
+export function clientFilter(allow: readonly string[]): (address: string) => boolean {
+  const isNamed = networkTest(allow, '--allow')
   const known = new Map<string, { readonly isAllowed: boolean; readonly endsAt: number }>()
   const now = oncePerTurn(realClock.now)
   return address => {
     if (address === '127.0.0.1' || address === '::1') return true
     const before = known.get(address)
     if (before !== undefined && before.endsAt > now()) return before.isAllowed
-    const isAllowed =
-      address.startsWith('127.') ||
-      named.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4') ||
-      Object.values(networkInterfaces()).some(entries => entries?.some(own => own.address === address))
+    const isAllowed = isNamed(address) || isThisMachine(address)
     if (known.size >= clientsMax) known.clear()
     known.set(address, { isAllowed, endsAt: now() + decisionMs })
     return isAllowed

@@ -1,123 +1,199 @@
-// The user's lists: hosts files, block and allow lists, and records of their own. A changed file is read again; one
-// that cannot be read keeps its last content.
+// The user's lists: hosts files, block and allow lists, and records of their own. Each is kept by itself, so that only
+// a changed file is read again. One that cannot be read keeps its last content.
 
-import { basename } from 'node:path'
+import { stat } from 'node:fs/promises'
+import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { isUrl, openListDownloads } from '../../../base/io/download-lists.ts'
+import { isUrl, type ListDownloads, openListDownloads } from '../../../base/io/download-lists.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
-import { foldCase, type Name, rootName } from '../../wire/name.ts'
+import { rootName } from '../../wire/name.ts'
+import type { ResourceRecord } from '../../wire/record.ts'
 import { zoneFileContent } from '../../zone/io/zone-file-with-includes.ts'
 import { readMaster } from '../../zone/parse-zone-file.ts'
-import { type Rrset, setsByOwner } from '../../zone/rrset.ts'
-import { type BlockedNames, createBlockedNames } from '../blocked-names.ts'
-import { type ListCounts, listLimits, readBlockList, readHosts } from '../parse-block-lists.ts'
+import { type BlockedNames, createBlockedNames, nameCountOf } from '../blocked-names.ts'
+import { type ListCounts, linesOf, listLimits, readBlockList, readHosts } from '../parse-block-lists.ts'
 
 /** The user's own records have this TTL unless they state one. */
 const ownTtlS = 60
+/** An update with a smaller share of the rules is probably an accident. */
+const keptShareMin = 0.1
+/** A list that stays short for this long is meant to be so. */
+const shortListMs = 7 * 86_400_000
 
-export interface BlockListFiles {
-  readonly hosts: readonly string[]
-  /** Each entry is a file or the URL of a list. */
-  readonly block: readonly string[]
-  readonly allow: readonly string[]
-  /** These files have the format of zone files. */
-  readonly records: readonly string[]
-}
-
-export interface ListFile extends ListCounts {
-  readonly file: string
+export interface ListSource {
+  /** Files of the kind `records` have the format of zone files. */
   readonly kind: 'hosts' | 'block' | 'unblock' | 'records'
+  /** This is a path, or the URL of a list. For `text`, it is the name of the setting. */
+  readonly file: string
+  /** The list is part of the configuration, and all its lines must be valid. */
+  readonly text?: string
 }
 
-export interface BlockLists extends Disposable {
-  /** Returns what was read of each file. */
-  files(): readonly ListFile[]
-  rules(): BlockedNames
-  records(): ReadonlyMap<Name, readonly Rrset[]>
+export interface ListFile extends ListCounts, Pick<ListSource, 'kind' | 'file'> {
+  /** This says why the list is not up to date. */
+  readonly problem?: string | undefined
 }
 
-interface Read {
-  readonly files: readonly ListFile[]
+export interface ReadList extends ListCounts {
+  readonly source: ListSource
   readonly rules: BlockedNames
-  readonly records: ReadonlyMap<Name, readonly Rrset[]>
+  readonly records: readonly ResourceRecord[]
+  /** The version changes with the content. */
+  readonly version: string
 }
 
-/** Faults: config/unreadable, config/invalid, bytes/too-large. `onChange` is called after files were read again. */
-export async function openBlockLists(
-  files: BlockListFiles,
+export interface BlockListOptions {
   /** Lists from the web are stored here. */
-  downloadsFolder: string,
-  log: Log,
-  onChange: () => void,
-): Promise<BlockLists> {
-  const downloads = await openListDownloads([...files.block, ...files.allow], downloadsFolder, log)
-  const { fileOf } = downloads
-  let current = await readAll(files, fileOf, log).catch(error => {
-    downloads[Symbol.dispose]()
-    throw error
-  })
-  const all = [...files.hosts, ...files.block, ...files.allow, ...files.records].map(fileOf)
-  const update = async (file: string): Promise<void> => {
-    try {
-      current = await readAll(files, fileOf, log)
-      onChange()
-    } catch (error) {
-      if (!isFault(error)) throw error
-      log.warn({ file, what: error.message }, 'the lists are not changed')
+  readonly folder: string
+  readonly log: Log
+  /** It is called after a file was read again. */
+  readonly onChange: () => void
+}
+
+const keyOf = ({ kind, file }: ListSource): string => `${kind} ${file}`
+
+export class BlockLists implements Disposable {
+  readonly #lists = new Map<string, ReadList>()
+  readonly #problems = new Map<string, string>()
+  readonly #stack = new DisposableStack()
+  readonly #downloads: ListDownloads
+
+  /** Takes unchanged lists from `before`. Faults: config/unreadable, config/invalid, bytes/too-large. */
+  static async open(sources: readonly ListSource[], options: BlockListOptions, before?: BlockLists) {
+    const { folder, log, onChange } = options
+    const files = sources.filter(({ text }) => text === undefined).map(({ file }) => file)
+    const downloads = await openListDownloads(files, folder, log, undefined, objectionTo)
+    const lists = new BlockLists(downloads)
+    const opened = Promise.withResolvers<void>()
+    let updating = opened.promise
+    const update = async (path: string): Promise<void> => {
+      for (const source of sources.filter(({ file }) => downloads.fileOf(file) === path)) {
+        try {
+          await lists.#read(source)
+          lists.#problems.delete(source.file)
+          onChange()
+        } catch (error) {
+          if (!isFault(error)) return log.error({ err: error }, 'reading a list failed because of a bug')
+          lists.#problems.set(source.file, error.message)
+          log.warn({ file: source.file, what: error.message }, 'a list is not changed')
+        }
+      }
     }
+    try {
+      // Watching begins before the files are read, so that no change is missed.
+      const onFile = (path: string): void => void (updating = updating.then(() => update(path)))
+      if (files.length > 0) lists.#stack.use(await watchFiles(files.map(downloads.fileOf), onFile, log))
+      for (const source of sources) {
+        if (lists.#lists.has(keyOf(source))) continue
+        const { firstOverLimit } = await lists.#read(source, before?.get(source))
+        if (firstOverLimit !== undefined)
+          log.warn({ file: source.file, ...firstOverLimit }, 'lines of a list exceed a limit and are ignored')
+      }
+    } catch (error) {
+      lists[Symbol.dispose]()
+      throw error
+    }
+    opened.resolve()
+    return lists
   }
-  const watch = all.length === 0 ? undefined : await watchFiles(all, file => void update(file), log)
-  return {
-    files: () => current.files,
-    rules: () => current.rules,
-    records: () => current.records,
-    [Symbol.dispose]() {
-      watch?.[Symbol.dispose]()
-      downloads[Symbol.dispose]()
-    },
-  }
-}
 
-async function readAll(
-  { hosts, block, allow, records }: BlockListFiles,
-  fileOf: (source: string) => string,
-  log: Log,
-): Promise<Read> {
-  const rules = createBlockedNames()
-  const read: ListFile[] = []
-  for (const file of hosts)
-    read.push({
-      file,
-      kind: 'hosts',
-      ...(await runInSlices(readHosts(await textOf(file), basename(file), rules))),
-    })
-  const readList = async (file: string, isAllowList: boolean): Promise<ListCounts> => {
+  private constructor(downloads: ListDownloads) {
+    this.#downloads = this.#stack.use(downloads)
+  }
+
+  /** `source` is one of those that were opened. */
+  get(source: ListSource): ReadList {
+    return this.#lists.get(keyOf(source))!
+  }
+
+  /** Returns what was read of each file. */
+  files(): ListFile[] {
+    return [...this.#lists.values()]
+      .filter(({ source }) => source.text === undefined)
+      .map(({ source: { kind, file }, names, ignored, firstIgnored }) => {
+        const problem = this.#problems.get(file) ?? this.#downloads.problemOf(file)
+        return { file, kind, names, ignored, firstIgnored, problem }
+      })
+  }
+
+  /** Returns the text of a rule. It is read again, because the texts of a list would double its memory. */
+  async lineOf(file: string, line: number): Promise<string> {
+    const source = [...this.#lists.values()].find(list => list.source.file === file)?.source
+    const text = source === undefined ? '' : await this.#textOf(source).catch(() => '')
+    let number = 0
+    for (const found of linesOf(text)) if (++number === line) return found.trim().slice(0, 300)
+    return ''
+  }
+
+  [Symbol.dispose](): void {
+    this.#stack.dispose()
+  }
+
+  async #textOf({ file, text }: ListSource): Promise<string> {
+    return text ?? readTextFile(this.#downloads.fileOf(file), listLimits.fileBytesMax)
+  }
+
+  async #read(source: ListSource, before?: ReadList): Promise<ReadList> {
+    const state =
+      source.text === undefined && (await stat(this.#downloads.fileOf(source.file)).catch(() => {}))
+    const version = source.text ?? (state ? `${state.ino} ${state.size} ${state.ctimeMs}` : '')
+    const list = before?.version === version ? before : await this.#parse(source, version)
+    this.#lists.set(keyOf(source), list)
+    return list
+  }
+
+  async #parse(source: ListSource, version: string): Promise<ReadList> {
+    const { kind, file, text: own } = source
+    if (kind === 'records') {
+      const text = (own === undefined ? zoneFileContent(file) : Buffer.from(own)).toString('latin1')
+      const { records, errors } = readMaster(text, { origin: rootName, file, defaultTtlS: ownTtlS })
+      const [error] = errors
+      if (error !== undefined) throw new Fault('config/invalid', `${file}:${error.line}: ${error.message}`)
+      const rules = createBlockedNames(file)
+      return { source, version, rules, records, names: records.length, ignored: 0, firstIgnored: undefined }
+    }
+    const text = await this.#textOf(source)
+    const others = [...this.#lists].filter(([key]) => key !== keyOf(source))
+    const namesMax = others.reduce<number>(
+      (left, [, list]) => left - nameCountOf(list.rules),
+      listLimits.namesMax,
+    )
+    const rules = await rulesFor(file, kind)
     // Somebody else's list may block names, but not lead them to another address.
-    const hasAddresses = !isUrl(file)
-    const text = await textOf(fileOf(file))
-    return runInSlices(readBlockList(text, basename(file), rules, { isAllowList, hasAddresses }))
+    const options = { isAllowList: kind === 'unblock', hasAddresses: !isUrl(file), namesMax }
+    const counts = await runInSlices(
+      kind === 'hosts' ? readHosts(text, rules) : readBlockList(text, rules, options),
+    )
+    if (own !== undefined && counts.firstIgnored !== undefined) {
+      const { line, text } = counts.firstIgnored
+      throw new Fault('config/invalid', `${file}:${line}: this is not a valid rule: ${text}`, {
+        hint: 'Write a domain, ||domain^, @@||domain^ for an exception, or /expression/.',
+      })
+    }
+    return { ...counts, source, version, rules, records: [] }
   }
-  for (const file of block) read.push({ file, kind: 'block', ...(await readList(file, false)) })
-  for (const file of allow) read.push({ file, kind: 'unblock', ...(await readList(file, true)) })
-  for (const { file, firstOverLimit } of read)
-    if (firstOverLimit !== undefined)
-      log.warn({ file, ...firstOverLimit }, 'lines of a list exceed a limit and are ignored')
-  const own = []
-  for (const file of records) {
-    const text = zoneFileContent(file).toString('latin1')
-    const { records: found, errors } = readMaster(text, { origin: rootName, file, defaultTtlS: ownTtlS })
-    const [error] = errors
-    if (error !== undefined) throw new Fault('config/invalid', `${file}:${error.line}: ${error.message}`)
-    own.push(found)
-    read.push({ file, kind: 'records', names: found.length, ignored: 0, firstIgnored: undefined })
-  }
-  const sets = [...setsByOwner(own.flat())].map(([name, sets]) => [foldCase(name), sets] as const)
-  return { files: read, rules, records: new Map(sets) }
 }
 
-function textOf(file: string): Promise<string> {
-  return readTextFile(file, listLimits.fileBytesMax)
+async function rulesFor(file: string, kind: ListSource['kind']): Promise<BlockedNames> {
+  if (kind === 'hosts') return createBlockedNames(file)
+  // A resolver without lists need not load the library.
+  const { createMatcher } = await import('../regular-expressions.ts')
+  return createBlockedNames(file, createMatcher())
+}
+
+async function objectionTo(
+  update: Uint8Array,
+  before: Uint8Array,
+  ageMs: number,
+): Promise<string | undefined> {
+  const countOf = async (bytes: Uint8Array): Promise<number> =>
+    (await runInSlices(readBlockList(fileText(bytes), await rulesFor('', 'block'), { hasAddresses: false })))
+      .names
+  const count = await countOf(update)
+  if (count === 0) return 'it has no rule'
+  const countBefore = ageMs > shortListMs ? 0 : await countOf(before)
+  return count < keptShareMin * countBefore ? `it has only ${count} of ${countBefore} rules` : undefined
 }

@@ -1,16 +1,15 @@
 // Forwarders whose address may change: one that is given by its host name, and the servers in a file such as
 // /etc/resolv.conf, which the system writes again when this machine joins another network.
 
-import { lookup } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
-import { realClock } from '../../../base/io/clock.ts'
+import { delay, realClock } from '../../../base/io/clock.ts'
 import { addressText } from '../../../base/ip-address.ts'
 import { types } from '../../wire/codes.ts'
-import { foldCase, parseName } from '../../wire/name.ts'
+import { foldCase, type Name, parseName } from '../../wire/name.ts'
 import type { Forwarder } from '../query-forwarders.ts'
-import type { Upstream } from '../query-zone-servers.ts'
-import { targetOf } from '../read-zone-answer.ts'
+import type { Found, Upstream } from '../query-zone-servers.ts'
+import { targetOf, type ZoneAnswer } from '../read-zone-answer.ts'
 
 export interface OpenForwarder extends Forwarder {
   close(): void
@@ -20,7 +19,9 @@ export type LookUpHost = (host: string) => Promise<string | undefined>
 
 type Open = (address: string) => OpenForwarder
 
-const lookUpMs = 2000
+const lookUpMs = 4000
+/** The servers of the network are asked for a host if recursion takes longer. */
+const headStartMs = 500
 const aliasesMax = 5
 /** After a failure, the address is looked up again after this time. */
 const retryMs = 5000
@@ -32,27 +33,46 @@ const stubAddress = '127.0.0.53'
 const uplinkFile = '/run/systemd/resolve/resolv.conf'
 
 /**
- * Finds hosts by full recursion, because the system may query this resolver. It asks the system where the network lets
- * only its own resolver reach other servers. A wrong address cannot show the certificate of the host.
+ * Finds hosts in /etc/hosts, by recursion, or by the servers of the network. The system is never asked, because it may
+ * query this resolver. A wrong address cannot show the certificate of the host.
  */
-export function hostFinder(recursion: Upstream): LookUpHost {
+export function hostFinder(recursion: Upstream, network: Upstream, prefersIpv6: () => boolean): LookUpHost {
   return async host => {
-    let name = foldCase(parseName(host))
-    const endsAt = realClock.now() + lookUpMs
-    for (let step = 0; step < aliasesMax; step++) {
-      const found = await recursion(name, types.A, endsAt)
-      const answer = typeof found === 'string' ? undefined : found.answers.get(name)
-      const target = answer?.kind === 'alias' ? targetOf(answer) : undefined
-      const data = answer?.sets.find(({ type }) => type === types.A)?.data[0]
-      if (data?.kind === 'address') return addressText(data.bytes)
-      if (target === undefined) break
-      name = foldCase(target)
+    const lines = (await textOf('/etc/hosts'))
+      .split('\n')
+      .map(line => line.replace(/#.*/, '').trim().split(/\s+/))
+    const [listed] = lines.find(([address, ...names]) => isIP(address!) !== 0 && names.includes(host)) ?? []
+    if (listed !== undefined) return listed
+    const find = async (upstream: Upstream): Promise<string> => {
+      const endsAt = realClock.now() + lookUpMs
+      for (const type of prefersIpv6() ? [types.AAAA, types.A] : [types.A, types.AAAA]) {
+        const address = await addressOf(foldCase(parseName(host)), type, upstream, endsAt)
+        if (address !== undefined) return address
+      }
+      throw new Error(`${host} has no address`)
     }
-    return lookup(host).then(
-      ({ address }) => address,
-      () => undefined,
-    )
+    const recursing = find(recursion)
+    const asking = Promise.race([recursing, delay(headStartMs)]).catch(() => undefined)
+    return Promise.any([recursing, asking.then(address => address ?? find(network))]).catch(() => undefined)
   }
+}
+
+async function addressOf(
+  host: Name,
+  type: number,
+  upstream: Upstream,
+  endsAt: number,
+): Promise<string | undefined> {
+  let name: Name | undefined = host
+  for (let step = 0; step < aliasesMax && name !== undefined; step++) {
+    const found: Found | string = await upstream(foldCase(name), type, endsAt)
+    const answer: ZoneAnswer | undefined =
+      typeof found === 'string' ? undefined : found.answers.get(foldCase(name))
+    const data = answer?.sets.at(-1)?.data[0]
+    if (data?.kind === 'address') return addressText(data.bytes)
+    name = answer?.kind === 'alias' ? targetOf(answer) : undefined
+  }
+  return undefined
 }
 
 /** Looks the address up when it is needed, and again after a failure. */
@@ -74,14 +94,18 @@ export function namedForwarder(label: string, host: string, lookUp: LookUpHost, 
       const forwarder = await within(limitMs, mine)
       const answer = await forwarder?.ask(name, type, endsAt - realClock.now())
       const isOld = performance.now() - foundAt > retryMs
-      if (answer === undefined && current === mine && (isOld || forwarder === undefined)) current = undefined
+      if (answer === undefined && current === mine && (isOld || forwarder === undefined)) {
+        current = undefined
+        forwarder?.close()
+      }
       return answer
     },
     close: () => void current?.then(forwarder => forwarder?.close()),
   }
 }
 
-function within<T>(limitMs: number, promise: Promise<T>): Promise<T | undefined> {
+/** Resolves with undefined after `limitMs`. */
+export function within<T>(limitMs: number, promise: Promise<T>): Promise<T | undefined> {
   const { promise: over, resolve } = Promise.withResolvers<undefined>()
   const cancel = realClock.after(limitMs, () => resolve(undefined))
   return Promise.race([promise, over]).finally(cancel)

@@ -29,6 +29,7 @@ before(async () => {
   const { respond } = createLocalResponder({
     recursor: testRecursor([rootServer], world.answer, clock, { anchors: world.anchors }),
     isAllowed: () => true,
+    sharesAnswers: () => true,
     local: () => undefined,
     inspect: (_, resolution) => resolution,
     now: clock.now,
@@ -141,6 +142,7 @@ describe('forwarders', () => {
 test('a client of another network is refused', async () => {
   const { respond } = createLocalResponder({
     isAllowed: () => false,
+    sharesAnswers: () => true,
     local: () => undefined,
     inspect: (_, resolution) => resolution,
     now: () => 0,

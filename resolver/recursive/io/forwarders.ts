@@ -48,7 +48,7 @@ export function openForwarder(text: string, lookUp: LookUpHost = async () => und
   }
   const target = targetIn(text)
   if (target === undefined) {
-    throw new Fault('input/invalid', `--forward ${text}: must be the address of a resolver`, {
+    throw new Fault('input/invalid', `the forwarder ${text}: must be the address of a resolver`, {
       hint: 'For example 192.168.1.1, tls://9.9.9.9#dns.quad9.net, https://dns.google/dns-query or /etc/resolv.conf',
     })
   }

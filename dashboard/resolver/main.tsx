@@ -1,0 +1,116 @@
+// The page of `inxt resolver`: what it does, its log, and the lists and clients of its configuration.
+
+import { render } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { timeText } from '../format-text.ts'
+import { useAnswer } from '../use-polling.tsx'
+import { Clients } from './clients.tsx'
+import { Lists } from './lists.tsx'
+import { Overview } from './overview.tsx'
+import { PageContext, Problem, type Status, useChange, usePage } from './page-state.tsx'
+import { QueryLog } from './query-log.tsx'
+import { SignIn, SignOut } from './sign-in.tsx'
+
+const pages = {
+  '#overview': ['Overview', Overview],
+  '#queries': ['Queries', QueryLog],
+  '#lists': ['Lists', Lists],
+  '#clients': ['Clients', Clients],
+} as const
+type PageName = keyof typeof pages
+
+const pollMs = 2000
+const pauses = { 5: '5 minutes', 30: '30 minutes', 240: '4 hours' }
+
+function currentPage(): PageName {
+  return Object.hasOwn(pages, location.hash) ? (location.hash as PageName) : '#overview'
+}
+
+function ResolverPage() {
+  const [page, setPage] = useState(currentPage)
+  const [round, setRound] = useState(0)
+  const { answer: status, problem } = useAnswer<Status>('/status', '', round, pollMs)
+  useEffect(() => {
+    const changed = (): void => setPage(currentPage())
+    addEventListener('hashchange', changed)
+    return () => removeEventListener('hashchange', changed)
+  }, [])
+  const isOpen = page === '#overview' || status?.access.isAdmitted
+  const Content = isOpen ? pages[page][1] : SignIn
+  return (
+    <PageContext value={status && { status, round, refresh: () => setRound(before => before + 1) }}>
+      <header>
+        <h1>
+          <img src="/icon.svg" alt="" width="28" height="28" />
+          INXT resolver
+        </h1>
+        <nav>
+          {Object.entries(pages).map(([hash, [title]]) => (
+            <a key={hash} href={hash} aria-current={hash === page ? 'page' : undefined}>
+              {title}
+            </a>
+          ))}
+        </nav>
+        <p role="status">{status && `DNS at ${status.addresses.slice(0, 3).join(', ')}`}</p>
+        {status && <SignOut />}
+      </header>
+      <main>
+        <Problem text={problem && 'The resolver does not answer. Is it still running?'} />
+        {status && <Banner />}
+        {status && <Content />}
+      </main>
+    </PageContext>
+  )
+}
+
+/** Says how names are resolved, and offers the log-in and the pause. */
+function Banner() {
+  const { route, problem, logIn, pausedUntil, configuration, access } = usePage().status
+  const change = useChange()
+  const button = (text: string, path: string) => (
+    <button type="button" onClick={() => change.run(path)}>
+      {text}
+    </button>
+  )
+  const isWeak = problem !== null || logIn !== null || route.kind === 'unvalidated'
+  return (
+    <section class="banner" aria-label="State">
+      <p class={isWeak ? 'bad breaks' : 'breaks'}>
+        {route.text.replaceAll('`', '')}
+        {pausedUntil !== null && (
+          <b class="bad"> Nothing is blocked until {timeText(pausedUntil).slice(-5)}.</b>
+        )}
+      </p>
+      {access.isAdmitted && (
+        <>
+          {logIn !== null && button('Validate again', '/login?minutes=0')}
+          {logIn === null &&
+            route.offersLogIn &&
+            button('Trust this network for 10 minutes', '/login?minutes=10')}
+          {pausedUntil !== null ? (
+            button('Block again', '/pause?minutes=0')
+          ) : (
+            <select
+              aria-label="Pause blocking"
+              value=""
+              onChange={event => change.run(`/pause?minutes=${event.currentTarget.value}`)}
+            >
+              <option value="">Pause blocking…</option>
+              {Object.entries(pauses).map(([minutes, text]) => (
+                <option key={minutes} value={minutes}>
+                  for {text}
+                </option>
+              ))}
+            </select>
+          )}
+        </>
+      )}
+      <Problem text={change.problem} />
+      <Problem
+        text={configuration.problem && `The configuration file is not applied: ${configuration.problem}`}
+      />
+    </section>
+  )
+}
+
+render(<ResolverPage />, document.body)

@@ -1,0 +1,81 @@
+// The sign-in of other machines, and the form that sets its password.
+
+import { useState } from 'preact/hooks'
+import { token } from '../api.ts'
+import { onForm, Problem, useChange, usePage } from './page-state.tsx'
+
+export function SignIn() {
+  const { status, refresh } = usePage()
+  const change = useChange()
+  const signIn = onForm(async field => {
+    const answer = await change.run<{ token: string }>('/sign-in', { password: field('password') })
+    if (answer !== undefined) token.store(answer.token)
+    refresh()
+  })
+  return (
+    <section class="invitation">
+      <h2>Sign in</h2>
+      <p class="soft">
+        Other machines need the password of the resolver to see queries and to change settings.
+      </p>
+      {status.access.hasPassword ? (
+        <form onSubmit={signIn}>
+          <label class="fills">
+            Password
+            <input name="password" type="password" autocomplete="current-password" required />
+          </label>
+          <button type="submit" class="main" disabled={change.isRunning}>
+            Sign in
+          </button>
+        </form>
+      ) : (
+        <p>
+          There is none yet. Run <code>inxt resolver password</code> on the machine of the resolver.
+        </p>
+      )}
+      <Problem text={change.problem} />
+    </section>
+  )
+}
+
+export function SignOut() {
+  const { isAdmitted } = usePage().status.access
+  const change = useChange()
+  if (!isAdmitted || token.read() === null) return null
+  return (
+    <button type="button" onClick={() => change.run('/sign-out').then(token.remove)}>
+      Sign out
+    </button>
+  )
+}
+
+export function PasswordForm() {
+  const { hasPassword } = usePage().status.access
+  const change = useChange()
+  const [isSaved, setSaved] = useState(false)
+  const save = onForm(async (field, form) => {
+    setSaved((await change.run('/password', { password: field('password') })) !== undefined)
+    form.reset()
+  })
+  return (
+    <section>
+      <h2>Password for other machines</h2>
+      <p class="soft">
+        {hasPassword
+          ? 'A new password ends all sessions.'
+          : 'Without one, only this machine can change settings.'}
+      </p>
+      <form onSubmit={save}>
+        <label class="fills">
+          New password
+          <input name="password" type="password" autocomplete="new-password" minLength={8} required />
+        </label>
+        <button type="submit" disabled={change.isRunning}>
+          Set password
+        </button>
+      </form>
+      {isSaved && <p class="good">The password is set.</p>}
+      <Problem text={change.problem} />
+    </section>
+  )
+}

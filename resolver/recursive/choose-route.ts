@@ -1,0 +1,116 @@
+// Chooses how names are resolved in the present network, and says so in one sentence.
+//
+// A route that can be validated is preferred, and of these the one that shows the names to the fewest others.
+// Validation ends only where the user has allowed that, because whoever controls a network can imitate any fault.
+
+import { reasons } from './extended-dns-error.ts'
+import type { Resolution } from './recursor.ts'
+
+/** `unsigned`: a resolver answers without DNSSEC. `redirected`: a resolver answers in place of the root servers. */
+export type Reach = 'works' | 'unsigned' | 'redirected' | 'silent'
+
+export interface Findings {
+  /** This is about the forwarders of the user, or about the root servers if there are none. */
+  readonly first: Reach
+  readonly fallback?: Reach | undefined
+  readonly router?: Reach | undefined
+  /** The network has a log-in page, which may be at these hosts. */
+  readonly portalHosts?: readonly string[] | undefined
+}
+
+export const routerUses = ['validated', 'always', 'never'] as const
+export type RouterUse = (typeof routerUses)[number]
+
+export interface RouteChoices {
+  readonly forwarders: readonly string[]
+  readonly fallbacks: readonly string[]
+  /** These are the DNS servers of the network. */
+  readonly routers: readonly string[]
+  readonly routerUse: RouterUse
+  readonly isConnected: boolean
+}
+
+export interface Route {
+  /** With `none`, the first choice is still tried. */
+  readonly kind: 'recursion' | 'forwarder' | 'fallback' | 'router' | 'unvalidated' | 'none'
+  readonly text: string
+  /** This clause says why no route works. */
+  readonly problem?: string
+  /** `inxt resolver login` would help. */
+  readonly offersLogIn?: boolean
+}
+
+const validated = 'and validated by DNSSEC.'
+
+export function chooseRoute(findings: Findings, choices: RouteChoices): Route {
+  const { first, fallback, router, portalHosts } = findings
+  const [forwarders, fallbacks, routers] = [choices.forwarders, choices.fallbacks, choices.routers].map(
+    list => list.join(', '),
+  )
+  if (first === 'works') {
+    return forwarders === ''
+      ? { kind: 'recursion', text: `Names are resolved from the root servers ${validated}` }
+      : { kind: 'forwarder', text: `Names are resolved by ${forwarders} ${validated}` }
+  }
+  const cause =
+    forwarders === ''
+      ? `this network ${first === 'silent' ? 'blocks' : 'redirects'} DNS queries to other servers`
+      : `the forwarder ${forwarders} ${first === 'silent' ? 'does not answer' : 'passes on no DNSSEC records'}`
+  const since = `Since ${portalHosts === undefined ? cause : 'this network has a log-in page'}, names are resolved by`
+  if (fallback === 'works') return { kind: 'fallback', text: `${since} ${fallbacks} ${validated}` }
+  // Who names a forwarder does not want the network to see the names.
+  const routerUse = forwarders === '' || choices.routerUse === 'always' ? choices.routerUse : 'never'
+  if (router === 'works' && routerUse !== 'never')
+    return { kind: 'router', text: `${since} its server ${routers} ${validated}` }
+  if (router === 'unsigned' && routerUse === 'always')
+    return {
+      kind: 'unvalidated',
+      text: `${since} its server ${routers}, which has no DNSSEC: nothing is validated.`,
+    }
+  if (portalHosts !== undefined) {
+    const page = `http://${portalHosts[0] ?? portalCheck.host}/`
+    return stopped(`this network has a log-in page: open ${page}, or run \`inxt resolver login\``, true)
+  }
+  if (first === 'silent' && !choices.isConnected) return stopped('this machine has no network connection')
+  if (forwarders !== '') {
+    const advice = first === 'silent' ? '' : ': choose another one, or use --negative-trust-anchor .'
+    return stopped(`${cause}${advice}`, router !== 'silent')
+  }
+  if (router === 'unsigned') {
+    const advice = 'use --fallback or --router always, or run `inxt resolver login`'
+    return stopped(`${cause}, and its server ${routers} has no DNSSEC: ${advice}`, true)
+  }
+  if (router === 'works') return stopped(`${cause}, and --router never forbids its own server`, true)
+  return stopped('no root server answers, and no DNS server of this network')
+}
+
+function stopped(problem: string, offersLogIn = false): Route {
+  return { kind: 'none', text: `Names cannot be looked up, because ${problem}.`, problem, offersLogIn }
+}
+
+/** A log-in page takes the place of this file. */
+export const portalCheck = { host: 'detectportal.firefox.com', path: '/success.txt' } as const
+
+/** Systems and browsers open a log-in page when they find it at one of these hosts. */
+export const portalCheckHosts: readonly string[] = [
+  portalCheck.host,
+  'captive.apple.com',
+  'connectivitycheck.gstatic.com',
+  'connectivitycheck.android.com',
+  'www.msftconnecttest.com',
+  'nmcheck.gnome.org',
+  'networkcheck.kde.org',
+  'connectivity-check.ubuntu.com',
+  'neverssl.com',
+]
+
+/** The root, or a domain of the first level: their signatures are renewed in time. */
+const ofHighZone = /^[\w-]*\. the signature/
+
+/** Many zones forget to renew a signature, and none makes it too early. */
+export function clockProblemOf({ reason }: Resolution): string | undefined {
+  const isWrong =
+    reason?.code === reasons.signatureNotYetValid ||
+    (reason?.code === reasons.signatureExpired && ofHighZone.test(reason.text))
+  return isWrong ? 'the clock of this machine seems to be wrong' : undefined
+}

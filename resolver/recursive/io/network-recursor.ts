@@ -1,0 +1,441 @@
+// A recursor with real sockets that follows the network of this machine. It probes at the start, after each change, and
+// when look-ups fail, and then chooses a route.
+//
+// Names that only the network knows, such as those of a VPN or a log-in page, go to a second recursor. That one
+// validates nothing and keeps its answers for seconds, apart from all others.
+
+import { randomInt } from 'node:crypto'
+import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { startInterval } from '../../../base/io/interval.ts'
+import type { Log } from '../../../base/io/log.ts'
+import { afterThisTurn } from '../../../base/io/yield.ts'
+import { isIpAddress, isPrivateAddress } from '../../../base/ip-address.ts'
+import { createDelegationCache } from '../../delegation/delegation-cache.ts'
+import { rootOf } from '../../delegation/iterative-lookup.ts'
+import { ServerTimes } from '../../delegation/server-response-times.ts'
+import { rcodes, types } from '../../wire/codes.ts'
+import { type Name, nameText, parentOf, parseName, rootName } from '../../wire/name.ts'
+import { followAnchors } from '../anchor-updates.ts'
+import {
+  chooseRoute,
+  clockProblemOf,
+  type Findings,
+  portalCheckHosts,
+  type Route,
+  type RouterUse,
+} from '../choose-route.ts'
+import { createDenialCache } from '../denial-cache.ts'
+import { synthesized } from '../dns64.ts'
+import { reasons } from '../extended-dns-error.ts'
+import {
+  closestDomain,
+  type LocalDomain,
+  type NetworkSource,
+  routerDomains,
+  type SystemNetwork,
+} from '../local-domains.ts'
+import type { Found, Upstream } from '../query-zone-servers.ts'
+import { createRecursor, type Recursor, type Resolution, type ResolveOptions } from '../recursor.ts'
+import type { TrustAnchor } from '../trust-chain.ts'
+import { createUnvalidatedRecords } from '../unvalidated-records.ts'
+import { createValidatedAnswers, type ValidatedAnswers } from '../validated-answer-cache.ts'
+import { readAnchorState, writeAnchorState } from './anchor-files.ts'
+import { NetworkProbe } from './probe-network.ts'
+import { forwardersForAll, type Link, type UpstreamOptions, Upstreams } from './upstreams.ts'
+
+export interface NetworkRecursorOptions extends UpstreamOptions {
+  readonly routerUse: RouterUse
+  readonly anchors: readonly TrustAnchor[]
+  /** The file keeps what was learned of later anchors (RFC 5011). */
+  readonly anchorFile?: string | undefined
+  readonly negativeAnchors: readonly Name[]
+  readonly cacheBytesMax: number
+  readonly staleMaxS: number
+}
+
+export interface Surroundings {
+  readonly system: NetworkSource
+  readonly log: Log
+  /** It is called when earlier answers may be wrong. */
+  readonly onChange: () => void
+}
+
+export interface LogIn {
+  readonly servers: readonly string[]
+  /** The time is in ms since the epoch. */
+  readonly until: number
+}
+
+/** Each zone cut takes 1 kB. */
+const cutsMax = 10_000
+const checkedEveryMs = 1000
+/** After the log-in, the same names have other addresses. */
+const directTtlS = 5
+const probedAfterMs = { change: 2000, portal: 2000, detour: 30_000, failure: 3000 }
+/** Nothing tells this machine that somebody has logged in, so it probes often during this time. */
+const portalMs = 10 * 60_000
+const domainsMax = 64
+const noFindings: Findings = { first: 'works' }
+
+export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
+  readonly store: ValidatedAnswers
+  readonly link: Link
+  readonly #options: NetworkRecursorOptions
+  readonly #surroundings: Surroundings
+  readonly #usual: Recursor
+  readonly #direct: Recursor
+  readonly #hints = createUnvalidatedRecords(realClock.now)
+  readonly #needsSignatures: boolean
+  #upstreams: Upstreams
+  #network: SystemNetwork = { isConnected: true, servers: [], domains: [] }
+  #signature = ''
+  #findings = noFindings
+  #route: Route
+  #domains: readonly LocalDomain[] = []
+  #portalNames: ReadonlySet<Name> = new Set()
+  #logIn: LogIn | null = null
+  #clockProblem: string | undefined
+  /** The last look-up succeeded, whatever the probe has found. */
+  #isWorking = false
+  /** The number grows with each probe. Only the latest one counts. */
+  #round = 0
+  #probing: Promise<void> | undefined
+  #probedAt = 0
+  #nextProbeAt = Number.POSITIVE_INFINITY
+  #changedAt = 0
+  #stop = (): void => {}
+  #isClosed = false
+
+  /** Throws Fault `input/invalid` for a forwarder. */
+  constructor(options: NetworkRecursorOptions, surroundings: Surroundings) {
+    const { roots, anchors, negativeAnchors, staleMaxS, anchorFile } = options
+    this.#options = options
+    this.#surroundings = surroundings
+    this.#needsSignatures =
+      anchors.some(({ zone }) => zone === rootName) && !negativeAnchors.includes(rootName)
+    const cuts = createDelegationCache(rootOf(roots), cutsMax, realClock.now)
+    this.link = { times: new ServerTimes(), cuts, servers: [], nat64: undefined }
+    this.#upstreams = this.#openUpstreams()
+    this.#route = this.#choose(noFindings)
+    this.store = newStore(options.cacheBytesMax)
+    const followed = followAnchors(anchors, readAnchorState(anchorFile))
+    const common = { clock: realClock, wallNow: Date.now, later: afterThisTurn }
+    this.#usual = createRecursor({
+      ...common,
+      store: this.store,
+      denials: createDenialCache(),
+      hints: this.#hints,
+      upstreamFor: () => this.#ask,
+      negativeAnchors,
+      staleMaxS,
+      anchors: followed.anchors,
+      onKeys(zone, set) {
+        const changed = followed.observe(zone, set, Date.now())
+        if (changed !== undefined) writeAnchorState(anchorFile, changed)
+      },
+    })
+    this.#direct = createRecursor({
+      ...common,
+      store: newStore(0),
+      denials: createDenialCache(),
+      hints: createUnvalidatedRecords(realClock.now),
+      upstreamFor: name =>
+        this.#upstreams.inOrder(closestDomain(this.#domains, name)?.servers ?? this.link.servers),
+      anchors: [],
+      negativeAnchors: [],
+      staleMaxS: 0,
+      ttlMaxS: directTtlS,
+    })
+  }
+
+  /** Resolves when the network is known. The first probe is still running then. */
+  async start(): Promise<void> {
+    await this.#check()
+    const logBug = (err: unknown): void => this.#logBug(err)
+    this.#stop = startInterval(checkedEveryMs, () => this.#check(), logBug)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#round++
+    this.#stop()
+    this.#upstreams.close()
+  }
+
+  /** `name` is in lower case. */
+  resolve(name: Name, type: number, wanted?: ResolveOptions): Promise<Resolution> {
+    if (this.#isDirect(name, type) && !this.#asksBack(name, wanted?.client))
+      return this.#direct.resolve(name, type, wanted)
+    const { nat64 } = this.link
+    const resolving = this.#usual.resolve(name, type, wanted)
+    if (nat64 === undefined || type !== types.AAAA || wanted?.checksDisabled === true) return resolving
+    return resolving.then(async ipv6 => {
+      if (ipv6.rcode !== rcodes.NOERROR || ipv6.answers.at(-1)?.type === types.AAAA) return ipv6
+      return synthesized(nat64, await this.#usual.resolve(name, types.A, wanted)) ?? ipv6
+    })
+  }
+
+  refusal(name: Name, type: number): Resolution | undefined {
+    return this.#usual.refusal(name, type)
+  }
+
+  /** Returns whether `name` belongs to the network of this machine, so that it may have a private address. */
+  isLocal(name: Name, client?: string): boolean {
+    if (this.#asksBack(name, client)) return false
+    if (this.#logIn !== null || this.#portalNames.has(name)) return true
+    return closestDomain(this.#domains, name) !== undefined
+  }
+
+  /** Notes whether look-ups work. If this machine or its network is the cause of a failure, the result says so. */
+  explain(name: Name, resolution: Resolution): Resolution {
+    const { rcode, reason, isCached, isStale } = resolution
+    if (rcode !== rcodes.SERVFAIL) {
+      if (isCached || isStale || (this.#isWorking && this.#clockProblem === undefined)) return resolution
+      if (this.isLocal(name) || this.#upstreams.ruleFor(name) !== undefined) return resolution
+      this.#isWorking = true
+      this.#clockProblem = undefined
+      return resolution
+    }
+    this.#isWorking = false
+    this.#clockProblem = clockProblemOf(resolution) ?? this.#clockProblem
+    this.#suspect()
+    // A silent network does not explain a wrong signature.
+    const isRelated = this.#findings.first !== 'silent' || reason?.code === reasons.noReachableAuthority
+    const problem = clockProblemOf(resolution) ?? (isRelated ? this.#route.problem : undefined)
+    if (problem === undefined || reason === undefined || reason.text === problem) return resolution
+    return { ...resolution, reason: { code: reason.code, text: `${problem} (${reason.text})` } }
+  }
+
+  flush(matches: (name: Name) => boolean): number {
+    return this.#usual.flush(matches) + this.#direct.flush(matches)
+  }
+
+  /** Believes the servers of the network for some minutes; 0 ends that. Throws Fault `net/unreachable`. */
+  logIn(minutes: number): LogIn | null {
+    const { servers } = this.link
+    if (minutes > 0 && servers.length === 0) {
+      const hint = 'Is it connected?'
+      throw new Fault('net/unreachable', 'This machine knows no DNS server of its network.', { hint })
+    }
+    this.#setLogIn(minutes > 0 ? { servers, until: Date.now() + minutes * 60_000 } : null)
+    return this.#logIn
+  }
+
+  status() {
+    const route = this.#isWorking && this.#route.kind === 'none' ? this.#choose(noFindings) : this.#route
+    const problem = this.#logIn === null ? (this.#clockProblem ?? route.problem ?? null) : null
+    const localDomains = this.#domains
+      .filter(({ domain }) => !routerDomains.includes(domain) || domain === routerDomains[0])
+      .map(({ domain, servers }) => ({ domain: nameText(domain).slice(0, -1), servers }))
+    const { kind, offersLogIn = false } = route
+    const text =
+      this.#logIn !== null
+        ? `For the log-in page of this network, names are resolved by ${this.#logIn.servers.join(', ')} unvalidated.`
+        : problem === null
+          ? route.text
+          : `Names cannot be looked up, because ${problem}.`
+    return { route: { kind, text, offersLogIn, localDomains }, problem, logIn: this.#logIn }
+  }
+
+  /** A router may forward to this resolver what it does not know. Its own questions must not go back to it. */
+  #asksBack(name: Name, client = ''): boolean {
+    return (
+      this.link.servers.includes(client) &&
+      closestDomain(this.#domains, name)?.servers.includes(client) === true
+    )
+  }
+
+  #isDirect(name: Name, type: number): boolean {
+    const domain = closestDomain(this.#domains, name)
+    const isAll = this.#logIn !== null || this.#route.kind === 'unvalidated'
+    if (!isAll && domain === undefined && !this.#portalNames.has(name)) return false
+    if (this.#upstreams.ruleFor(name) !== undefined) return false
+    if (isAll || domain?.isVpn === true) return true
+    // A network cannot take a name away that is known to be signed.
+    const known = this.store.get(name, type)
+    return known?.security !== 'secure' || known.sets.length === 0
+  }
+
+  /** A look-up that fails because the route has changed is repeated on the new one. */
+  readonly #ask: Upstream = (name, type, endsAt, avoided) => {
+    const used = this.#upstreams
+    const { problem } = this.#route
+    const rule = used.ruleFor(name)
+    // A log-in page or a router that answers in place of the name servers must not fill the cache.
+    const { first, router, portalHosts } = this.#findings
+    const isImitated = first === 'redirected' && (router === 'unsigned' || portalHosts !== undefined)
+    if (!rule && problem !== undefined && this.#needsSignatures && isImitated) return Promise.resolve(problem)
+    const retry = async (why: string): Promise<Found | string> => {
+      if (!rule && problem === undefined) await this.#suspect()
+      return used === this.#upstreams || this.#isClosed ? why : this.#ask(name, type, endsAt, avoided)
+    }
+    const upstream = rule ?? used.of(this.#route)
+    return upstream(name, type, endsAt, avoided).then(found =>
+      typeof found === 'string' ? retry(found) : found,
+    )
+  }
+
+  #suspect(): Promise<void> | undefined {
+    const isDue = this.#probing === undefined && realClock.now() - this.#probedAt > probedAfterMs.failure
+    if (isDue && !this.#isClosed) this.#probe()
+    return this.#probing
+  }
+
+  async #check(): Promise<void> {
+    if (this.#logIn !== null && this.#logIn.until <= Date.now()) this.#setLogIn(null)
+    const isChanged = await this.#readNetwork(false)
+    const isDue = this.#probing === undefined && realClock.now() >= this.#nextProbeAt
+    if ((isChanged || isDue) && !this.#isClosed) this.#probe(!isChanged)
+  }
+
+  /** Returns whether the network has changed. With `isThorough`, an unchanged signature is not enough. */
+  async #readNetwork(isThorough: boolean): Promise<boolean> {
+    const { system } = this.#surroundings
+    const signature = await system.signature()
+    if (signature === this.#signature && !isThorough) return false
+    const network = await system.read()
+    const isSame = signature === this.#signature && JSON.stringify(network) === JSON.stringify(this.#network)
+    if (isSame || this.#isClosed) return false
+    // Another network does not get the trust that the user gave to the last one.
+    if (network.servers.join() !== this.#network.servers.join()) this.#setLogIn(null)
+    this.#signature = signature
+    this.#network = network
+    this.#changedAt = realClock.now()
+    this.link.servers = network.servers
+    this.link.nat64 = undefined
+    this.link.times.clear()
+    this.#findings = noFindings
+    this.#route = this.#choose(noFindings)
+    this.#portalNames = new Set()
+    this.#setDomains(network.domains.filter(({ isVpn, domain }) => isVpn || routerDomains.includes(domain)))
+    this.#restart()
+    return true
+  }
+
+  #probe(readsNetwork = true): void {
+    const round = ++this.#round
+    const run = async (): Promise<void> => {
+      if (readsNetwork) await this.#readNetwork(true)
+      if (round !== this.#round) return
+      const { nat64 } = this.link
+      const probe = new NetworkProbe(this.#openUpstreams(), this.#needsSignatures)
+      const apply = (findings: Findings): void => {
+        if (round === this.#round) this.#apply(findings, nat64 !== this.link.nat64)
+      }
+      apply(await probe.run(apply).finally(() => void probe.close()))
+    }
+    this.#probing = run()
+      .catch(error => this.#logBug(error))
+      .finally(() => {
+        if (round !== this.#round) return
+        this.#probing = undefined
+        this.#probedAt = realClock.now()
+      })
+  }
+
+  #apply(findings: Findings, isOtherLink: boolean): void {
+    const [before, route] = [this.#route, this.#choose(findings)]
+    const isChanged =
+      route.text !== before.text || findings.portalHosts?.join() !== this.#findings.portalHosts?.join()
+    this.#findings = findings
+    this.#route = route
+    const now = realClock.now()
+    const sinceMs = now - this.#changedAt
+    // A system may learn its DNS servers a moment after its address.
+    if (sinceMs < probedAfterMs.change) this.#nextProbeAt = now + probedAfterMs.change
+    else if (findings.first === 'works') this.#nextProbeAt = Number.POSITIVE_INFINITY
+    else if (findings.portalHosts !== undefined && sinceMs < portalMs)
+      this.#nextProbeAt = now + probedAfterMs.portal
+    else this.#nextProbeAt = now + probedAfterMs.detour
+    if (isChanged) {
+      this.#isWorking = false
+      this.#surroundings.log.warn(route.text)
+      if (before.kind === 'none' && route.kind !== 'none') this.#setLogIn(null)
+    }
+    // Without a route, the look-ups that are running may still succeed.
+    if ((isChanged && (route.kind !== 'none' || findings.first === 'redirected')) || isOtherLink)
+      this.#restart()
+    this.#admitLocalNames(this.#round).catch(error => this.#logBug(error))
+  }
+
+  /** A search domain or a log-in page may not take the place of a name that is signed in the public DNS. */
+  async #admitLocalNames(round: number): Promise<void> {
+    const { portalHosts, router } = this.#findings
+    const isStopped = this.#route.kind === 'none' || this.#route.kind === 'unvalidated'
+    const isFree = async (name: Name): Promise<boolean> => {
+      if (isStopped) return true
+      const { security, rcode } = await this.#usual.resolve(name, types.A)
+      return security !== 'secure' || rcode !== rcodes.NOERROR
+    }
+    const announced = this.#network.domains.slice(0, domainsMax)
+    const hosts = (portalHosts ?? []).filter(host => !isIpAddress(host)).map(parseName)
+    const admitted = await Promise.all(
+      announced.map(({ domain, isVpn }) => {
+        if (isVpn || routerDomains.includes(domain)) return true
+        return isStopped ? parentOf(domain) !== rootName : isFree(domain)
+      }),
+    )
+    const free = await Promise.all(hosts.map(isFree))
+    if (round !== this.#round) return
+    const checkHosts =
+      isStopped && (portalHosts !== undefined || router === 'unsigned') ? portalCheckHosts : []
+    const before = JSON.stringify([this.#domains, [...this.#portalNames]])
+    this.#portalNames = new Set([...hosts.filter((_, i) => free[i]), ...checkHosts.map(parseName)])
+    this.#setDomains(announced.filter((_, i) => admitted[i]))
+    if (before !== JSON.stringify([this.#domains, [...this.#portalNames]])) this.#surroundings.onChange()
+  }
+
+  #setDomains(announced: readonly LocalDomain[]): void {
+    // A public resolver does not know the names of this network, and should not learn them.
+    const isNear = (server: string): boolean => isPrivateAddress(server) || /^(127\.|fe80:|\/)/.test(server)
+    const typed = forwardersForAll(this.#options.forwards).filter(text =>
+      isNear(text.replace(/^udp:\/\//, '')),
+    )
+    const servers = typed.length > 0 ? typed : this.#network.servers.filter(isNear)
+    const usual = servers.length === 0 ? [] : routerDomains.map(domain => ({ domain, servers, isVpn: false }))
+    this.#domains = [
+      ...announced,
+      ...usual.filter(({ domain }) => !announced.some(one => one.domain === domain)),
+    ]
+  }
+
+  #setLogIn(logIn: LogIn | null): void {
+    if (logIn === this.#logIn) return
+    this.#logIn = logIn
+    this.#direct.flush(() => true)
+    this.#surroundings.onChange()
+    this.#surroundings.log.warn(this.status().route.text)
+  }
+
+  #restart(): void {
+    const before = this.#upstreams
+    this.#upstreams = this.#openUpstreams()
+    before.close()
+    this.#usual.forgetFailures()
+    this.#direct.flush(() => true)
+    this.#surroundings.onChange()
+  }
+
+  #openUpstreams(): Upstreams {
+    return new Upstreams(this.#options, this.link, (zone, hint) => {
+      this.#hints.add(zone, types.DS, hint)
+      this.#usual.expectKeys(zone)
+    })
+  }
+
+  #choose(findings: Findings): Route {
+    const { forwards, fallbacks, routerUse } = this.#options
+    const { servers: routers, isConnected } = this.#network
+    const forwarders = forwardersForAll(forwards)
+    return chooseRoute(findings, { forwarders, fallbacks, routers, routerUse, isConnected })
+  }
+
+  #logBug(err: unknown): void {
+    this.#surroundings.log.error({ err }, 'following the network failed because of a bug')
+  }
+}
+
+function newStore(bytesMax: number): ValidatedAnswers {
+  return createValidatedAnswers(bytesMax, [randomInt(2 ** 32), randomInt(2 ** 32)])
+}
