@@ -5,11 +5,13 @@ import { Fault, type FaultCode } from './fault.ts'
 
 export type Schema = v.GenericSchema
 
-type DeepReadonly<T> = T extends string | number | bigint | boolean | null | undefined
+type DeepReadonly<T> = T extends Uint8Array
   ? T
-  : unknown extends T
+  : T extends string | number | bigint | boolean | null | undefined
     ? T
-    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
+    : unknown extends T
+      ? T
+      : { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
 
 /** The value that a schema returns. */
 export type Infer<S extends Schema> = DeepReadonly<v.InferOutput<S>>

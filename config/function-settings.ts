@@ -1,6 +1,6 @@
 // Settings of the functions of sites: whether this edge runs them, and what they may use.
 
-import { gib, mib, onOff, port, type SettingDefinition } from './setting-definition.ts'
+import { gib, mib, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
 
 export const functionSettings = {
   'functions.run': {
@@ -85,7 +85,7 @@ export const functionSettings = {
     max: 1024 * gib,
     description:
       'Disk space for the key-value stores of all sites. The sites of one owner can use a quarter of it.',
-    advice: 'Raise it if the log says that the store is full.',
+    advice: 'The changes since the last snapshot can take twice as much again.',
   },
   'functions.storage': {
     default: 'file',
@@ -93,8 +93,40 @@ export const functionSettings = {
     pattern: /^(file|redis|\/[^\0]{1,4095})$/,
     expected: 'file, redis, or the path of a Redis server',
     description:
-      'Where keys and values are stored: in a file, or in a Redis or Valkey server that the edge starts.',
-    advice: 'With redis, the edge uses the server in PATH, and functions.diskBytesMax limits its memory.',
+      'Where release 42b76520 stored keys and values. The edge moves those of a Redis server into its file, once.',
+    advice: 'Remove it after that start. redis.engine chooses the server that runs commands.',
+  },
+  'redis.engine': {
+    default: 'auto',
+    unit: 'label',
+    pattern: /^(auto|off|\/[^\0]{1,4095})$/,
+    expected: 'auto, off, or the path of a Valkey or Redis server',
+    description:
+      'The Valkey or Redis 7 that runs the commands of sites, each site in a sandbox; auto looks for one in PATH.',
+    advice: 'Without one, stores have no transactions, scripts, lists or sets.',
+  },
+  'redis.processesMax': {
+    default: 64,
+    unit: 'count',
+    min: 1,
+    max: 10_000,
+    description: 'Maximum number of stores whose engine runs at this edge at a time.',
+    advice: 'Each takes about 10 MB, plus the values of its site. It ends after a minute without clients.',
+  },
+  'redis.evictionPolicy': {
+    default: 'volatile-lru',
+    unit: 'label',
+    pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
+    expected: 'a maxmemory-policy of Redis',
+    description:
+      'What the engine of a full store evicts. By default, these are the least used keys with an expiry.',
+    advice: 'Use noeviction if sites keep locks or queues in stores that may become full.',
+  },
+  'redis.serversFile': {
+    ...path,
+    description:
+      'A JSON file that names your own Valkey or Redis server for some sites, such as {"shop": "redis://HOST:6379"}.',
+    advice: 'Give all edges of these sites the same file. The server is then their store.',
   },
   'redis.port': {
     ...port,

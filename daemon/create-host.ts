@@ -104,6 +104,7 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
       return name !== undefined && payments.isRefused(name.owner)
     },
     edgesOf,
+    registeredEdgesOf: label => admit(label, network.registered()),
     trustedEdgesOf(label) {
       const admitted = parts.admittedTo(label)
       return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
@@ -131,6 +132,7 @@ function createPeers({ network, content, reputation, clients, countryOf }: HostP
     self: overlay.peer,
     live: network.liveEdges,
     members: network.members,
+    registered: network.registered,
     onChange: network.onChange,
     nearest: network.nearest,
     responsibleFor: network.responsibleEdges,

@@ -15,7 +15,7 @@ import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { EdgeEvents } from './edge-events.ts'
-import { completeProviders, type LiveEdge, liveEdges, nearestFirst } from './live-edges.ts'
+import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
 import type { Overlay } from './overlay/overlay.ts'
 
 export interface Network {
@@ -28,6 +28,8 @@ export interface Network {
    * something changes.
    */
   members(): readonly LiveEdge[]
+  /** Returns all edges of the registry, and the same array until something changes. */
+  registered(): readonly LiveEdge[]
   /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
   exclude(reason: 'ports' | 'reputation', peers: ReadonlySet<PeerId>): void
   /** Records what edges have given up, this one included. Call `changed` after changing it. */
@@ -60,6 +62,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
   const { registry } = follower
   let serving: readonly LiveEdge[] | undefined
   let alive: readonly LiveEdge[] | undefined
+  let registered: readonly LiveEdge[] | undefined
   const exclusions = createExclusions()
   const withdrawals = new Withdrawals()
   const others: (() => Iterable<string>)[] = []
@@ -80,6 +83,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
   events.on('network', () => {
     serving = undefined
     alive = undefined
+    registered = undefined
     named.refresh()
   })
   events.on('chain', ({ labels }) => {
@@ -103,6 +107,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
       const live = own.status === 'left' ? overlay.routable() : [own, ...overlay.routable()]
       return (alive = liveEdges(registry.edges(), live))
     },
+    registered: () => (registered ??= registry.edges().map(withPeer)),
     exclude(reason, peers) {
       if (exclusions.set(reason, peers)) events.emit('network')
     },

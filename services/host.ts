@@ -113,6 +113,8 @@ export interface HostedSites {
   isUnpaid(label: string): boolean
   /** Returns the live edges that the owner's zone admits. There are none while that zone or the owner is unknown. */
   edgesOf(label: string): readonly Peer[]
+  /** Works like `edgesOf`, but includes the edges that are not alive, so all edges agree on the result. */
+  registeredEdgesOf(label: string): readonly Peer[]
   /** Returns the edges that may hold the secrets of a site: those of `edgesOf` that also meet its `_edges` file. */
   trustedEdgesOf(label: string): readonly Peer[]
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
@@ -147,6 +149,8 @@ export interface Peers {
   live(): readonly Peer[]
   /** Returns `live()`, and also the edges with closed ports or a bad reputation. */
   members(): readonly Peer[]
+  /** Returns all edges of the registry, alive or not. The array is the same until something changes. */
+  registered(): readonly Peer[]
   /** Calls `action` when edges or names have changed. */
   onChange(action: () => void): void
   /** Sorts by the round trip from here. Edges with a similar round trip alternate. */

@@ -124,6 +124,9 @@ async function checkValues(step: number): Promise<void> {
     for (const url of urls) results.push(await sendCommand(url, 'INCR', key).catch(String))
     return results.every((result, i) => result === i + 1) || undefined
   })
+  // The store gets its leader some seconds after the last edge is upgraded.
+  if (step === edges.length)
+    await until('the store has an engine', 60_000, () => sendCommand(urls.at(-1)!, 'EVAL', 'return 1', '0'))
   for (const url of urls)
     if (`${await sendCommand(url, 'GET', 'earlier')}` !== 'kept') throw new Error('an earlier value is lost')
   for (const program of programs) await command(program, 'stats', 'welcome')

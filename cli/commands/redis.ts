@@ -20,6 +20,7 @@ import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { scopesOf } from './deploy-key.ts'
+import { recoverStore } from './recover-store.ts'
 
 interface RedisOptions extends AccountOptions {
   json: boolean
@@ -27,6 +28,7 @@ interface RedisOptions extends AccountOptions {
   days: number
   tls: boolean
   revoke: boolean
+  recover: boolean
 }
 
 interface RedisEdge extends ProvenEdge {
@@ -43,6 +45,7 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   if (options.revoke) return await revoke(chain, name, options)
+  if (options.recover) return await recoverStore(chain, name, options)
   const { edges: live, suffix } = await findEdges(options)
   const wallet = await chain.openWallet()
   const { owner, delegate, zonehash } = await readName(chain.reader, chain.addresses, name)

@@ -19,6 +19,11 @@ export function addFunctions(program: Command): void {
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
     .option('--revoke', 'make all earlier passwords of the site invalid, by a transaction', false)
+    .option(
+      '--recover',
+      'continue from the newest copy after most edges of the store are lost for good',
+      false,
+    )
     .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))
   addSecrets(program)
 }

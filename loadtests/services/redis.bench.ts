@@ -1,148 +1,122 @@
-// The cache of a site beside a bare Redis server, with redis-benchmark, and its two stores beside each other.
+// The store of a site on a devnet of three edges, beside a bare server with two replicas.
 //
 //   npm run bench -- redis
 //
-// The load program shares the cores with the servers, so only the ratios within one run count. On a busy machine, look
-// at the CPU time of the server. Needs Debian's redis-tools.
+// Both sides use the valkey-server or redis-server in PATH, and write each change to three files. The bare server is
+// measured twice: as it is, and with WAIT 1 after the writes of each round trip, so that it too confirms only what a
+// majority has. All processes share the cores, so only the ratios within one run count.
 
 import { spawn } from 'node:child_process'
-import { createSecretKey } from 'node:crypto'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { once } from 'node:events'
+import { mkdir, readFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { join } from 'node:path'
-import { startLocalRedis } from '../../services/cache/io/local-redis-process.ts'
-import { openLocalRedisStore } from '../../services/cache/io/local-redis-store.ts'
-import { serveRedis } from '../../services/cache/io/redis-server.ts'
-import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
-import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
-import type { ValueStore } from '../../services/cache/value-store.ts'
-import { linkRedisServer } from '../../test/conformance/redis-program.ts'
-import { removeFolder } from '../../test/remove-folder.ts'
-import { cpuTimeUs, residentMb } from '../server-process.ts'
+import { findEngine } from '../../services/cache/io/engine-process.ts'
+import { bytesOf } from '../../services/cache/redis-protocol.ts'
+import { sendCommand } from '../../test/e2e/cache-load.ts'
+import { inxt, reservePlace, startDevnet, until } from '../../test/e2e/devnet.ts'
 
-const valueBytes = 100
-const limits = { bytesMax: 2 ** 30, siteBytesMax: 2 ** 29, now: Date.now }
-const password = 'benchmark'
+const connections = 50
+const runMs = 1500
+const value = 'x'.repeat(100)
+const set = { words: ['SET', 'key', value], replyBytes: 5 }
+const get = { words: ['GET', 'key'], replyBytes: value.length + 8 }
+const wait = { words: ['WAIT', '1', '0'], replyBytes: 4 }
 
-function cpuTimeMs(): number {
-  const { user, system } = process.cpuUsage()
-  return (user + system) / 1000
-}
-
-async function run(program: string, words: readonly string[]): Promise<string> {
-  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'] })
-  let output = ''
-  for await (const chunk of child.stdout) output += chunk
-  return output
-}
-
-/** Requests per second. */
-async function load(
-  target: readonly string[],
-  command: string,
-  pipeline: number,
-  count: number,
-): Promise<number> {
-  const options = [
-    '-c',
-    '20',
-    '-n',
-    `${count}`,
-    '-P',
-    `${pipeline}`,
-    '-d',
-    `${valueBytes}`,
-    '-t',
-    command,
-    '--csv',
-  ]
-  const output = await run('redis-benchmark', [...target, ...options])
-  return Number(/"[A-Z]+[^"]*","([\d.]+)"/.exec(output)?.[1])
-}
-
-async function compareStores(stores: Readonly<Record<string, ValueStore>>): Promise<void> {
-  const count = 5000
-  const value = { value: new Uint8Array(valueBytes), metadata: undefined, expiresAt: undefined }
-  for (const [name, store] of Object.entries(stores)) {
-    const measure = async (what: string, work: (i: number) => unknown): Promise<void> => {
-      const [startedAt, usedMs] = [performance.now(), cpuTimeMs()]
-      for (let i = 0; i < count; i += 20) await Promise.all(Array.from({ length: 20 }, (_, j) => work(i + j)))
-      const us = (ms: number): string => ((1000 * ms) / count).toFixed(1).padStart(7)
-      const [wall, used] = [performance.now() - startedAt, cpuTimeMs() - usedMs]
-      console.log(`${name.padEnd(13)} ${what} ${us(wall)} µs, ${us(used)} µs of CPU time of the edge`)
-    }
-    await measure('put', i => store.put('site', `key:${i}`, { ...value, version: i + 1 }))
-    await measure('get', i => store.get('site', `key:${i}`))
+/** Each connection sends the commands together, and waits for all replies. Returns these round trips per second. */
+async function measure(url: string, commands: readonly (typeof set)[]): Promise<number> {
+  const { hostname: host, port, username, password } = new URL(url)
+  const request = Buffer.concat(commands.map(({ words }) => bytesOf(words)))
+  const replyBytes = commands.reduce((sum, one) => sum + one.replyBytes, 0)
+  const open = async () => {
+    const socket = connect({ host, port: Number(port), noDelay: true })
+    socket.write(bytesOf(password === '' ? ['PING'] : ['AUTH', username, password]))
+    await once(socket, 'data')
+    return socket
   }
+  const sockets = await Promise.all(Array.from({ length: connections }, open))
+  let rounds = 0
+  const startedAt = performance.now()
+  for (const socket of sockets) {
+    let received = 0
+    socket.write(request)
+    socket.on('data', (chunk: Buffer) => {
+      if (received === 0 && chunk[0] === 0x2d) throw new Error(`${chunk}`)
+      if ((received += chunk.length) < replyBytes) return
+      received = 0
+      rounds++
+      if (performance.now() < startedAt + runMs) socket.write(request)
+      else socket.destroy()
+    })
+  }
+  await Promise.all(sockets.map(socket => once(socket, 'close')))
+  return (1000 * rounds) / (performance.now() - startedAt)
 }
 
 await using stack = new AsyncDisposableStack()
-const folder = await mkdtemp(join(tmpdir(), 'inxt-bench-'))
-stack.defer(() => removeFolder(folder))
-const program = await linkRedisServer(folder)
-const engine = await startLocalRedis({
-  program,
-  folder: join(folder, 'engine'),
-  bytesMax: 2 ** 28,
-  onExit: console.error,
-})
-stack.defer(() => engine.close())
-const file = await openSqliteStore({ ...limits, path: join(folder, 'values.sqlite'), onBroken() {} })
-const server = await openLocalRedisStore({
-  ...limits,
-  socket: engine.socket,
-  secret: createSecretKey(Buffer.alloc(32)),
-})
-await compareStores({ file, 'Redis server': server })
-await server.close()
-const memory = residentMb({ pid: engine.pid()! }).toFixed(0)
-console.log(`memory of the Redis server with 5,000 values of ${valueBytes} bytes: ${memory} MB`)
-
-const values = new ReplicatedValues({
-  store: file,
-  self: 'this',
-  edgesOf: () => ['this'],
-  now: Date.now,
-  ask: async () => ({}),
-})
-const listener = await serveRedis(
-  { address: '127.0.0.1', port: 0 },
-  { values, now: Date.now, onCommand() {}, authenticate: () => () => true, onBug: console.error },
+const place = await reservePlace()
+stack.defer(() => place.remove())
+const program = (await findEngine('auto'))!.path
+const firstPort = 20_000 + (process.pid % 10_000)
+for (const i of [0, 1, 2]) {
+  const folder = join(place.folder, `bare-${i}`)
+  await mkdir(folder)
+  const own = [
+    '--port',
+    `${firstPort + i}`,
+    '--bind',
+    '127.0.0.1',
+    '--dir',
+    folder,
+    '--appendonly',
+    'yes',
+    '--save',
+    '',
+  ]
+  const role = i === 0 ? ['--repl-diskless-sync-delay', '0'] : ['--replicaof', '127.0.0.1', `${firstPort}`]
+  const server = spawn(program, [...own, ...role], { argv0: 'redis-server', stdio: 'ignore' })
+  stack.defer(() => void server.kill('SIGKILL'))
+}
+const devnet = await startDevnet(place)
+stack.defer(async () => void (await devnet.stop()))
+const bare = `redis://127.0.0.1:${firstPort}`
+const { urls } = JSON.parse(
+  (await inxt(['redis', 'welcome', '--data', join(place.folder, '.inxt'), '--json'])).stdout,
 )
-stack.defer(() => listener.close())
-const bare = spawn(program, [
-  '--port',
-  '0',
-  '--unixsocket',
-  join(folder, 'bare'),
-  '--save',
-  '',
-  '--bind',
-  '127.0.0.1',
-])
-stack.defer(() => void bare.kill())
-await run('sh', ['-c', `until redis-cli -s ${join(folder, 'bare')} ping; do sleep 0.1; done`])
-let barePort = listener.port + 1
-const setPort = (): Promise<string> =>
-  run('redis-cli', ['-s', join(folder, 'bare'), 'config', 'set', 'port', `${barePort}`])
-// Another program may have the port.
-while (!(await setPort()).startsWith('OK')) barePort++
-const ours = ['-h', '127.0.0.1', '-p', `${listener.port}`, '--user', 'site', '-a', password]
-for (const [command, pipeline, count] of [
-  ['set', 1, 20_000],
-  ['set', 16, 100_000],
-  ['get', 1, 50_000],
-  ['get', 16, 200_000],
+await until('the store runs', 60_000, () => sendCommand(urls[0], 'EVAL', 'return 1', '0'))
+await until(
+  'both replicas follow',
+  60_000,
+  async () => (await sendCommand(bare, 'WAIT', '2', '100')) === 2 || undefined,
+)
+
+// The engine is the only child of an edge.
+const { edges } = await devnet.network()
+const children = await Promise.all(
+  edges.map(({ pid }) => readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')),
+)
+const leader = edges[children.findIndex(Boolean)]!.address
+const [atLeader, atOther] = [true, false].map(
+  is => (urls as string[]).find(url => url.includes(`@${leader}:`) === is)!,
+)
+
+console.log(`${program}, ${connections} connections; commands per second`)
+console.log(
+  ['', 'bare', 'bare, WAIT', 'leader', 'other edge', 'ratio'].map(text => text.padStart(12)).join(''),
+)
+// Node.js compiles code after some thousand calls, and the edges replicate a few hundred times a second.
+for (const url of [atOther!, atLeader!, atLeader!, atLeader!]) await measure(url, [set])
+for (const [command, pipeline] of [
+  [set, 1],
+  [set, 16],
+  [get, 1],
+  [get, 16],
 ] as const) {
-  // Node.js compiles code after some thousand calls.
-  await load(ours, command, pipeline, count)
-  const aloneBeforeUs = cpuTimeUs(bare)
-  const alone = await load(['-h', '127.0.0.1', '-p', `${barePort}`], command, pipeline, count)
-  const aloneMs = (cpuTimeUs(bare) - aloneBeforeUs) / 1000
-  const usedMs = cpuTimeMs()
-  const own = await load(ours, command, pipeline, count)
-  const us = (usedMs: number): string => `${((1000 * usedMs) / count).toFixed(1)} µs`
-  const used = `${us(cpuTimeMs() - usedMs)} of CPU time, bare Redis ${us(aloneMs)}`
-  const rates = `${own.toFixed(0)}/s, bare Redis ${alone.toFixed(0)}/s, ratio ${(own / alone).toFixed(2)}`
-  console.log(`${command} with pipelines of ${pipeline}: ${rates}; ${used}`)
+  const commands = Array.from({ length: pipeline }, () => command)
+  const plain = await measure(bare, commands)
+  const confirmed = command === set ? await measure(bare, [...commands, wait]) : plain
+  const [own, other] = [await measure(atLeader!, commands), await measure(atOther!, commands)]
+  const rates = [plain, confirmed, own, other].map(rate => (rate * pipeline).toFixed(0))
+  const row = [`${command.words[0]} x ${pipeline}`, ...rates, (own / confirmed).toFixed(2)]
+  console.log(row.map(text => text.padStart(12)).join(''))
 }

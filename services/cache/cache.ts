@@ -7,9 +7,11 @@ import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
 import { removeFormerValues } from './former-values.ts'
 import { openRedis } from './io/open-redis-server.ts'
-import { openValueStore } from './io/open-value-store.ts'
+import { openStores } from './io/open-stores.ts'
+import { openValueFiles } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
 import { ReplicatedValues } from './replicated-values.ts'
+import type { KeyValues } from './site-keys.ts'
 import {
   inTenure,
   isFormerSpace,
@@ -21,35 +23,52 @@ import {
 } from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
 
-export interface Cache extends Service {
+export interface SharedValues extends Service {
   /** `store` has the values at this edge, and `values` those at all edges of a site. */
   readonly store: ValueStore
   readonly values: ReplicatedValues
 }
 
-/** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
-export async function openCache(host: Host, protect: (store: ValueStore) => ValueStore): Promise<Cache> {
-  const stored = await openValueStore(host)
-  await removeFormerValues(host, stored)
-  const cache = await replicateValues(host, protect(stored), createValueExchange)
-  await openRedis(host, cache.values)
-  return cache
+export interface Cache extends SharedValues {
+  /** Returns a site's own keys, which are in its store with a leader. */
+  readonly keysOf: (tenure: string) => KeyValues
 }
 
-/** Joins the store of this edge with those of the others. */
+/** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
+export async function openCache(host: Host, protect: (store: ValueStore) => ValueStore): Promise<Cache> {
+  const { store, logs } = await openValueFiles(host)
+  const moved = (): string[] => logs.spaces().filter(space => hasMoved(space))
+  const hasMoved = (space: string): boolean =>
+    space === tenureOfSpace(space) && Boolean(logs.of(space).pointer?.index)
+  const shared = await replicateValues(host, protect(store), createValueExchange, hasMoved)
+  const stores = await openStores(host, logs, shared.values)
+  await removeFormerValues(host, store, { spaces: logs.spaces, moved, erase: stores.erase })
+  await openRedis(host, stores.attach)
+  return { ...shared, keysOf: stores.keysOf, routes: { ...shared.routes, ...stores.routes } }
+}
+
+/** Joins the store of this edge with those of the others. `hasMoved` says whether keys are in a store with a leader. */
 export async function replicateValues(
   host: Host,
   store: ValueStore,
   createExchange: typeof createValueExchange,
-): Promise<Cache> {
+  hasMoved = (_space: string): boolean => false,
+): Promise<SharedValues> {
   const { sites, tenures, peers, stack, log } = host
-  const isFormer = (space: string): boolean => isFormerSpace(tenures, space)
+  const isFormer = (space: string): boolean => hasMoved(space) || isFormerSpace(tenures, space)
   const edgesOf = (space: string): string[] =>
     idsOf((isSecretSpace(space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
   const exchange = createExchange(
     host,
     (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
-    question => values.answer(toLocal(host, question)),
+    async question => {
+      const local = toLocal(host, question)
+      if (!hasMoved(local.site)) return values.answer(local)
+      throw new Fault(
+        'net/unreachable',
+        `the keys of ${question.site} have a leader now: upgrade the asking edge`,
+      )
+    },
   )
   const formerHomes = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,

@@ -1,4 +1,5 @@
 // Deletes the values of former owners. They stay for a month, because a name may return to its owner.
+// It also deletes the earlier form of keys that have moved into a store with a leader.
 
 import * as v from 'valibot'
 import type { Host } from '../host.ts'
@@ -11,7 +12,17 @@ const pageKeys = 500
 
 const stateFile = v.object({ version: v.literal(1), since: v.array(v.tuple([v.string(), v.number()])) })
 
-export async function removeFormerValues(host: Host, store: ValueStore): Promise<void> {
+export interface LeaderStores {
+  spaces(): string[]
+  moved(): string[]
+  erase(space: string): void
+}
+
+export async function removeFormerValues(
+  host: Host,
+  store: ValueStore,
+  stores?: LeaderStores,
+): Promise<void> {
   const { tenures, date } = host
   const file = await host.openStateFile('former-values.json', {
     parse: json => (v.is(stateFile, json) ? json.since : undefined),
@@ -20,11 +31,17 @@ export async function removeFormerValues(host: Host, store: ValueStore): Promise
   /** Records when each space of a former owner was first noticed. */
   let since: ReadonlyMap<string, number> = new Map(file.restored)
   host.every(intervalMs, 'deleting the values of former owners', async () => {
-    const former = store.sites().filter(space => isFormerSpace(tenures, space))
+    for (const space of stores?.moved() ?? []) await expireAll(store, space, date())
+    const spaces = [...store.sites(), ...(stores?.spaces() ?? [])]
+    const former = spaces.filter(space => isFormerSpace(tenures, space))
     if (former.length + since.size === 0) return
     since = new Map(former.map(space => [space, since.get(space) ?? date()]))
     file.write()
-    for (const [space, at] of since) if (date() > at + keptMs) await expireAll(store, space, date())
+    for (const [space, at] of since) {
+      if (date() <= at + keptMs) continue
+      await expireAll(store, space, date())
+      stores?.erase(space)
+    }
   })
 }
 

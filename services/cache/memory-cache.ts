@@ -9,7 +9,7 @@ const bytesMax = 32 * 1024 * 1024
 
 export const valueId = (site: string, key: string): string => `${site}\0${key}`
 
-export function sizeOf({ value, metadata }: StoredValue): number {
+export function sizeOf({ value, metadata }: Pick<StoredValue, 'value' | 'metadata'>): number {
   return (value?.length ?? 0) + (metadata?.length ?? 0)
 }
 

@@ -79,6 +79,11 @@ export class CommandReader {
     return command
   }
 
+  /** Returns the bytes behind the last whole command. Call it only after `next` has returned one. */
+  rest(): Buffer {
+    return this.#buffer.subarray(this.#start, this.#end)
+  }
+
   /** Sets `#length` if the line is complete and valid. */
   #readLength(limits: CommandLimits): ReadCommand | undefined {
     const end = this.#lineEnd()

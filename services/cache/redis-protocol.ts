@@ -38,3 +38,10 @@ export function writeReply(reply: Reply, version: number, parts: Uint8Array[]): 
     for (const part of reply) writeReply(part, version, parts)
   }
 }
+
+/** Encodes a reply in version 2. A list of strings is also the form of a command. */
+export function bytesOf(reply: Reply): Buffer {
+  const parts: Uint8Array[] = []
+  writeReply(reply, 2, parts)
+  return Buffer.concat(parts)
+}

@@ -5,10 +5,9 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { after, test } from 'node:test'
 import { sample, seededRandom } from '../../base/random.ts'
-import { serveRedis } from './io/redis-server.ts'
-import { openSqliteStore } from './io/sqlite-store.ts'
-import { globOf } from './redis-options.ts'
-import { ReplicatedValues } from './replicated-values.ts'
+import { CommandCounter } from './command-counter.ts'
+import { globOf } from './embedded/redis-options.ts'
+import { openTestStores } from './io/testing-stores.ts'
 
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())
@@ -16,27 +15,12 @@ const clock = { now: Date.UTC(2026, 11, 1) }
 let isValid = true
 
 async function start(siteBytesMax = 5e6): Promise<number> {
-  const file = { path: ':memory:', bytesMax: 1e8, onBroken: () => assert.fail('damaged') }
-  const store = await openSqliteStore({ ...file, siteBytesMax, now: () => clock.now })
-  const values = new ReplicatedValues({
-    store,
-    self: 'this',
-    edgesOf: () => ['this'],
-    now: () => clock.now,
-    ask: async () => assert.fail('there is no other edge'),
+  const [edge] = await openTestStores(stack, {
+    settings: { 'redis.engine': 'off', 'functions.storeBytesMax': siteBytesMax },
+    date: () => clock.now,
+    authenticate: (user, password) => (password === `for ${user}` ? () => isValid : undefined),
   })
-  const server = await serveRedis(
-    { address: '127.0.0.1', port: 0 },
-    {
-      values,
-      now: () => clock.now,
-      onCommand() {},
-      authenticate: (user, password) => (password === `for ${user}` ? () => isValid : undefined),
-      onBug: error => assert.fail(String(error)),
-    },
-  )
-  stack.defer(() => server.close())
-  return server.port
+  return edge!.port
 }
 
 async function open(
@@ -146,12 +130,16 @@ DEL a → :1
 MSET k1 1 k2 2 → +OK
 FLUSHALL → +OK
 DBSIZE → :0
+MULTI → +OK
+INCR credit → -ERR transactions need Valkey or Redis on the edges of this site
+EXEC → -EXECABORT Transaction discarded: transactions need Valkey or Redis on the edges of this site
+GET credit → $-1
 SCAN abc → -ERR invalid cursor
 SCAN 0 → *2 $1 0 *0
 `
 
 test('commands answer as Redis does', async () => {
-  const { send } = await open(await start())
+  const { send, socket } = await open(await start())
   assert.equal(await send('GET a\r\n', '\r\n'), '-NOAUTH Authentication required.\r\n')
   assert.match(await send('AUTH site wrong\r\n', '\r\n'), /^-WRONGPASS /)
   const hello = '*5\r\n$5\r\nHELLO\r\n$1\r\n2\r\n$4\r\nAUTH\r\n$4\r\nsite\r\n$8\r\nfor site\r\n'
@@ -166,8 +154,9 @@ test('commands answer as Redis does', async () => {
     assert.equal(await send(`${command}\r\n`, '\r\n').then(text => text), `${expected}\r\n`, command)
   }
   assert.equal(await send('INFO persistence\r\n', '0\r\n\r\n'), '$26\r\n# Persistence\r\nloading:0\r\n\r\n')
+  assert.match(await send('INFO server\r\n', '\r\n\r\n'), /redis_version:0\.0\.0/)
   isValid = false
-  assert.match(await send('GET a\r\n', '\r\n'), /^-NOAUTH/)
+  await once(socket, 'close')
   isValid = true
 })
 
@@ -227,6 +216,22 @@ test('SCAN returns every key once', async () => {
   } while (cursor !== '0')
   assert.equal(found.length, 50)
   assert.equal(new Set(found).size, 50)
+})
+
+test('a command that does not fit changes nothing', async () => {
+  const { send } = await open(await start(100))
+  await send('*3\r\n$4\r\nAUTH\r\n$4\r\nsite\r\n$8\r\nfor site\r\n', '+OK\r\n')
+  assert.match(await send(`MSET a 1 b ${'x'.repeat(100)}\r\nGET a\r\n`, '$-1\r\n'), /^-OOM /)
+})
+
+test('commands are counted in chunks of any size', () => {
+  const text = Buffer.from('*2\r\n$3\r\nGET\r\n$6\r\n*1\r\n$1\r\nPING\r\n\r\n*-1\r\n*1\r\n$0\r\n\r\nGET a\n')
+  for (let size = 1; size <= text.length; size++) {
+    const counter = new CommandCounter()
+    let count = 0
+    for (let at = 0; at < text.length; at += size) count += counter.count(text.subarray(at, at + size))
+    assert.equal(count, 5, `${size}`)
+  }
 })
 
 test('patterns', () => {

@@ -1,4 +1,5 @@
-// The keys and values of sites, stored by several edges and used by all edges of a site as one store.
+// What edges store on behalf of sites, such as secrets and cached responses, where availability counts more than order.
+// A site's own keys are here only while it has an edge of release 42b76520 (earlier-keys.ts).
 //
 // Every site has a few home edges, chosen by rendezvous hashing. A value is written to all of them and read from the
 // nearest that answers, so a dead edge costs one deadline once, and no value. The newest version of a key wins. If no
@@ -210,6 +211,22 @@ export class ReplicatedValues {
     const page = sorted.slice(0, range.countMax)
     const isLast = end === undefined && page.length === sorted.length
     return { keys: page.filter(({ isDeleted }) => !isDeleted), next: isLast ? undefined : page.at(-1)?.key }
+  }
+
+  /** Yields the newest version of each key that any home has. Fault net/unreachable. */
+  async *all(site: string): AsyncGenerator<KeyedValue> {
+    for (let after: string | undefined = ''; after !== undefined; ) {
+      const page: KeyPage = await this.list(site, { prefix: '', after, countMax: copiedMax })
+      for (const { key, version, expiresAt } of page.keys) {
+        let newest = await this.#store.get(site, key)
+        if (newest === undefined || newest.version < version)
+          for (const { value } of await this.#askAll(site, { kind: 'get', site, key }))
+            if (value !== undefined && value.version >= version) newest = value
+        if (newest !== undefined && newest.version >= version) yield [key, newest]
+        else if (expiresAt === undefined) throw new Fault('net/unreachable', 'a home stopped answering')
+      }
+      after = page.next
+    }
   }
 
   /**

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { Fault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
 import { type TestEdgeOptions, TestNetwork } from '../testing-host.ts'
-import { type Cache, replicateValues } from './cache.ts'
+import { replicateValues, type SharedValues } from './cache.ts'
 import { type Answer, decodeQuestion, encodeMessage, type Question } from './edge-messages.ts'
 import { openSqliteStore } from './io/sqlite-store.ts'
 import type { ValueStore } from './value-store.ts'
@@ -22,7 +22,7 @@ export class TestStores extends TestNetwork {
     return store
   }
 
-  async open(number: number, options?: TestEdgeOptions): Promise<Cache & { readonly host: Host }> {
+  async open(number: number, options?: TestEdgeOptions): Promise<SharedValues & { readonly host: Host }> {
     const host = this.start(number, options)
     const cache = await replicateValues(host, await this.disk(number), (_host, _serves, answer) => {
       this.#answers.set(host.peers.self, answer)

@@ -1,4 +1,4 @@
-// Keys and values of sites, as one edge stores them: in a file of its own, or in a Redis server that it starts.
+// The values of replicated-values.ts, as one edge stores them.
 
 import { Fault } from '../../base/fault.ts'
 

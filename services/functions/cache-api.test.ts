@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import type { KeyOptions, KeyValues } from '../cache/site-keys.ts'
 import { cacheBinding, createResponseCache } from './cache-api.ts'
-import type { KeyOptions, KeyValues } from './key-value-binding.ts'
 
 const now = (): number => 1000
 

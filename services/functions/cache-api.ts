@@ -6,8 +6,9 @@
 import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
+import type { KeyValues } from '../cache/site-keys.ts'
 import { type Binding, type Field, textResponse } from './binding-messages.ts'
-import { type KeyValues, readAll, valueBytesMax } from './key-value-binding.ts'
+import { readAll, valueBytesMax } from './key-value-binding.ts'
 
 interface CachedResponse {
   readonly status: number

@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { Cache } from '../cache/cache.ts'
 import { answerMs } from '../cache/io/value-exchange.ts'
+import { tenureOfSpace } from '../cache/value-spaces.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
@@ -24,7 +25,7 @@ import { createSecretCheck, createSiteSecrets, type SiteSecrets } from './site-s
 const edgesMax = 8
 const sitesMax = 10_000
 
-export function openFunctions(host: Host, { store, values }: Cache): Service {
+export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: Cache): Service {
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
     sites.edgesOf(label).filter(({ peer }) => peer !== peers.self)
@@ -60,7 +61,7 @@ export function openFunctions(host: Host, { store, values }: Cache): Service {
     codeKeyOf: (label, keyId) => readCodeKey(values, label, keyId),
     labelOf: sites.labelOf,
     countryOf: host.countryOfClient,
-    keysOf: space => keysOf(values, space),
+    keysOf: space => (space === tenureOfSpace(space) ? ownKeysOf(space) : keysOf(values, space)),
     elsewhere: others.request,
     onSent: label => sent.set(label, (sent.get(label) ?? 0) + 1),
     rules: host.origins,

@@ -2,36 +2,13 @@
 
 import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { KeyValues } from '../cache/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
-
-export interface KeyValue {
-  readonly value: Uint8Array
-  /** It is JSON text. */
-  readonly metadata: string | undefined
-}
-
-export interface KeyOptions {
-  readonly metadata: string | undefined
-  /** The time is in ms since the epoch. */
-  readonly expiresAt: number | undefined
-}
-
-/** Gives access to the keys of one site at all its edges. Faults: net/unreachable, store/full. */
-export interface KeyValues {
-  get(key: string): Promise<KeyValue | undefined>
-  put(key: string, value: Uint8Array, options: KeyOptions): Promise<void>
-  delete(key: string): Promise<void>
-  /** Lists the keys that follow `after`. If there are more, `next` is the `after` of the next page. */
-  list(range: { readonly prefix: string; readonly after: string; readonly countMax: number }): Promise<{
-    readonly keys: readonly (KeyOptions & { readonly key: string })[]
-    readonly next: string | undefined
-  }>
-}
 
 /** Returns a view of the keys that begin with `start`, without that prefix. */
 export function keysBelow(keys: KeyValues, start: string): KeyValues {
   return {
-    get: key => keys.get(start + key),
+    get: (key, mayBeOld) => keys.get(start + key, mayBeOld),
     put: (key, value, options) => keys.put(start + key, value, options),
     delete: key => keys.delete(start + key),
     async list({ prefix, after, countMax }) {
@@ -59,7 +36,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       if (method === 'GET' && key === '') return await list(keys, url.searchParams)
       if (method === 'POST' && key === 'bulk/get') return await getMany(keys, request)
       if (utf8(key).length > keyBytesMax) return textResponse(414, `a key has at most ${keyBytesMax} bytes`)
-      if (method === 'GET') return await get(keys, key)
+      if (method === 'GET') return await get(keys, key, url.searchParams.has('cache_ttl'))
       if (method === 'PUT') return await put(keys, key, request, url.searchParams, now())
       if (method !== 'DELETE') return textResponse(405)
       await keys.delete(key)
@@ -73,8 +50,9 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
   }
 }
 
-async function get(keys: KeyValues, key: string): Promise<BindingResponse> {
-  const found = await keys.get(key)
+/** A function that passes `cacheTtl` accepts an old value. */
+async function get(keys: KeyValues, key: string, mayBeOld: boolean): Promise<BindingResponse> {
+  const found = await keys.get(key, mayBeOld)
   if (found === undefined) return textResponse(404)
   const fields = found.metadata === undefined ? [] : [[metadataField, found.metadata] as const]
   return { status: 200, fields, body: found.value }
@@ -113,12 +91,17 @@ async function list(keys: KeyValues, query: URLSearchParams): Promise<BindingRes
 /** Implements `get` with a list of keys. */
 async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<BindingResponse> {
   const question = JSON.parse(fromUtf8(await readAll(body, bulkMax * 2 * keyBytesMax)) ?? '{}')
-  const { keys: names = [], type, withMetadata } = question as Record<string, unknown> & { keys?: string[] }
+  const {
+    keys: names = [],
+    type,
+    withMetadata,
+    cacheTtl,
+  } = question as Record<string, unknown> & { keys?: string[] }
   if (!Array.isArray(names) || names.length > bulkMax)
     return textResponse(400, `at most ${bulkMax} keys at once`)
   const found = await Promise.all(
     names.map(async name => {
-      const one = await keys.get(`${name}`)
+      const one = await keys.get(`${name}`, cacheTtl !== undefined)
       if (one === undefined) return [name, null]
       const text = Buffer.from(one.value).toString()
       const value = type === 'json' ? JSON.parse(text) : text

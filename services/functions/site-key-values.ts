@@ -1,7 +1,7 @@
-// The keys of one site in the form that its functions use.
+// Values without a leader, such as cached responses, in the form that functions use.
 
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
-import type { KeyValues } from './key-value-binding.ts'
+import type { KeyValues } from '../cache/site-keys.ts'
 
 export function keysOf(values: ReplicatedValues, site: string): KeyValues {
   return {

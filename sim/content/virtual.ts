@@ -39,16 +39,17 @@ export class VirtualClock {
 
   /**
    * Resolves to the result of `task`. Throws if the task waits for something that cannot happen, or for longer
-   * than `limitMs`.
+   * than `limitMs`. `settle` replaces the fixed number of turns, for promise chains of any length.
    */
-  async run<T>(task: Promise<T>, limitMs = 3_600_000): Promise<T> {
+  async run<T>(task: Promise<T>, limitMs = 3_600_000, settle?: () => Promise<void>): Promise<T> {
     let isOver = false
     const end = (): void => {
       isOver = true
     }
     task.then(end, end)
     for (;;) {
-      for (let turn = 0; turn < turnsPerInstant && !isOver; turn++) await Promise.resolve()
+      if (settle !== undefined) await settle()
+      else for (let turn = 0; turn < turnsPerInstant && !isOver; turn++) await Promise.resolve()
       if (isOver) return task
       const event = this.#heap.pop()
       if (event === undefined) throw new Error(`the task waits at ${this.#now} ms, but no event is left`)

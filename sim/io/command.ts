@@ -24,6 +24,7 @@ const protocols: { readonly [protocol: string]: () => Promise<Protocol> } = {
   lifeguard: () => import('./lifeguard.ts'),
   selection: () => import('./selection.ts'),
   services: () => import('./services.ts'),
+  stores: () => import('./stores.ts'),
 }
 
 /** Returns what is wrong with the arguments, if anything. */

@@ -8,9 +8,7 @@ import { after, describe, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
-import { serveRedis } from '../../services/cache/io/redis-server.ts'
-import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
-import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
+import { openTestStores } from '../../services/cache/io/testing-stores.ts'
 import { ran } from '../e2e/devnet.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
@@ -18,32 +16,12 @@ import { toolsMissing } from '../tools.ts'
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())
 const certificate = createTestCertificate('mysite.example')
-const store = await openSqliteStore({
-  path: ':memory:',
-  bytesMax: 1e8,
-  siteBytesMax: 1e8,
-  now: Date.now,
-  onBroken: () => assert.fail('damaged'),
+const [edge] = await openTestStores(stack, {
+  settings: { 'redis.engine': 'off' },
+  authenticate: (user, password) => (user === 'mysite' && password === 'secret' ? () => true : undefined),
+  certificateFor: async name => (name === undefined || name === 'mysite.example' ? certificate : undefined),
 })
-const values = new ReplicatedValues({
-  store,
-  self: 'this',
-  edgesOf: () => ['this'],
-  now: Date.now,
-  ask: async () => assert.fail('there is no other edge'),
-})
-const { port, close } = await serveRedis(
-  { address: '127.0.0.1', port: 0 },
-  {
-    values,
-    now: Date.now,
-    onCommand() {},
-    authenticate: (user, password) => (user === 'mysite' && password === 'secret' ? () => true : undefined),
-    certificateFor: async name => (name === undefined || name === 'mysite.example' ? certificate : undefined),
-    onBug: error => assert.fail(`${error}`),
-  },
-)
-stack.defer(close)
+const { port } = edge!
 const tls = { ca: certificate.chain }
 
 describe('clients of Redis', { skip: toolsMissing('redis-check-rdb', 'openssl') }, () => {

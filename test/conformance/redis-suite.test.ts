@@ -1,4 +1,4 @@
-// Redis's own tests for strings, hashes and expiry against the cache of a site.
+// Redis's own tests for strings, hashes and expiry against the embedded store.
 //
 // They come from Debian's source package. The tests send no password, so a relay in front of the server does; those for
 // passwords start servers of their own and cannot run here.
@@ -11,9 +11,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { serveRedis } from '../../services/cache/io/redis-server.ts'
-import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
-import { ReplicatedValues } from '../../services/cache/replicated-values.ts'
+import { openTestStores } from '../../services/cache/io/testing-stores.ts'
 import { ran } from '../e2e/devnet.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -66,28 +64,9 @@ async function download(folder: string): Promise<string> {
 }
 
 async function startServer(stack: AsyncDisposableStack): Promise<number> {
-  const store = await openSqliteStore({
-    path: ':memory:',
-    bytesMax: 2 ** 30,
-    siteBytesMax: 2 ** 29,
-    now: Date.now,
-    onBroken() {},
-  })
-  stack.defer(() => store.close())
-  const values = new ReplicatedValues({
-    store,
-    self: 'this',
-    edgesOf: () => ['this'],
-    now: Date.now,
-    ask: async () => ({}),
-  })
-  const server = await serveRedis(
-    { address: '127.0.0.1', port: 0 },
-    { values, now: Date.now, onCommand() {}, authenticate: () => () => true, onBug: console.error },
-  )
-  stack.defer(() => server.close())
+  const [server] = await openTestStores(stack, { settings: { 'redis.engine': 'off' } })
   const relay = createServer(client => {
-    const upstream = connect(server.port, '127.0.0.1', () => upstream.write('AUTH suite any\r\n'))
+    const upstream = connect(server!.port, '127.0.0.1', () => upstream.write('AUTH suite any\r\n'))
     upstream.once('data', () => {
       client.on('data', chunk => upstream.write(preparation.test(chunk.toString('latin1')) ? ping : chunk))
       client.on('end', () => upstream.end())

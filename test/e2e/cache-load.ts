@@ -17,14 +17,19 @@ export async function sendCommand(url: string, ...[name, ...words]: [string, ...
 }
 
 /**
- * Returns a function that ends it after `roundsMin` more rounds. It rejects for any error, and for any value that is
- * not the last one written.
+ * Returns a function that ends it after `roundsMin` more rounds. It rejects for any value that is not the last one
+ * written. A round whose connection is closed, as happens when the leader dies, may or may not have counted.
  */
 export function useCache(url: string, tls?: ConnectionOptions): (roundsMin: number) => Promise<void> {
-  const client = new Redis(url, { maxRetriesPerRequest: 0, ...(tls && { tls }) })
+  const client = new Redis(url, {
+    maxRetriesPerRequest: 0,
+    autoResendUnfulfilledCommands: false,
+    ...(tls && { tls }),
+  })
   const name = randomUUID()
   let last = Number.POSITIVE_INFINITY
-  let rounds = 0
+  let [rounds, count, unknown] = [0, 0, 0]
+  client.on('error', () => {})
   const use = async (): Promise<void> => {
     while (rounds < last) {
       rounds++
@@ -34,11 +39,18 @@ export function useCache(url: string, tls?: ConnectionOptions): (roundsMin: numb
         .set(`text ${name}`, `${rounds}`, 'EX', 600)
         .get(`text ${name}`)
         .exec()
-      assert.deepEqual(results, [
-        [null, rounds],
-        [null, 'OK'],
-        [null, `${rounds}`],
-      ])
+      const [counted, , text] = results!.map(([error, result]) => error ?? result)
+      if (results!.some(([error]) => error)) {
+        assert.ok(++unknown < 20, `${text}`)
+        last++
+        continue
+      }
+      assert.ok(
+        Number(counted) > count && Number(counted) <= count + 1 + unknown,
+        `${counted} after ${count}`,
+      )
+      assert.equal(text, `${rounds}`)
+      ;[count, unknown] = [Number(counted), 0]
     }
   }
   const used = use().finally(() => client.disconnect())

@@ -324,7 +324,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       await until('the secret at every edge', 30_000, async () =>
         (await ask(edge, undefined, 'keyed.inxt/key')).stdout === 'hidden' ? true : undefined,
       )
-    // A third of the edges is gone: their cache loses nothing and returns no error.
+    // A third of the edges is gone: their cache loses nothing.
     for (const end of clients) await end(20)
     const stats = await inxt(['stats', 'keyed', ...network])
     assert.match(stats.stdout, /functions +requests +\d/, stats.stderr)

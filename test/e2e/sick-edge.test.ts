@@ -15,6 +15,7 @@ describe('one sick edge hurts nobody', { skip: testbedMissing() }, () => {
   after(() => stack.disposeAsync())
 
   for (const event of [
+    'the leader of the store is cut off, and the next one is killed',
     'partition, publication on the side of one',
     'one clock an hour ahead',
     'one disk full, also a restart on it',

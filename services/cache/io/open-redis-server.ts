@@ -3,12 +3,12 @@
 import { isFault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
 import { decodePassword } from '../redis-password.ts'
-import type { ReplicatedValues } from '../replicated-values.ts'
+import type { ConnectionOptions } from './redis-connection.ts'
 import { serveRedis } from './redis-server.ts'
 
 /** A port that is in use is logged: it may belong to a Redis of the machine. */
-export async function openRedis(host: Host, values: ReplicatedValues): Promise<void> {
-  const { settings, log, stack, usage, certificates, date } = host
+export async function openRedis(host: Host, attach: ConnectionOptions['attach']): Promise<void> {
+  const { settings, log, stack, usage, certificates } = host
   const port = settings['redis.port']
   if (port === 0) return
   for (const address of host.addresses.listening) {
@@ -16,11 +16,10 @@ export async function openRedis(host: Host, values: ReplicatedValues): Promise<v
       const server = await serveRedis(
         { address, port },
         {
-          values,
+          attach,
           spaceOf: site => host.tenures.keyOf(site),
-          now: date,
           certificateFor: async name => certificates?.find(name),
-          onCommand: site => usage.add({ service: 'cache', site, unit: 'requests', amount: 1 }),
+          onCommands: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
           authenticate: (site, password) => authenticate(host, site, password),
           onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
         },

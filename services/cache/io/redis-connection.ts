@@ -1,210 +1,190 @@
-// One connection of a Redis client: reads commands, and writes the replies in the order of the commands.
-//
-// A value in memory is returned at once. Replies that are ready together are sent together. A client that sends faster
-// than it reads has to wait, so that its commands and replies take a bounded amount of memory.
+// One connection of a Redis client. The edge reads commands until the password, and then hands the connection to the
+// leader of the site's store. From there on, it only counts commands.
 
 import type { Socket } from 'node:net'
-import type { FairShare } from '../../../base/limits/fair-share.ts'
+import type { Duplex } from 'node:stream'
+import { isFault } from '../../../base/fault.ts'
+import { CommandCounter } from '../command-counter.ts'
 import { type CommandLimits, CommandReader } from '../redis-command-reader.ts'
-import { type Reply, writeReply } from '../redis-protocol.ts'
-import type { RedisSession } from '../redis-session.ts'
-import { valueBytesMax } from '../redis-values.ts'
+import { bytesOf, type Reply } from '../redis-protocol.ts'
 
-const commandBytesMax = 16 * 1024 * 1024
-const replyBytesMax = 64 * 1024 * 1024
-/** A connection is not read while this many commands, or commands of this size, wait for their replies. */
-const pendingMax = 256
-const pendingBytesMax = 4 * 1024 * 1024
-const unsentBytesMax = 4 * 1024 * 1024
+type Validity = (() => boolean) | undefined
+
+export interface ConnectionOptions {
+  /** Returns whether the password is still valid, whenever it is called; undefined for a wrong one. */
+  readonly authenticate: (user: string, password: string) => Validity | Promise<Validity>
+  /** Returns where the values of a site are stored now. */
+  readonly spaceOf: (site: string) => string
+  /** Takes a paused connection over. Fault net/unreachable, after which the connection is untouched. */
+  readonly attach: (space: string, client: Duplex) => Promise<void>
+  readonly onCommands: (site: string, count: number) => void
+  readonly onBug: (error: unknown) => void
+}
+
+/** As in Redis, a client can send little before its password. */
+const strangerLimits: CommandLimits = {
+  argumentsMax: 10,
+  argumentBytesMax: 16 * 1024,
+  commandBytesMax: 64 * 1024,
+  reserve: () => true,
+}
+const refusedLimits: CommandLimits = {
+  argumentsMax: 10_000,
+  argumentBytesMax: 1024 * 1024,
+  commandBytesMax: 1024 * 1024,
+  reserve: () => true,
+}
 const lingerMs = 2000
+const noAuthentication = { error: 'NOAUTH Authentication required.' }
+const wrongPassword = { error: 'WRONGPASS invalid username-password pair or user is disabled.' }
+
+interface Site {
+  readonly name: string
+  readonly space: string
+  readonly isValid: () => boolean
+}
 
 export class RedisConnection {
   readonly #socket: Socket
-  readonly #session: RedisSession
-  readonly #memory: FairShare
-  readonly #onBug: (error: unknown) => void
-  #reader: CommandReader | undefined = new CommandReader()
-  #unsent: Uint8Array[] = []
-  #unsentBytes = 0
-  #pending = 0
-  #pendingBytes = 0
-  /** Commands have taken this memory from the share of a site, or of an address before the password. */
-  #reserved = { user: '', bytes: 0 }
-  /** Commands after a password wait for its reply, because it changes the limits. */
-  #isGreeting = false
-  #isSending = false
-  #last: Promise<void> = Promise.resolve()
-  #onDrain: (() => void) | undefined
-  #activeAt = performance.now()
+  readonly #options: ConnectionOptions
+  #site: Site | undefined
+  /** The client sent its last bytes at this time. */
+  idleSince = performance.now()
 
-  /** As in Redis, a client can send little before its password. */
-  readonly #strangerLimits: CommandLimits = {
-    argumentsMax: 10,
-    argumentBytesMax: 16 * 1024,
-    commandBytesMax,
-    reserve: bytes => this.#reserve(`${this.#socket.remoteAddress}`, bytes),
-  }
-  readonly #limits: CommandLimits = {
-    argumentsMax: 10_000,
-    argumentBytesMax: valueBytesMax,
-    commandBytesMax,
-    reserve: bytes => this.#reserve(this.#session.site ?? '', bytes),
-  }
-
-  /** `memory` is shared by the commands of all connections. */
-  constructor(socket: Socket, session: RedisSession, memory: FairShare, onBug: (error: unknown) => void) {
-    this.#socket = socket
-    this.#session = session
-    this.#memory = memory
-    this.#onBug = onBug
-    socket.on('data', (chunk: Buffer) => {
-      this.#activeAt = performance.now()
-      this.#reader?.push(chunk)
-      this.#read()
-    })
-    socket.on('drain', () => {
-      this.#onDrain?.()
-      this.#read()
-    })
-    socket.on('close', () => {
-      this.#onDrain?.()
-      this.#stopReading()
+  constructor(socket: Socket, options: ConnectionOptions) {
+    this.#socket = socket.pause()
+    this.#options = options
+    this.#serve().catch(error => {
+      socket.destroy()
+      options.onBug(error)
     })
   }
 
-  /** Returns when the last command arrived or the last reply was sent, and undefined while a command runs. */
-  get idleSince(): number | undefined {
-    return this.#pending > 0 ? undefined : this.#activeAt
+  checkPassword(): void {
+    if (this.#site?.isValid() === false) this.#socket.destroy()
   }
 
-  #isFull(): boolean {
-    const isBusy = this.#isGreeting || this.#pending >= pendingMax || this.#pendingBytes > pendingBytesMax
-    return isBusy || this.#isCongested()
-  }
-
-  #isCongested(): boolean {
-    return this.#socket.writableLength + this.#unsentBytes > unsentBytesMax
-  }
-
-  #read(): void {
-    const limits = this.#session.isAuthenticated ? this.#limits : this.#strangerLimits
-    while (this.#reader !== undefined && !this.#isFull()) {
-      const command = this.#reader.next(limits)
-      if (command === undefined) break
-      if ('error' in command) this.#refuse(command.error)
-      else this.#run(command.words, command.bytes)
+  async #serve(): Promise<void> {
+    const socket = this.#socket
+    const { attach, onCommands } = this.#options
+    const begun = await this.#greet()
+    // The reply to AUTH does not wait for a leader, so that no client takes a missing one for a wrong password.
+    const first = begun?.length === 0 ? await this.#nextChunk() : begun
+    if (first === undefined) return
+    const { name, space } = this.#site!
+    const counter = new CommandCounter()
+    const count = (chunk: Buffer): void => {
+      this.idleSince = performance.now()
+      onCommands(name, counter.count(chunk))
     }
-    this.#flushSoon()
-    if (this.#reader !== undefined && this.#isFull()) this.#socket.pause()
-    else if (this.#socket.isPaused()) this.#socket.resume()
-  }
-
-  #run(words: readonly Buffer[], bytes: number): void {
-    const name = words[0]?.toString('latin1').toLowerCase()
-    const isFirstGet = name === 'get' && words.length === 2 && this.#pending === 0
-    const value = isFirstGet ? this.#session.valueInMemory(words[1]!) : undefined
-    if (name === undefined || value !== undefined) {
-      if (value !== undefined) this.#add(value)
-      this.#release(bytes)
-      return
-    }
-    this.#pending++
-    this.#pendingBytes += bytes
-    this.#isGreeting = name === 'auth' || name === 'hello'
-    const reply = this.#session.run(words)
-    this.#last = this.#last
-      .then(async () => {
-        if (this.#isCongested()) await this.#drained()
-        this.#add(await reply)
-        this.#pending--
-        this.#pendingBytes -= bytes
-        this.#release(bytes)
-        if (this.#pending === 0) this.#isGreeting = false
-        this.#activeAt = performance.now()
-        if (name === 'quit') this.#end()
-        else this.#read()
-      })
-      .catch(error => {
-        this.#onBug(error)
-        this.#socket.destroy()
-      })
-  }
-
-  #reserve(user: string, bytes: number): boolean {
-    if (this.#reserved.bytes === 0) this.#reserved.user = user
-    if (!this.#memory.acquire(this.#reserved.user, bytes)) return false
-    this.#reserved.bytes += bytes
-    return true
-  }
-
-  #release(bytes: number): void {
-    this.#reserved.bytes -= bytes
-    this.#memory.release(this.#reserved.user, bytes)
-  }
-
-  /** Drops an incomplete command at once. Commands that run keep their memory until they end. */
-  #stopReading(): void {
-    this.#reader = undefined
-    void this.#last.then(() => this.#release(this.#reserved.bytes))
-  }
-
-  #add(reply: Reply): void {
-    const { length } = this.#unsent
-    writeReply(reply, this.#session.version, this.#unsent)
-    let bytes = 0
-    for (let i = length; i < this.#unsent.length; i++) bytes += this.#unsent[i]!.length
-    if (bytes <= replyBytesMax) this.#unsentBytes += bytes
-    else {
-      this.#unsent.length = length
-      this.#add({ error: `ERR the reply would be larger than ${replyBytesMax} bytes: ask for fewer keys` })
+    socket.unshift(first)
+    socket.on('data', count)
+    try {
+      await attach(space, socket)
+    } catch (error) {
+      if (!isFault(error)) throw error
+      socket.off('data', count)
+      await this.#refuseAll({ error: `CLUSTERDOWN ${error.message}` })
     }
   }
 
-  async #drained(): Promise<void> {
-    this.#flush()
-    if (!this.#socket.writableNeedDrain) return
-    await new Promise<void>(resolve => {
-      this.#onDrain = resolve
-    })
-  }
-
-  #flushSoon(): void {
-    if (this.#isSending || this.#unsent.length === 0) return
-    this.#isSending = true
-    process.nextTick(() => {
-      const wasCongested = this.#isCongested()
-      this.#isSending = false
-      this.#flush()
-      if (wasCongested) this.#read()
-    })
-  }
-
-  #flush(): void {
-    const [parts, bytes] = [this.#unsent, this.#unsentBytes]
-    this.#unsent = []
-    this.#unsentBytes = 0
-    if (bytes === 0 || !this.#socket.writable) return
-    // Large replies are not copied: their parts are the values in memory.
-    if (bytes <= valueBytesMax) this.#socket.write(Buffer.concat(parts, bytes))
-    else {
-      this.#socket.cork()
-      for (const part of parts) this.#socket.write(part)
-      this.#socket.uncork()
+  /** Returns the bytes for the store that follow a valid password, or undefined if the connection ends before. */
+  async #greet(): Promise<Buffer | undefined> {
+    const reader = new CommandReader()
+    for (;;) {
+      const words = await this.#nextCommand(reader, strangerLimits)
+      if (words === undefined) return undefined
+      const [name, ...texts] = words.map((word, i) => (i === 0 ? `${word}`.toLowerCase() : `${word}`))
+      const at = name === 'hello' ? texts.findIndex((text, i) => i > 0 && /^auth$/i.test(text)) : -1
+      if (name === 'quit') return this.#end({ status: 'OK' })
+      if (name === 'auth' && texts.length !== 1 && texts.length !== 2)
+        this.#send({ error: 'ERR syntax error' })
+      else if (name !== 'auth' && at < 0) this.#send(noAuthentication)
+      else {
+        const refusal = await this.#authenticate(texts.slice(at + 1, at + 3))
+        if (refusal !== undefined || name === 'auth') this.#send(refusal ?? { status: 'OK' })
+        if (refusal !== undefined) continue
+        // A password is valid at this edge only, and so is not passed on.
+        const hello = name === 'hello' ? [bytesOf(['HELLO', ...texts.toSpliced(at, 3)])] : []
+        return Buffer.concat([...hello, reader.rest()])
+      }
     }
   }
 
-  #end(): void {
-    this.#flush()
-    this.#socket.end()
+  async #authenticate([name, password]: readonly string[]): Promise<Reply | undefined> {
+    const { authenticate, spaceOf } = this.#options
+    try {
+      const isValid = password === undefined ? undefined : await authenticate(name!, password)
+      if (isValid === undefined) return wrongPassword
+      const space = spaceOf(name!)
+      this.#site = { name: name!, space, isValid: () => isValid() && spaceOf(name!) === space }
+      return undefined
+    } catch (error) {
+      if (isFault(error)) return { error: `CLUSTERDOWN ${error.message}` }
+      throw error
+    }
   }
 
-  /** What still arrives is read and dropped, because the client's kernel would otherwise discard the error. */
-  #refuse(error: string): void {
-    this.#stopReading()
+  /**
+   * Refuses the commands that have arrived, and closes the connection. It must not reach a store later, because it may
+   * have missed a SELECT or a MULTI.
+   */
+  async #refuseAll(refusal: Reply): Promise<void> {
+    const reader = new CommandReader()
+    let isInTransaction = false
+    do {
+      const words = await this.#nextCommand(reader, refusedLimits)
+      if (words === undefined) return
+      const name = `${words[0]}`.toLowerCase()
+      isInTransaction = name === 'multi' || (isInTransaction && name !== 'exec' && name !== 'discard')
+      this.#send(refusal)
+    } while (isInTransaction || reader.rest().length + this.#socket.readableLength > 0)
+    this.#end()
+  }
+
+  async #nextCommand(reader: CommandReader, limits: CommandLimits): Promise<readonly Buffer[] | undefined> {
+    for (;;) {
+      const command = reader.next(limits)
+      if (command !== undefined && 'error' in command)
+        return this.#end({ error: `ERR Protocol error: ${command.error}` })
+      if (command?.words.length) return command.words
+      if (command !== undefined) continue
+      const chunk = await this.#nextChunk()
+      if (chunk === undefined) return undefined
+      reader.push(chunk)
+    }
+  }
+
+  /** A client that does not read its replies is not read either. */
+  async #nextChunk(): Promise<Buffer | undefined> {
+    const socket = this.#socket
+    if (socket.writableNeedDrain) await this.#next('drain')
+    if (socket.destroyed) return undefined
+    const chunk = this.#next('data')
+    socket.resume()
+    return chunk
+  }
+
+  #next(event: 'data' | 'drain'): Promise<Buffer | undefined> {
+    const socket = this.#socket
+    return new Promise(resolve => {
+      const done = (chunk?: unknown): void => {
+        socket.pause().off(event, done).off('close', done)
+        resolve(chunk instanceof Buffer ? chunk : undefined)
+      }
+      socket.on(event, done).on('close', done)
+    })
+  }
+
+  #send(reply: Reply): void {
+    if (this.#socket.writable) this.#socket.write(bytesOf(reply))
+  }
+
+  /** What still arrives is read and dropped, because the client's kernel would otherwise discard the last reply. */
+  #end(reply?: Reply): undefined {
+    if (reply !== undefined) this.#send(reply)
     this.#socket.setTimeout(lingerMs, () => this.#socket.destroy())
-    this.#last = this.#last.then(() => {
-      this.#add({ error: `ERR Protocol error: ${error}` })
-      this.#end()
-    })
+    this.#socket.end().resume()
+    return undefined
   }
 }

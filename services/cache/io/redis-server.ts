@@ -5,21 +5,15 @@ import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { ConnectionLimiter } from '../../../base/io/connection-limits.ts'
 import { type ListenAddress, type Listener, listenTcp } from '../../../base/io/listen.ts'
 import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts'
-import { FairShare } from '../../../base/limits/fair-share.ts'
-import { RedisSession, type SessionOptions } from '../redis-session.ts'
-import { RedisConnection } from './redis-connection.ts'
+import { type ConnectionOptions, RedisConnection } from './redis-connection.ts'
 
-type Provided = Pick<SessionOptions, 'cursorOf' | 'afterOf' | 'random'>
-
-export interface RedisServerOptions extends Omit<SessionOptions, keyof Provided> {
+export interface RedisServerOptions extends ConnectionOptions {
   /** Returns the certificate for the name that a TLS client asks for. Undefined refuses the client. */
   readonly certificateFor?: (serverName: string | undefined) => Promise<Certificate | undefined>
-  readonly onBug: (error: unknown) => void
 }
 
-const cursorsMax = 10_000
-/** The commands of all connections may take this much memory while they are read or wait for their replies. */
-const commandMemoryBytes = 256 * 1024 * 1024
+/** Connections whose password has ended are closed after this time at most. */
+const passwordCheckMs = 1000
 const handshakeMs = 10_000
 /** A TLS handshake record begins with this byte (RFC 8446 §5.1), and no command does. */
 const handshakeRecord = 22
@@ -27,11 +21,10 @@ const connections = { connectionsMax: 1000, connectionsPerNetworkMax: 250, ipv4B
 
 /** Faults: net/port-taken, config/invalid. */
 export async function serveRedis(at: ListenAddress, options: RedisServerOptions): Promise<Listener> {
-  const cursors = rememberCursors()
   const limiter = new ConnectionLimiter(connections, { displaced() {}, refused() {} })
   const sockets = new Set<Socket>()
   const secure = createTls(options)
-  const memory = new FairShare(commandMemoryBytes)
+  const clients = new Set<RedisConnection>()
   const server: Server = createServer({ noDelay: true }, socket => {
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket)).on('error', () => {})
@@ -39,26 +32,26 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
     let connection: RedisConnection | undefined
     if (!limiter.admit(socket, () => (connection === undefined ? openedAt : connection.idleSince))) return
     const begin = (stream: Socket): void => {
-      connection = new RedisConnection(
-        stream,
-        new RedisSession({ ...options, ...cursors, random: Math.random }),
-        memory,
-        options.onBug,
-      )
+      const client = new RedisConnection(stream, options)
+      clients.add(client)
+      socket.once('close', () => clients.delete(client))
+      connection = client
     }
     socket.once('data', first => {
       socket.pause().unshift(first)
       if (first[0] === handshakeRecord) secure(socket, begin)
       else begin(socket)
-      // A new listener does not resume a paused stream.
-      if (first[0] !== handshakeRecord) socket.resume()
     })
   })
   const port = await listenTcp(server, 'Redis', at)
+  const timer = setInterval(() => {
+    for (const client of clients) client.checkPassword()
+  }, passwordCheckMs).unref()
   return {
     port,
     close: () =>
       new Promise(resolve => {
+        clearInterval(timer)
         server.close(() => resolve())
         for (const socket of sockets) socket.destroy()
       }),
@@ -97,19 +90,5 @@ function createTls({ certificateFor }: RedisServerOptions) {
       clearTimeout(timer)
       begin(secured)
     })
-  }
-}
-
-/** Cursors are numbers for clients, and keys for the store. The oldest are forgotten. */
-function rememberCursors(): Omit<Provided, 'random'> {
-  const keys = new Map<string, string>()
-  let next = 0
-  return {
-    cursorOf(after) {
-      keys.set(`${++next}`, after)
-      if (keys.size > cursorsMax) keys.delete(keys.keys().next().value!)
-      return next
-    },
-    afterOf: cursor => keys.get(cursor),
   }
 }

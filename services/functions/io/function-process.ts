@@ -10,6 +10,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { optionalPackages } from '../../../base/io/optional-packages.ts'
+import { bubblewrap } from '../../io/bubblewrap.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
 import { runtimeInput } from '../runtime-config.ts'
@@ -17,7 +18,7 @@ import { serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
 import { setRelativePriority } from './process-priority.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
-import { bubblewrap, requireRuntime, type Sandbox } from './sandbox.ts'
+import { requireRuntime, type Sandbox } from './sandbox.ts'
 
 export interface LogLine {
   readonly level: string

@@ -5,13 +5,12 @@
 // calls. workerd says itself that it is no hardened sandbox, so each owner's code has a process of its own in here.
 
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { realpath } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { findProgram } from '../../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
-import { systemCallFilter } from '../system-call-filter.ts'
+import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
+import { systemCallFilter } from '../../system-call-filter.ts'
 
 const run = promisify(execFile)
 
@@ -25,21 +24,6 @@ export interface Sandbox {
   arguments(codeFolder: string, socketFolder: string, runtime: readonly string[]): readonly string[]
 }
 
-const isolation = [
-  '--unshare-all',
-  '--die-with-parent',
-  '--new-session',
-  '--as-pid-1',
-  '--cap-drop',
-  'ALL',
-  '--uid',
-  '65534',
-  '--gid',
-  '65534',
-  '--clearenv',
-  '--chdir',
-  '/',
-]
 /**
  * The memory allocator of workerd has a cache for each CPU core, which takes a fifth less CPU time for a request
  * than one for each thread. It needs the number of processors, and a feature of the kernel (rseq) that the C library
@@ -64,7 +48,10 @@ export async function openSandbox(): Promise<Sandbox> {
   const systemCalls = systemCallFilter(process.arch)
   if (systemCalls === undefined)
     throw unavailable(`functions do not run on ${process.arch}`, 'Use a machine with x64 or arm64.')
-  const [libraries] = await Promise.all([librariesOf(binary), tryNamespaces()])
+  const finding = librariesOf(binary).catch(() => {
+    throw unavailable('workerd does not run on this machine', 'It needs glibc 2.35 or later.')
+  })
+  const [libraries] = await Promise.all([finding, tryNamespaces()])
   const files = [...libraries, [binary, '/workerd'] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
   const urandom = ['--dev-bind', '/dev/urandom', '/dev/urandom']
   return {
@@ -93,16 +80,6 @@ export async function openSandbox(): Promise<Sandbox> {
   }
 }
 
-/**
- * Returns the command that starts bubblewrap. It refuses a user who has capabilities, and a service passes on the one
- * for its low ports, so setpriv drops that first.
- */
-export function bubblewrap(words: readonly string[]): [program: string, words: string[]] {
-  const hasAmbient = /^CapAmb:\s*0*[1-9a-f]/m.test(readFileSync('/proc/self/status', 'utf8'))
-  if (!hasAmbient) return ['bwrap', [...words]]
-  return ['setpriv', ['--ambient-caps=-all', '--inh-caps=-all', 'bwrap', ...words]]
-}
-
 /** Returns undefined if functions must run without a sandbox here. Fault function/unavailable without the runtime. */
 export async function openSandboxIfPossible(): Promise<Sandbox | undefined> {
   requireRuntime()
@@ -126,15 +103,6 @@ export function requireRuntime(): string {
   const binary = findProgram('workerd')
   if (binary !== undefined) return binary
   throw unavailable('workerd is not installed', 'Install inxt without --omit=optional.')
-}
-
-/** Returns the shared libraries of a program, each with its real path and the path where the program expects it. */
-async function librariesOf(binary: string): Promise<(readonly [from: string, to: string])[]> {
-  const { stdout } = await run('ldd', [binary], { timeout: trialMs }).catch(() => {
-    throw unavailable(`workerd does not run on this machine`, 'It needs glibc 2.35 or later.')
-  })
-  const paths = new Set(stdout.match(/(?<=\s)\/\S+/g))
-  return Promise.all([...paths].map(async path => [await realpath(path), path] as const))
 }
 
 function unavailable(what: string, hint: string): Fault {

@@ -93,6 +93,26 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     await trial.untilRead(edgeMachines, value)
   },
 
+  async 'the leader of the store is cut off, and the next one is killed'(trial) {
+    const { lab } = trial
+    await trial.write(1)
+    const first = await trial.leader()
+    const others = edgeMachines.filter(machine => machine !== first)
+    await lab.bed.partition([[first], others])
+    const value = await trial.write(others[0]!)
+    await assert.rejects(trial.redis(first, 'GET', 'key0'), /CLUSTERDOWN/).finally(() => lab.bed.heal())
+    await trial.untilRead([first], value)
+    const second = await trial.leader()
+    const killedAt = performance.now()
+    await lab.kill(second)
+    await until('writes resume', deadlineMs, () => trial.redis(first, 'INCR', 'kills'))
+    console.error(
+      `writes resumed ${(performance.now() - killedAt).toFixed()} ms after the death of the leader`,
+    )
+    await trial.untilRead([first], value)
+    await lab.start(second)
+  },
+
   'chain away for two minutes': trial => whileChainIsAway(trial, () => trial.last(120)),
 
   async 'all edges killed and started while the chain is away'(trial) {

@@ -88,6 +88,10 @@ export class Lab {
     return { ...this.plan.members[machine - 1]!, configFile, logFile }
   }
 
+  pidOf(machine: number): number {
+    return this.#running.get(machine)!.pid
+  }
+
   running(): number[] {
     return [...this.#running.keys()]
   }

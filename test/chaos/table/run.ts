@@ -1,14 +1,17 @@
 // Runs the events of the table one after the other, and prints what the readers noticed of each. Healing belongs to
-// the event: its row ends when all edges name each other and store the newest version again.
+// the event: its row ends when all edges name each other and store the newest version again. All the while, Redis
+// clients check that the site's store is linearizable.
 
 import { events } from './events.ts'
 import type { Counts } from './steady-readers.ts'
+import { StoreHistory } from './store-history.ts'
 import { Trial } from './trial.ts'
 
 export async function runEvent(trial: Trial, name: string): Promise<Counts> {
   trial.readers.take()
-  await events[name]!(trial)
-  await trial.lab.untilHealthy()
+  const history = new StoreHistory(trial.urls)
+  const lasting = events[name]!(trial).then(() => trial.lab.untilHealthy())
+  await lasting.finally(() => history.end())
   await trial.untilStored(trial.lab.running())
   return trial.readers.take()
 }

@@ -1,6 +1,7 @@
 // What the events of the table share: a lab with one site, its readers, its publisher and a client of its values.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@redis/client'
@@ -26,14 +27,14 @@ export class Trial {
   readonly readers: SteadyReaders
   readonly #timeShare: number
   /** Each edge has a Redis URL with a password of its own. */
-  readonly #urls: readonly string[]
+  readonly urls: readonly string[]
   #version = 0
   #writes = 0
 
   private constructor(lab: Lab, urls: readonly string[], { readers, timeShare }: TrialOptions) {
     this.lab = lab
     this.readers = new SteadyReaders(lab, host, readers)
-    this.#urls = urls
+    this.urls = urls
     this.#timeShare = timeShare
   }
 
@@ -90,7 +91,7 @@ export class Trial {
 
   /** Sends one command of the Redis protocol to an edge. */
   async redis(machine: number, ...words: string[]): Promise<unknown> {
-    const url = this.#urls.find(url => new URL(url).hostname === this.lab.bed.address(machine))!
+    const url = this.urls.find(url => new URL(url).hostname === this.lab.bed.address(machine))!
     const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {})
     try {
       return await (await client.connect()).sendCommand(words)
@@ -102,8 +103,19 @@ export class Trial {
   /** Overwrites ten keys at an edge, and returns their new value. */
   async write(machine: number): Promise<string> {
     const value = `${++this.#writes}`.padEnd(8000, '.')
-    for (const key of keys) assert.equal(await this.redis(machine, 'SET', key, value), 'OK')
+    // The store refuses while it elects a leader.
+    for (const key of keys)
+      await until(`edge ${machine} writes`, deadlineMs, () => this.redis(machine, 'SET', key, value))
     return value
+  }
+
+  /** Returns the edge that leads the store: it runs the engine, which is the only child of an edge here. */
+  leader(): Promise<number> {
+    return until('one edge runs an engine', deadlineMs, async () => {
+      const childrenOf = (pid: number): string => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
+      const leaders = this.lab.running().filter(machine => childrenOf(this.lab.pidOf(machine)) !== '')
+      return leaders.length === 1 ? leaders[0] : undefined
+    })
   }
 
   async untilRead(machines: readonly number[], value: string): Promise<void> {

@@ -1,4 +1,4 @@
-// A filter for system calls (seccomp, linux/seccomp.h) as a classic BPF program: what workerd never needs is refused.
+// A filter for system calls (seccomp, linux/seccomp.h) as a classic BPF program: what a sandbox never needs is refused.
 //
 // A flaw in the runtime gives a function all system calls of a process without rights. Most flaws of kernels that lead
 // out of a sandbox from there are in the calls of this list. Threads are possible; processes and network sockets are
@@ -72,6 +72,8 @@ const processors = {
 
 const clone3 = 435
 const threadFlag = 0x10000
+/** These flags of `clone` create namespaces (linux/sched.h). */
+const namespaceFlags = 0x7e020000
 const unixFamily = 1
 /** Calls of the x32 interface, which have numbers of their own. */
 const x32 = 0x40000000
@@ -91,8 +93,8 @@ const end = (result: number): Instruction => [code.end, 0, 0, result]
 /** Ends with `result` if the loaded word is `value`. */
 const endIf = (value: number, result: number): Instruction[] => [[code.equal, 0, 1, value], end(result)]
 
-/** Returns undefined for an architecture without a list. */
-export function systemCallFilter(architecture: string): Uint8Array | undefined {
+/** Returns undefined for an architecture without a list. Redis needs `mayFork` for its snapshots. */
+export function systemCallFilter(architecture: string, { mayFork = false } = {}): Uint8Array | undefined {
   if (architecture !== 'x64' && architecture !== 'arm64') return undefined
   const { column, audit, clone, socket } = processors[architecture]
   const numbers = Object.values(refused).map(row => row[column]!)
@@ -108,7 +110,7 @@ export function systemCallFilter(architecture: string): Uint8Array | undefined {
     ...endIf(clone3, notImplemented),
     [code.equal, 0, 4, clone],
     load(place.firstArgument),
-    [code.hasBits, 1, 0, threadFlag],
+    mayFork ? [code.hasBits, 0, 1, namespaceFlags] : [code.hasBits, 1, 0, threadFlag],
     end(notPermitted),
     end(allow),
     [code.equal, 0, 3, socket],

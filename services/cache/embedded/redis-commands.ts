@@ -1,7 +1,9 @@
 // The commands of Redis for strings, counters and expiry, over the values of one site. What is missing is refused as
 // Redis refuses unknown commands.
 
-import { utf8 } from '../../base/bytes.ts'
+import { utf8 } from '../../../base/bytes.ts'
+import type { Reply } from '../redis-protocol.ts'
+import type { StoredValue } from '../value-store.ts'
 import { bitCommands } from './redis-bits.ts'
 import { hashCommands } from './redis-hashes.ts'
 import {
@@ -17,7 +19,6 @@ import {
   syntaxError,
   timeOf,
 } from './redis-options.ts'
-import type { Reply } from './redis-protocol.ts'
 import {
   type Command,
   type CommandContext,
@@ -31,7 +32,6 @@ import {
   typeOf,
   valueBytesMax,
 } from './redis-values.ts'
-import type { StoredValue } from './value-store.ts'
 
 const ok = { status: 'OK' }
 const scanCount = 10
@@ -216,30 +216,24 @@ const countExisting: Run = async ({ values, site }, keys) =>
 const rows: readonly CommandRow[] = [
   ...hashCommands,
   ...bitCommands,
-  ['get', 2, get, true],
+  ['get', 2, get],
   [
     'mget',
     -2,
     ({ values, site }, keys) => Promise.all(keys.map(key => textOrNull(values.get(site, keyOf(key))))),
-    true,
   ],
-  ['strlen', 2, async (context, key) => ((await get(context, key)) as Uint8Array | null)?.length ?? 0, true],
-  ['exists', -2, countExisting, true],
+  ['strlen', 2, async (context, key) => ((await get(context, key)) as Uint8Array | null)?.length ?? 0],
+  ['exists', -2, countExisting],
   // Every read counts as use.
-  ['touch', -2, countExisting, true],
-  [
-    'type',
-    2,
-    async ({ values, site }, [key]) => ({ status: typeOf(await values.get(site, keyOf(key))) }),
-    true,
-  ],
-  ['ttl', 2, timeLeft(1000), true],
-  ['pttl', 2, timeLeft(1), true],
-  ['expiretime', 2, timeLeft(1000, true), true],
-  ['pexpiretime', 2, timeLeft(1, true), true],
-  ['scan', -2, scan, true],
-  ['keys', 2, (context, [pattern]) => listKeys(context, pattern!.toString()), true],
-  ['dbsize', 1, async context => (await listKeys(context, '*')).length, true],
+  ['touch', -2, countExisting],
+  ['type', 2, async ({ values, site }, [key]) => ({ status: typeOf(await values.get(site, keyOf(key))) })],
+  ['ttl', 2, timeLeft(1000)],
+  ['pttl', 2, timeLeft(1)],
+  ['expiretime', 2, timeLeft(1000, true)],
+  ['pexpiretime', 2, timeLeft(1, true)],
+  ['scan', -2, scan],
+  ['keys', 2, (context, [pattern]) => listKeys(context, pattern!.toString())],
+  ['dbsize', 1, async context => (await listKeys(context, '*')).length],
   ['set', -3, set],
   ['setex', 4, setFor('ex', 'setex')],
   ['psetex', 4, setFor('px', 'psetex')],
@@ -258,8 +252,8 @@ const rows: readonly CommandRow[] = [
       change(context, key, now => [now && { ...plain, value: undefined }, textOf(now) ?? null]),
   ],
   ['append', 3, append],
-  ['getrange', 4, getRange, true],
-  ['substr', 4, getRange, true],
+  ['getrange', 4, getRange],
+  ['substr', 4, getRange],
   ['setrange', 4, setRange],
   ['incr', 2, (context, [key]) => add(context, key, 1n)],
   ['decr', 2, (context, [key]) => add(context, key, -1n)],
@@ -286,10 +280,6 @@ const rows: readonly CommandRow[] = [
   ],
 ]
 
-const others: ReadonlySet<string> = new Set(['getex', 'flushdb', 'flushall'])
-
 export const commands: ReadonlyMap<string, Command> = new Map(
-  rows.map(([name, arity, run, isRead = false]) => {
-    return [name, { arity, run, kind: isRead ? 'read' : others.has(name) ? 'other' : 'change' }]
-  }),
+  rows.map(([name, arity, run]) => [name, { arity, run }]),
 )

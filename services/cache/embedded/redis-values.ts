@@ -1,13 +1,13 @@
 // What all commands of Redis have in common: keys, types, and changes of one key as one step.
 
-import { fromUtf8 } from '../../base/bytes.ts'
+import { fromUtf8 } from '../../../base/bytes.ts'
+import type { Reply } from '../redis-protocol.ts'
+import type { ReplicatedValues, ValueOptions } from '../replicated-values.ts'
+import type { StoredValue } from '../value-store.ts'
 import { RedisError } from './redis-options.ts'
-import type { Reply } from './redis-protocol.ts'
-import type { ReplicatedValues, ValueOptions } from './replicated-values.ts'
-import type { StoredValue } from './value-store.ts'
 
 export interface CommandContext {
-  readonly values: ReplicatedValues
+  readonly values: Pick<ReplicatedValues, 'get' | 'change' | 'delete' | 'list'>
   readonly site: string
   readonly now: () => number
   /** Returns a number from 0 to below 1. */
@@ -18,17 +18,15 @@ export interface CommandContext {
   readonly afterOf: (cursor: string) => string | undefined
 }
 
-/** A 'change' writes keys by `change` only, which keeps the order of the writes to each key. */
 export interface Command {
   /** Counts the words, the name included. A negative number is a minimum. */
   readonly arity: number
-  readonly kind: 'read' | 'change' | 'other'
   run(context: CommandContext, words: readonly Buffer[]): Promise<Reply>
 }
 
 type NextValue = ValueOptions & { readonly value: Uint8Array | undefined }
 export type Run = Command['run']
-export type CommandRow = readonly [name: string, arity: number, run: Run, isRead?: boolean]
+export type CommandRow = readonly [name: string, arity: number, run: Run]
 
 export const valueBytesMax = 1024 * 1024
 /** A hash is stored as the text of a JSON object, which functions can read, and marked by its metadata. */

@@ -1,8 +1,9 @@
 // The commands of Redis for hashes. A hash is one value, so each change writes all of it.
 
-import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { fromUtf8, utf8 } from '../../../base/bytes.ts'
+import type { Reply } from '../redis-protocol.ts'
+import type { StoredValue } from '../value-store.ts'
 import { floatSum, globOf, inRange, integerOf, RedisError, syntaxError } from './redis-options.ts'
-import type { Reply } from './redis-protocol.ts'
 import {
   type CommandContext,
   type CommandRow,
@@ -14,7 +15,6 @@ import {
   typeOf,
   wrongType,
 } from './redis-values.ts'
-import type { StoredValue } from './value-store.ts'
 
 /** A field is keyed by its bytes as latin1 text, because a Map compares Buffers by identity. */
 type Fields = Map<string, Uint8Array>
@@ -38,7 +38,7 @@ const bytesIn = (stored: Stored): Buffer =>
 const decoded = new WeakMap<Uint8Array, ReadonlyFields>()
 
 /** The stored form is a JSON object, or a list of pairs if a field is not UTF-8. */
-function decode(stored: StoredValue | undefined): ReadonlyFields {
+export function fieldsOf(stored: StoredValue | undefined): ReadonlyFields {
   if (stored === undefined) return new Map()
   if (typeOf(stored) !== 'hash') throw wrongType()
   const known = decoded.get(stored.value!)
@@ -61,14 +61,14 @@ function parse(stored: StoredValue): ReadonlyFields {
   }
 }
 
-function encode(fields: Fields): Uint8Array {
+export function encodeFields(fields: Fields): Uint8Array {
   const entries = [...fields].map(([field, value]) => [storedOf(bytesOf(field)), storedOf(value)] as const)
   const isText = entries.every(([field]) => typeof field === 'string')
   return utf8(JSON.stringify(isText ? Object.fromEntries(entries) : entries))
 }
 
 const read = async ({ values, site }: CommandContext, key: Buffer | undefined): Promise<ReadonlyFields> =>
-  decode(await values.get(site, keyOf(key)))
+  fieldsOf(await values.get(site, keyOf(key)))
 
 /** `apply` changes the fields. Nothing is written if it changes none. A hash without fields is deleted. */
 const edit = (
@@ -77,11 +77,11 @@ const edit = (
   apply: (fields: Fields) => { readonly result: Reply; readonly isChanged: boolean },
 ): Promise<Reply> =>
   change(context, key, current => {
-    const fields: Fields = new Map(decode(current))
+    const fields: Fields = new Map(fieldsOf(current))
     const { result, isChanged } = apply(fields)
     if (!isChanged) return [undefined, result]
     if (fields.size === 0) return [{ ...plain, value: undefined }, result]
-    const value = encode(fields)
+    const value = encodeFields(fields)
     decoded.set(value, fields)
     return [{ value, metadata: hashMetadata, expiresAt: current?.expiresAt }, result]
   })
@@ -184,21 +184,16 @@ const look =
     result(await read(context, key), names)
 
 export const hashCommands: readonly CommandRow[] = [
-  ['hget', 3, look((fields, [name]) => fields.get(fieldOf(name)) ?? null), true],
-  ['hmget', -3, look((fields, names) => names.map(name => fields.get(fieldOf(name)) ?? null)), true],
-  [
-    'hgetall',
-    2,
-    look(fields => ({ pairs: [...fields].map(([field, value]) => [bytesOf(field), value]) })),
-    true,
-  ],
-  ['hkeys', 2, look(fields => [...fields.keys()].map(bytesOf)), true],
-  ['hvals', 2, look(fields => [...fields.values()]), true],
-  ['hlen', 2, look(fields => fields.size), true],
-  ['hexists', 3, look((fields, [name]) => (fields.has(fieldOf(name)) ? 1 : 0)), true],
-  ['hstrlen', 3, look((fields, [name]) => fields.get(fieldOf(name))?.length ?? 0), true],
-  ['hscan', -3, scan, true],
-  ['hrandfield', -2, pickRandom, true],
+  ['hget', 3, look((fields, [name]) => fields.get(fieldOf(name)) ?? null)],
+  ['hmget', -3, look((fields, names) => names.map(name => fields.get(fieldOf(name)) ?? null))],
+  ['hgetall', 2, look(fields => ({ pairs: [...fields].map(([field, value]) => [bytesOf(field), value]) }))],
+  ['hkeys', 2, look(fields => [...fields.keys()].map(bytesOf))],
+  ['hvals', 2, look(fields => [...fields.values()])],
+  ['hlen', 2, look(fields => fields.size)],
+  ['hexists', 3, look((fields, [name]) => (fields.has(fieldOf(name)) ? 1 : 0))],
+  ['hstrlen', 3, look((fields, [name]) => fields.get(fieldOf(name))?.length ?? 0)],
+  ['hscan', -3, scan],
+  ['hrandfield', -2, pickRandom],
   ['hset', -4, set('hset', added => added)],
   ['hmset', -4, set('hmset', () => ({ status: 'OK' }))],
   ['hsetnx', 4, setMissing],

@@ -31,6 +31,6 @@ const getBit: Run = async ({ values, site }, [key, offset]) => {
 }
 
 export const bitCommands: readonly CommandRow[] = [
-  ['getbit', 3, getBit, true],
+  ['getbit', 3, getBit],
   ['setbit', 4, setBit],
 ]

@@ -1,0 +1,189 @@
+// The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
+
+import type { Duplex } from 'node:stream'
+import type { Change } from '../combine-writes.ts'
+import type { Engine } from '../leader/engine.ts'
+import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+import { sizeOf } from '../memory-cache.ts'
+import { writeReply } from '../redis-protocol.ts'
+import { type KeyRange, type StoredValue, siteIsFull } from '../value-store.ts'
+import type { CommandContext } from './redis-values.ts'
+import { type EmbeddedOptions, embeddedServer } from './serve-commands.ts'
+import { inParts, readRecords, recordOf, type Value } from './value-records.ts'
+
+export interface EmbeddedEngineOptions extends EmbeddedOptions {
+  readonly space: string
+  readonly bytesMax: number
+}
+
+/** Expired keys that nobody reads are removed at most this often. */
+const sweepMs = 1000
+
+/** Runs the request of a function. */
+export async function runRequest(
+  { values, site }: Pick<CommandContext, 'values' | 'site'>,
+  request: KeyRequest,
+): Promise<KeyResult> {
+  switch (request.kind) {
+    case 'get': {
+      const found = await values.get(site, request.key)
+      return { found: found?.value && { value: found.value, metadata: found.metadata } }
+    }
+    case 'list':
+      return values.list(site, request)
+    case 'delete':
+      await values.delete(site, request.key)
+      return {}
+    case 'put': {
+      const { key, value, metadata, expiresAt } = request
+      await values.change(site, key, () => ({ value, metadata, expiresAt }))
+      return {}
+    }
+  }
+}
+
+export class EmbeddedEngine implements Engine {
+  readonly connect: () => Duplex
+  readonly #options: EmbeddedEngineOptions
+  readonly #values: Map<string, Value>
+  readonly #changed = new Set<string>()
+  /** The running command has replaced these values. */
+  readonly #undo = new Map<string, Value | undefined>()
+  /** The keys are in the order of their bytes. The list is made when it is needed, and may have deleted ones. */
+  #sorted: string[] | undefined
+  #bytes = 0
+  #sweptAt = 0
+  #last: Promise<unknown> = Promise.resolve()
+
+  private constructor(options: EmbeddedEngineOptions, values: Map<string, Value>) {
+    this.#options = options
+    this.#values = values
+    for (const [key, value] of values) this.#bytes += bytesOf(key, value)
+    const inOneStep = this.#inOneStep.bind(this)
+    this.connect = embeddedServer(options, { values: this, site: options.space, inOneStep })
+  }
+
+  /** Fault bytes/malformed. */
+  static async open(options: EmbeddedEngineOptions, content: Iterable<Uint8Array>): Promise<EmbeddedEngine> {
+    return new EmbeddedEngine(options, await readRecords(content))
+  }
+
+  run(request: KeyRequest): Promise<KeyResult> {
+    return this.#inOneStep(() => runRequest({ values: this, site: this.#options.space }, request))
+  }
+
+  changes(): Promise<Uint8Array> {
+    return this.#inOneStep(async () => this.#takeChanges())
+  }
+
+  snapshot(): ReturnType<Engine['snapshot']> {
+    return this.#inOneStep(async () => {
+      this.#sweep()
+      const records = Array.from(this.#values, ([key, value]) => recordOf(key, value))
+      return { changes: this.#takeChanges(), parts: inParts(records) }
+    })
+  }
+
+  close(): void {}
+
+  async get(_site: string, key: string): Promise<StoredValue | undefined> {
+    return this.#find(key)
+  }
+
+  async change(_site: string, key: string, next: Change): Promise<void> {
+    const wanted = next(this.#find(key))
+    if (wanted === undefined) return
+    const { value, metadata, expiresAt } = wanted
+    const stored = value && { value, metadata, expiresAt }
+    const { bytesMax, space } = this.#options
+    const growth = (): number => bytesOf(key, stored) - bytesOf(key, this.#values.get(key))
+    const isTooMuch = (): boolean => growth() > 0 && this.#bytes + growth() > bytesMax
+    if (isTooMuch()) this.#sweep()
+    if (isTooMuch()) throw siteIsFull(space, bytesMax)
+    this.#set(key, stored)
+  }
+
+  async delete(_site: string, key: string): Promise<void> {
+    this.#set(key, undefined)
+  }
+
+  async list(_site: string, { prefix, after, countMax }: KeyRange) {
+    this.#sorted ??= [...this.#values.keys()].sort(compareKeys)
+    const sorted = this.#sorted
+    const isBefore = (key: string): boolean =>
+      (after !== '' && compareKeys(key, after) <= 0) || compareKeys(key, prefix) < 0
+    let [at, end] = [0, sorted.length]
+    while (at < end) {
+      const middle = (at + end) >> 1
+      if (isBefore(sorted[middle]!)) at = middle + 1
+      else end = middle
+    }
+    const keys = []
+    for (; sorted[at]?.startsWith(prefix) && keys.length < countMax; at++) {
+      const { value, ...rest } = this.#find(sorted[at]!) ?? {}
+      if (value !== undefined) keys.push({ ...(rest as StoredValue), key: sorted[at]!, isDeleted: false })
+    }
+    return { keys, next: sorted[at]?.startsWith(prefix) ? keys.at(-1)?.key : undefined }
+  }
+
+  /** A command that fails changes nothing. */
+  #inOneStep<Result>(command: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(async () => {
+      try {
+        return await command()
+      } catch (error) {
+        for (const [key, value] of this.#undo) this.#set(key, value)
+        throw error
+      } finally {
+        this.#undo.clear()
+      }
+    })
+    this.#last = result.catch(() => {})
+    return result
+  }
+
+  /** An expiry is logged as a deletion, so that a leader with a slower clock does not bring the key back. */
+  #find(key: string): StoredValue | undefined {
+    const found = this.#values.get(key)
+    if (found === undefined) return undefined
+    if (found.expiresAt === undefined || found.expiresAt > this.#options.now())
+      return { ...found, version: 0 }
+    this.#set(key, undefined)
+    return undefined
+  }
+
+  #set(key: string, value: Value | undefined): void {
+    const before = this.#values.get(key)
+    if (before === value) return
+    if (!this.#undo.has(key)) this.#undo.set(key, before)
+    this.#changed.add(key)
+    this.#bytes += bytesOf(key, value) - bytesOf(key, before)
+    if (before === undefined) this.#sorted = undefined
+    if (value === undefined) this.#values.delete(key)
+    else this.#values.set(key, value)
+  }
+
+  #sweep(): void {
+    const now = this.#options.now()
+    if (now < this.#sweptAt + sweepMs) return
+    this.#sweptAt = now
+    for (const [key, { expiresAt }] of this.#values) if (expiresAt !== undefined) this.#find(key)
+  }
+
+  #takeChanges(): Uint8Array {
+    const parts: Uint8Array[] = []
+    for (const key of this.#changed) writeReply(recordOf(key, this.#values.get(key)), 2, parts)
+    this.#changed.clear()
+    return Buffer.concat(parts)
+  }
+}
+
+function bytesOf(key: string, value: Value | undefined): number {
+  return value === undefined ? 0 : Buffer.byteLength(key) + sizeOf(value)
+}
+
+/** UTF-16 has the order of UTF-8, except that surrogates come before the last characters of the basic plane. */
+function compareKeys(a: string, b: string): number {
+  if (/[\ue000-\uffff]/.test(a + b)) return Buffer.compare(Buffer.from(a), Buffer.from(b))
+  return a < b ? -1 : a > b ? 1 : 0
+}

@@ -1,0 +1,132 @@
+// Runs the requests of functions in a Valkey or Redis. Functions see its strings, and its hashes as JSON.
+
+import { createClient, RESP_TYPES } from '@redis/client'
+import { fromUtf8 } from '../../../base/bytes.ts'
+import { Fault } from '../../../base/fault.ts'
+import { commandsOf, metadataDatabase, metadataPrefix, type Words } from '../embedded/engine-commands.ts'
+import { encodeFields } from '../embedded/redis-hashes.ts'
+import { hashMetadata } from '../embedded/redis-values.ts'
+import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+
+export interface EngineClient {
+  /** Texts are returned as bytes. Faults: store/full, net/unreachable. */
+  send<Reply>(words: Words): Promise<Reply>
+  readonly isOpen: boolean
+  close(): void
+}
+
+const functions = `local function metadata(key, value)
+  redis.call('SELECT', ${metadataDatabase})
+  local stored = redis.pcall('GET', '${metadataPrefix}' .. key)
+  redis.call('SELECT', 0)
+  if type(stored) ~= 'string' then return false end
+  return string.sub(stored, 1, 40) == redis.sha1hex(value or redis.call('GET', key)) and string.sub(stored, 41)
+end
+`
+const getScript = `${functions}local kind = redis.call('TYPE', KEYS[1]).ok
+if kind == 'hash' then return {redis.call('HGETALL', KEYS[1])} end
+if kind ~= 'string' then return {} end
+local value = redis.call('GET', KEYS[1])
+return {value, metadata(KEYS[1], value)}`
+/** Unlike a transaction, this script also runs while the store is full. */
+const deleteScript = `redis.call('DEL', KEYS[1])
+redis.call('SELECT', ${metadataDatabase})
+return redis.call('DEL', '${metadataPrefix}' .. KEYS[1])`
+/** Takes a pattern, the key before the page, and a count. Redis keeps its keys in no order. */
+const listScript = `${functions}local keys, page = {}, {}
+for _, key in ipairs(redis.call('KEYS', ARGV[1])) do if key > ARGV[2] then keys[#keys + 1] = key end end
+table.sort(keys)
+for _, key in ipairs(keys) do
+  local kind = redis.call('TYPE', key).ok
+  if kind == 'string' or kind == 'hash' then
+    page[#page + 1] = {key, redis.call('PEXPIRETIME', key), kind == 'hash' and '${hashMetadata}' or metadata(key)}
+    if #page > tonumber(ARGV[3]) then break end
+  end
+end
+return page`
+/** A reply must fit into a message between edges. */
+const valueBytesMax = 8 * 1024 * 1024
+/** Functions cannot read longer keys. */
+const keyBytesMax = 512
+
+/** `where` is a URL, or the path of a socket. Fault net/unreachable. */
+export async function connectEngine(where: string): Promise<EngineClient> {
+  const client = createClient({
+    ...(where.startsWith('/')
+      ? { socket: { path: where, tls: false, reconnectStrategy: false } }
+      : { url: where, socket: { reconnectStrategy: false } }),
+    RESP: 2,
+    disableClientInfo: true,
+    commandOptions: { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer }, timeout: undefined as never },
+  })
+  // Each command reports its own failure.
+  await client
+    .on('error', () => {})
+    .connect()
+    .catch(fail)
+  return {
+    send: async <Reply>(words: Words) =>
+      (await client
+        .sendCommand(words.map(word => (typeof word === 'string' ? word : Buffer.from(word))))
+        .catch(fail)) as Reply,
+    get isOpen() {
+      return client.isReady
+    },
+    close: () => void (client.isOpen && client.destroy()),
+  }
+}
+
+function fail(cause: Error): never {
+  if (/^OOM/.test(cause.message)) throw new Fault('store/full', 'the store of the site is full', { cause })
+  throw new Fault('net/unreachable', `the engine of the store fails: ${cause.message}`, { cause })
+}
+
+/** Faults: store/full, net/unreachable. */
+export async function runInEngine({ send }: EngineClient, request: KeyRequest): Promise<KeyResult> {
+  switch (request.kind) {
+    case 'get': {
+      const [found, metadata] = await send<[Buffer[] | Buffer, Buffer?] | []>([
+        'EVAL',
+        getScript,
+        '1',
+        request.key,
+      ])
+      if (found === undefined) return {}
+      const value = Array.isArray(found) ? encodeFields(fieldsIn(found)) : found
+      if (value.length > valueBytesMax) throw new Fault('store/full', `the value has ${value.length} bytes`)
+      return { found: { value, metadata: Array.isArray(found) ? hashMetadata : metadata?.toString() } }
+    }
+    case 'put': {
+      const { key, value, metadata, expiresAt } = request
+      await Promise.all([['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ['EXEC']].map(send))
+      return {}
+    }
+    case 'delete':
+      await send(['EVAL', deleteScript, '1', request.key])
+      return {}
+    case 'list': {
+      const { prefix, after, countMax } = request
+      const pattern = `${prefix.replace(/[*?[\]\\]/g, '\\$&')}*`
+      const rows = await send<[Buffer, number, Buffer | null][]>([
+        'EVAL',
+        listScript,
+        '0',
+        pattern,
+        after,
+        `${countMax}`,
+      ])
+      const keys = rows.slice(0, countMax).flatMap(([name, at, metadata]) => {
+        const key = name.length > keyBytesMax ? undefined : fromUtf8(name)
+        return key === undefined
+          ? []
+          : { key, metadata: metadata?.toString(), expiresAt: at < 0 ? undefined : at }
+      })
+      const next = keys.at(-1)?.key ?? `${rows.at(-1)?.[0]}`.slice(0, keyBytesMax)
+      return { keys, next: rows.length > countMax && next !== after ? next : undefined }
+    }
+  }
+}
+
+function fieldsIn(words: readonly Buffer[]): Map<string, Uint8Array> {
+  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word.toString('latin1'), words[i + 1]!]] : [])))
+}

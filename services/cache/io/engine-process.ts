@@ -1,0 +1,135 @@
+// Starts a Valkey or Redis for one site, in a sandbox like that of functions: it runs the site's Lua scripts.
+//
+// The process sees its libraries and one folder, from which it loads its values and in which it opens its socket. It
+// has no network, and writes no files afterwards: the log of the store is what lasts.
+
+import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { access, constants, mkdir, realpath, writeFile } from 'node:fs/promises'
+import { basename, delimiter, dirname, isAbsolute, join } from 'node:path'
+import type { Writable } from 'node:stream'
+import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
+import { systemCallFilter } from '../../system-call-filter.ts'
+
+export interface EngineProgram {
+  /** These arguments of `bwrap` show the program and its libraries, and start it. */
+  readonly words: readonly string[]
+  readonly path: string
+}
+
+export interface EngineSettings {
+  /** Clients may authenticate again as this user. */
+  readonly label: string
+  readonly bytesMax: number
+  readonly evictionPolicy: string
+}
+
+export interface EngineProcess {
+  /** It belongs to the user `_edge`, who may run all commands. */
+  readonly password: string
+  /** Resolves with the last line that the process printed. */
+  readonly ended: Promise<string>
+  kill(): void
+}
+
+/**
+ * The name decides what these programs do. Debian's valkey-tools and redis-tools have only the last two, and unlike
+ * the packages of the servers, start no service at the port of Redis.
+ */
+const names = ['valkey-server', 'redis-server', 'valkey-check-rdb', 'redis-check-rdb']
+/** An empty engine counts about this much against its limit. */
+const ownBytes = 2 * 1024 * 1024
+const bufferBytes = 256 * 1024 * 1024
+const outputMax = 2000
+const siteRights = '~* &* +@all -@admin -migrate -script|debug -acl +acl|whoami +config|get +client|list'
+
+/** `wanted` is a path, or `auto` for the first engine in PATH. Rejects if the program cannot run here. */
+export async function findEngine(wanted: string): Promise<EngineProgram | undefined> {
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter(isAbsolute)
+  const paths =
+    wanted === 'auto' ? names.flatMap(name => folders.map(folder => join(folder, name))) : [wanted]
+  for (const path of paths) {
+    if (await access(path, constants.X_OK).catch(() => true)) continue
+    const libraries = await librariesOf(await realpath(path))
+    const inside = `/${basename(path).startsWith('valkey') ? 'valkey' : 'redis'}-server`
+    const files = [...libraries, [path, inside] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
+    // Without /proc, the loader cannot find libraries relative to the program.
+    const searchPath = [...new Set(libraries.map(([, to]) => dirname(to)))].join(delimiter)
+    return { path, words: [...files, '--setenv', 'LD_LIBRARY_PATH', searchPath, '--remount-ro', '/', inside] }
+  }
+  return undefined
+}
+
+/**
+ * The engine starts as the replica of nobody, because a replica lets no key expire. An expiry before the edge follows
+ * the changes would be missing in the log.
+ */
+function configuration({ label, bytesMax, evictionPolicy }: EngineSettings, password: string): string {
+  return `port 0
+unixsocket /data/socket
+dir /data
+appendonly yes
+appendfsync no
+save ""
+replicaof 127.0.0.1 1
+repl-diskless-sync yes
+repl-diskless-sync-delay 0
+repl-backlog-size 16384
+repl-timeout 2000000
+repl-ping-replica-period 1000000
+client-output-buffer-limit replica ${bufferBytes + bytesMax} 0 0
+maxmemory ${bytesMax + ownBytes}
+maxmemory-policy ${evictionPolicy}
+maxmemory-clients ${bufferBytes}
+maxclients 4000
+proto-max-bulk-len 64mb
+client-query-buffer-limit 128mb
+loglevel warning
+user _edge on >${password} ~* &* +@all
+${[...new Set(['default', label])].map(user => `user ${user} on nopass ${siteRights}`).join('\n')}
+`
+}
+
+/** The process gets the new folder `data`. `content` is an append-only file, which may begin with an RDB file. */
+export async function startEngine(
+  { words }: EngineProgram,
+  settings: EngineSettings,
+  data: string,
+  content: Iterable<Uint8Array>,
+): Promise<EngineProcess> {
+  const password = randomBytes(24).toString('hex')
+  await mkdir(data)
+  await writeFile(join(data, 'appendonly.aof'), inLargeWrites(content))
+  // `maxmemory` does not count what scripts allocate.
+  const memoryKb = Math.ceil((4 * settings.bytesMax + 3 * bufferBytes) / 1024)
+  const limited = ['-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
+  const devices = ['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device])
+  const sandbox = [...isolation, '--seccomp', '3', ...devices, '--bind', data, '/data', ...words]
+  const child = spawn('/bin/sh', [...limited, ...bubblewrap([...sandbox, '-']).flat()], {
+    stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+  })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', text => {
+      output = `${output}${text}`.slice(-outputMax)
+    })
+  const filter = systemCallFilter(process.arch, { mayFork: true })
+  child.stdin.on('error', () => {}).end(configuration(settings, password))
+  ;(child.stdio[3] as Writable).on('error', () => {}).end(filter)
+  const ended = new Promise<string>(resolve => {
+    child.once('error', ({ message }) => resolve(message))
+    child.once('close', (code, signal) => resolve(`${signal ?? code}: ${output.trim().split('\n').at(-1)}`))
+  })
+  return { password, ended, kill: () => void child.kill('SIGKILL') }
+}
+
+function* inLargeWrites(content: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let [parts, bytes]: [Uint8Array[], number] = [[], 0]
+  for (const part of content) {
+    parts.push(part)
+    if ((bytes += part.length) < 1024 * 1024) continue
+    yield Buffer.concat(parts)
+    ;[parts, bytes] = [[], 0]
+  }
+  yield Buffer.concat(parts)
+}

@@ -1,0 +1,135 @@
+// Connects the stores of sites (leader/) with the disk, the engines and the channel of an edge.
+
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import { FairShare } from '../../../base/limits/fair-share.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { serve } from '../../../edge/serve-route.ts'
+import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
+import type { Host } from '../../host.ts'
+import { recoveryText, storeApi } from '../api.ts'
+import { EarlierKeys } from '../earlier-keys.ts'
+import { isWritten } from '../leader/replica.ts'
+import { SiteStores } from '../leader/site-stores.ts'
+import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
+import type { StoreLogs } from '../leader/store-log.ts'
+import type { ReplicatedValues } from '../replicated-values.ts'
+import { createSiteEdges } from '../site-edges.ts'
+import { createSiteKeys, type KeyValues } from '../site-keys.ts'
+import { createOwnerShares } from '../storage-quota.ts'
+import { labelOfSpace } from '../value-spaces.ts'
+import { openEngines } from './open-engines.ts'
+import { readOwnServers } from './own-servers.ts'
+import { ClientRelay, join } from './relay-clients.ts'
+import { openExchange } from './store-exchange.ts'
+
+export interface Stores {
+  readonly routes: Routes
+  readonly keysOf: (space: string) => KeyValues
+  /** Takes the paused connection of a Redis client over. Fault net/unreachable. */
+  readonly attach: (space: string, client: Duplex) => Promise<void>
+  /** Removes all traces of a store from this edge. */
+  readonly erase: (space: string) => void
+}
+
+/** The commands of all clients of the embedded store may take this much memory while they are read. */
+const commandMemoryBytes = 256 * 1024 * 1024
+const reviewMs = 5000
+/** The clocks of the owner and of the edge may differ by this. */
+const skewMsMax = 120_000
+
+/** Faults: config/unreadable, config/invalid. */
+export async function openStores(host: Host, logs: StoreLogs, values: ReplicatedValues): Promise<Stores> {
+  const { settings, peers, sites, clock, date, log, stack } = host
+  const onBug = (err: unknown): void =>
+    log.error({ err }, 'a command of a Redis client failed because of a bug')
+  const embedded = { memory: new FairShare(commandMemoryBytes), now: date, random: Math.random, onBug }
+  const shareOf = createOwnerShares({
+    bytesMax: settings['functions.diskBytesMax'],
+    ownerOf: sites.ownerOf,
+    sites: () => logs.spaces().filter(space => logs.of(space).state !== undefined),
+    now: clock.now,
+  })
+  const registered = memoize(peers.registered, edges => new Set(edges.map(({ peer }) => peer)))
+  const earlier = new EarlierKeys(values, logs, embedded)
+  const context: StoreContext = {
+    ...openExchange(host, () => stores.local),
+    self: peers.self,
+    clock,
+    date,
+    log,
+    logs,
+    earlier,
+    random: { next: Math.random },
+    soon: setImmediate,
+    engines: openEngines(host, embedded, space =>
+      Math.min(settings['functions.storeBytesMax'], shareOf(space)),
+    ),
+    edgesOf: createSiteEdges(host),
+    isRegistered: peer => registered().has(peer),
+    stores: (peer, space) => peers.storesValuesOf(peer, labelOfSpace(space)),
+    isClockRight: host.isClockRight,
+  }
+  const stores: SiteStores = new SiteStores(context)
+  const relay = new ClientRelay(host, context, stores, earlier)
+  const servers = await readOwnServers(settings['redis.serversFile'])
+  stack.defer(async () => {
+    stores.local.close()
+    await Promise.all([...servers.values()].map(server => server.close()))
+  })
+  host.every(reviewMs, 'reviewing the stores of sites', () => stores.review())
+  followZones(host, context, stores)
+  return {
+    routes: recoveryRoute(host, stores),
+    keysOf: createSiteKeys(
+      (space, request) =>
+        servers.get(labelOfSpace(space))?.run(request) ??
+        stores.run(space, request, () => earlier.run(space, request)),
+      clock.now,
+    ),
+    async attach(space, client) {
+      const server = servers.get(labelOfSpace(space))
+      if (server === undefined) await relay.attach(space, client)
+      else join(client, await server.connect())
+    },
+    erase(space) {
+      if (logs.spaces().includes(space) && stores.local.erase(space))
+        isWritten(() => logs.of(space).setPointer(undefined))
+    },
+  }
+}
+
+function followZones(
+  { sites, tenures, log }: Host,
+  { self, edgesOf }: StoreContext,
+  stores: SiteStores,
+): void {
+  sites.onZoneReplaced((label, formerEdges) => {
+    const space = tenures.keyOf(label)
+    const former = rendezvous(
+      label,
+      formerEdges.map(({ peer }) => peer),
+      witnessesMax,
+    )
+    const { admitted } = edgesOf(space)
+    const isReplaced =
+      former.length > 0 && !former.slice(0, membersWanted).some(peer => admitted.includes(peer))
+    if (isReplaced && admitted.includes(self))
+      stores.follow(space, former).catch(err => log.error({ err }, 'finding a store failed because of a bug'))
+  })
+}
+
+function recoveryRoute({ networkId, sites, tenures, addresses, date }: Host, stores: SiteStores): Routes {
+  return serve(storeApi.recover, async ({ params: { name }, body: { at, signature } }) => {
+    const owner = sites.ownerOf(name)
+    const isSigned = (address: string): boolean =>
+      signerOfText(recoveryText(networkId, name, address, at), signature) === owner
+    if (owner === undefined || !addresses.announced.some(isSigned))
+      throw new Fault('access/denied', `the owner of ${name} did not sign the request for this edge`)
+    if (Math.abs(date() - at) > skewMsMax)
+      throw new Fault('access/denied', 'the request was not signed just now: is one of the two clocks wrong?')
+    return { outcome: await stores.recover(tenures.keyOf(name)) }
+  })
+}

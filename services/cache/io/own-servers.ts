@@ -1,0 +1,80 @@
+// Sites whose store is a Valkey or Redis of the operator (`redis.serversFile`). The edge checks passwords and passes
+// commands on. Replication and failover are the job of that server.
+
+import { connect, isIP, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import * as v from 'valibot'
+import { Fault } from '../../../base/fault.ts'
+import { readJson } from '../../../base/io/file.ts'
+import { parse } from '../../../base/schema.ts'
+import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+import { bytesOf } from '../redis-protocol.ts'
+import type { EngineClient } from './engine-keys.ts'
+
+const isAddress = (text: string): boolean => /^rediss?:\/\/[^/?#]+\/?$/.test(text) && URL.canParse(text)
+const serversFile = v.record(
+  v.string(),
+  v.pipe(
+    v.string(),
+    v.check(isAddress, 'must be redis://USER:PASSWORD@HOST:PORT or rediss://…, without a database'),
+  ),
+)
+const answerMs = 5000
+
+/** Returns the servers by the names of their sites. Faults: config/unreadable, config/invalid. */
+export async function readOwnServers(path: string): Promise<Map<string, OwnServer>> {
+  const json = path === '' ? {} : await readJson(path)
+  if (json === undefined) throw new Fault('config/unreadable', `redis.serversFile: there is no file ${path}`)
+  const urls = Object.entries(parse(serversFile, json, 'config/invalid', path))
+  return new Map(urls.map(([site, url]) => [site, new OwnServer(new URL(url))]))
+}
+
+export class OwnServer {
+  readonly #url: URL
+  #client: Promise<EngineClient> | undefined
+
+  constructor(url: URL) {
+    this.#url = url
+  }
+
+  /** Returns a paused connection that has sent the operator's password. Fault net/unreachable. */
+  connect(): Promise<Socket> {
+    const { protocol, hostname, port, username, password } = this.#url
+    const host = hostname.replace(/^\[|\]$/g, '')
+    const at = { host, port: Number(port || 6379), noDelay: true }
+    const socket =
+      protocol === 'rediss:' ? connectTls({ ...at, ...(!isIP(host) && { servername: host }) }) : connect(at)
+    const login = [username || 'default', password].map(decodeURIComponent)
+    socket.write(bytesOf(username + password === '' ? ['PING'] : ['AUTH', ...login]))
+    return new Promise((resolve, reject) => {
+      let reply = ''
+      const fail = (what: string): void => {
+        socket.destroy()
+        reject(new Fault('net/unreachable', `the operator's server for this site ${what}`))
+      }
+      const read = (chunk: Buffer): void => {
+        reply += chunk
+        if (reply.startsWith('+') && reply.endsWith('\n'))
+          resolve(socket.pause().off('data', read).setTimeout(0))
+        else if (!reply.startsWith('+')) fail('refuses the password of the edge')
+      }
+      socket.on('data', read).setTimeout(answerMs, () => fail('does not answer'))
+      socket.on('error', () => {}).once('close', () => fail('cannot be reached'))
+    })
+  }
+
+  /** Faults: store/full, net/unreachable. */
+  async run(request: KeyRequest): Promise<KeyResult> {
+    const { connectEngine, runInEngine } = await import('./engine-keys.ts')
+    const before = this.#client
+    const isOpen = (await before?.catch(() => undefined))?.isOpen
+    if (!isOpen && before === this.#client) this.#client = connectEngine(this.#url.href)
+    const client = await this.#client!
+    const timer = setTimeout(client.close, answerMs)
+    return runInEngine(client, request).finally(() => clearTimeout(timer))
+  }
+
+  async close(): Promise<void> {
+    ;(await this.#client?.catch(() => undefined))?.close()
+  }
+}

@@ -1,0 +1,141 @@
+// A Valkey or Redis process as the engine of a store. Its own replication says what has changed.
+
+import { lstat, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import { connect, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
+import type { Engine, EngineOptions } from '../leader/engine.ts'
+import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+import { connectEngine, type EngineClient, runInEngine } from './engine-keys.ts'
+import { type EngineProcess, type EngineProgram, type EngineSettings, startEngine } from './engine-process.ts'
+import { ReplicationStream } from './replication-stream.ts'
+
+interface Parts {
+  readonly socket: string
+  readonly process: EngineProcess
+  readonly control: EngineClient
+  readonly keys: EngineClient
+  readonly stream: ReplicationStream
+  /** It is the version of the RDB files that the engine writes. */
+  readonly format: number
+}
+
+const startMsMax = 120_000
+const pollMs = 10
+const readBuffer = Buffer.allocUnsafe(64 * 1024)
+
+export class RedisEngine implements Engine {
+  readonly #parts: Parts
+
+  private constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** `onEnd` is called in any case, when the process and its folder are gone. Fault net/unreachable. */
+  static async open(
+    program: EngineProgram,
+    settings: EngineSettings,
+    { content, onChange, onEnd }: Omit<EngineOptions, 'space'>,
+  ): Promise<RedisEngine> {
+    let folder: string | undefined
+    let process: EngineProcess | undefined
+    const end = async (why: string): Promise<void> => {
+      if (folder !== undefined) await rm(folder, { recursive: true, force: true }).catch(() => {})
+      onEnd(why)
+    }
+    try {
+      // The path of a socket has at most 107 bytes, which the data folder may exceed.
+      folder = await mkdtemp(join(tmpdir(), 'inxt-store-'))
+      process = await startEngine(program, settings, join(folder, 'data'), content)
+      void process.ended.then(end)
+      const timer = setTimeout(process.kill, startMsMax)
+      return new RedisEngine(await takeOver(process, folder, onChange).finally(() => clearTimeout(timer)))
+    } catch (cause) {
+      process?.kill()
+      const why = `${(cause as Error).message} (${await (process?.ended ?? end('').then(() => 'no process'))})`
+      throw new Fault('net/unreachable', `${program.path} does not start: ${why}`, { cause })
+    }
+  }
+
+  get format(): number {
+    return this.#parts.format
+  }
+
+  /** One buffer for all reads saves the allocation of 64 kB for each reply. */
+  connect(): Socket {
+    const callback = (length: number): boolean => {
+      socket.emit('data', Buffer.from(readBuffer.subarray(0, length)))
+      return true
+    }
+    const socket: Socket = connect({ path: this.#parts.socket, onread: { buffer: readBuffer, callback } })
+    return socket
+  }
+
+  run(request: KeyRequest): Promise<KeyResult> {
+    return runInEngine(this.#parts.keys, request)
+  }
+
+  /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
+  async changes(): Promise<Uint8Array> {
+    const [, offset] = await this.#parts.control.send<[unknown, number]>(['ROLE'])
+    return this.#parts.stream.upTo(offset)
+  }
+
+  async snapshot(): ReturnType<Engine['snapshot']> {
+    const { socket, process, stream } = this.#parts
+    const copy = new ReplicationStream(socket, process.password)
+    const parts = copy.snapshot.finally(() => copy.close())
+    parts.catch(() => {})
+    return { changes: await stream.upTo(await copy.offset), parts }
+  }
+
+  /** The connections end with the process. */
+  close(): void {
+    this.#parts.process.kill()
+  }
+}
+
+/** Waits until the engine has loaded its values, and makes it a primary whose changes this edge follows. */
+async function takeOver(process: EngineProcess, folder: string, onChange: () => void): Promise<Parts> {
+  const [data, socket] = [join(folder, 'data'), join(folder, 'socket')]
+  let hasEnded = false
+  void process.ended.then(() => {
+    hasEnded = true
+  })
+  const until = async (attempt: () => Promise<unknown>): Promise<void> => {
+    while (await attempt().then(() => false, isPassing)) {
+      if (hasEnded) throw new Error('it has ended')
+      await delay(pollMs)
+    }
+  }
+  // Outside its folder, the process cannot replace the socket by a link to another one.
+  await until(async () => {
+    await lstat(join(data, 'socket'))
+    await delay(pollMs)
+    await rename(join(data, 'socket'), socket)
+  })
+  if (!(await lstat(socket)).isSocket()) throw new Error('it has opened no socket')
+  let control!: EngineClient
+  await until(async () => (control = await connectEngine(socket)))
+  await control.send(['AUTH', '_edge', process.password])
+  await until(() => control.send(['DBSIZE']))
+  await control.send(['CLIENT', 'NO-EVICT', 'on'])
+  await control.send(['CONFIG', 'SET', 'appendonly', 'no'])
+  // A pause also stops expiry and eviction.
+  await control.send(['CLIENT', 'PAUSE', `${startMsMax}`, 'WRITE'])
+  await control.send(['REPLICAOF', 'NO', 'ONE'])
+  const stream = new ReplicationStream(socket, process.password, onChange)
+  const [head] = await stream.snapshot
+  await control.send(['CLIENT', 'UNPAUSE'])
+  for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true })
+  const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
+  if (!(format > 0)) throw new Error('its snapshot has an unknown format')
+  return { socket, process, control, stream, format, keys: await connectEngine(socket) }
+}
+
+function isPassing(error: NodeJS.ErrnoException): boolean {
+  if (error.code === 'ENOENT' || (isFault(error) && /LOADING|ECONNREFUSED/.test(error.message))) return true
+  throw error
+}

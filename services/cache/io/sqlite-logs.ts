@@ -1,0 +1,231 @@
+// The logs of all stores of an edge, in one SQLite file.
+
+import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { Fault } from '../../../base/fault.ts'
+import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
+import { parseJson } from '../../../base/schema.ts'
+import type { Position } from '../../lease.ts'
+import {
+  type CopyState,
+  type Entry,
+  entryBytesMax,
+  type Pointer,
+  peerList,
+  type StoreLog,
+  type StoreLogs,
+  snapshotEntry,
+} from '../leader/store-log.ts'
+
+/** A new layout uses new table names. */
+const schema = `
+  CREATE TABLE IF NOT EXISTS store1 (space TEXT PRIMARY KEY, pointer TEXT, state TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS entry1 (
+    space TEXT NOT NULL, place INTEGER NOT NULL, epoch INTEGER NOT NULL, kind TEXT NOT NULL, bytes BLOB NOT NULL
+  );
+  CREATE UNIQUE INDEX IF NOT EXISTS entry1_place ON entry1 (space, place);
+  CREATE INDEX IF NOT EXISTS entry1_marks ON entry1 (space, kind, place) WHERE kind IN ('members', 'snapshot');
+`
+/** A row and its index take about this much in addition to the bytes of an entry. */
+const rowBytes = 128
+const entriesMax = 1000
+
+const statements = {
+  stores: 'SELECT * FROM store1',
+  save: 'INSERT OR REPLACE INTO store1 VALUES (?, ?, ?)',
+  insert: 'INSERT INTO entry1 VALUES (?, ?, ?, ?, ?)',
+  remove: 'DELETE FROM entry1 WHERE space = ? AND place BETWEEN ? AND ?',
+  read: `SELECT epoch, kind, bytes FROM entry1 WHERE space = ? AND place >= ? ORDER BY place LIMIT ${entriesMax}`,
+  epoch: 'SELECT epoch FROM entry1 WHERE space = ? AND place = ?',
+  bounds: `SELECT min(place) AS first, max(place) AS last, total(length(bytes) + ${rowBytes}) AS bytes
+           FROM entry1 WHERE space = ?`,
+  mark: `SELECT place, bytes FROM entry1 WHERE space = ? AND kind IN ('members', 'snapshot') AND kind = ?
+         ORDER BY place DESC LIMIT 1`,
+}
+
+interface File {
+  readonly sql: Readonly<Record<keyof typeof statements, StatementSync>>
+  /** Fault store/full. */
+  write(action: () => void, isSynced?: boolean): void
+}
+
+export interface SqliteLogs extends StoreLogs {
+  close(): void
+}
+
+/** `hasSpace` lets a simulation fill the disk. Faults: config/unreadable, state/locked. */
+export async function openSqliteLogs(
+  options: Omit<DatabaseOptions, 'schema'>,
+  hasSpace = (): boolean => true,
+): Promise<SqliteLogs> {
+  const database = await openDatabase({ ...options, schema })
+  const file = fileOf(database, hasSpace)
+  const logs = new Map<string, SqliteLog>()
+  for (const { space, pointer, state } of file.sql.stores.all()) {
+    const [savedPointer, savedState] = [pointer, state].map(json => JSON.parse(`${json}`) ?? undefined)
+    logs.set(`${space}`, new SqliteLog(file, `${space}`, savedPointer, savedState))
+  }
+  return {
+    spaces: () => [...logs].flatMap(([space, { pointer, state }]) => (pointer || state ? [space] : [])),
+    of(space) {
+      const log = logs.get(space) ?? new SqliteLog(file, space)
+      logs.set(space, log)
+      return log
+    },
+    close: () => database.close(),
+  }
+}
+
+function fileOf(database: DatabaseSync, hasSpace: () => boolean): File {
+  const sql = Object.fromEntries(
+    Object.entries(statements).map(([name, text]) => [name, database.prepare(text)]),
+  )
+  return {
+    sql: sql as File['sql'],
+    write(action, isSynced = false) {
+      if (!database.isOpen || !hasSpace())
+        throw new Fault('store/full', 'the logs of stores cannot be written')
+      try {
+        if (isSynced) database.exec('PRAGMA synchronous = FULL')
+        inOneStep(database, action)
+      } catch (cause) {
+        if (!isEnvironmental(cause)) throw cause
+        throw new Fault('store/full', `the logs of stores cannot be written: ${(cause as Error).message}`, {
+          cause,
+        })
+      } finally {
+        if (isSynced) database.exec('PRAGMA synchronous = NORMAL')
+      }
+    },
+  }
+}
+
+type Summary = { -readonly [Name in 'first' | 'last' | 'bytes' | 'members' | 'snapshot']: StoreLog[Name] }
+
+class SqliteLog implements StoreLog {
+  pointer: Pointer | undefined
+  state: CopyState | undefined
+  readonly #file: File
+  readonly #space: string
+  /** It is read when it is first needed, and again after entries were removed. */
+  #known: Summary | undefined
+  /** The leader reads what it has just written, once for each follower. */
+  #recent: { readonly from: number; readonly entry: Entry } | undefined
+
+  constructor(file: File, space: string, pointer?: Pointer, state?: CopyState) {
+    this.#file = file
+    this.#space = space
+    this.pointer = pointer
+    this.state = state
+  }
+
+  get first(): number {
+    return this.#summary.first
+  }
+
+  get last(): Position {
+    return this.#summary.last
+  }
+
+  get bytes(): number {
+    return this.#summary.bytes
+  }
+
+  get members(): StoreLog['members'] {
+    return this.#summary.members
+  }
+
+  get snapshot(): StoreLog['snapshot'] {
+    return this.#summary.snapshot
+  }
+
+  setPointer(pointer: Pointer | undefined): void {
+    this.#file.write(() => this.#save(pointer, this.state), true)
+    this.pointer = pointer
+  }
+
+  setState(state: CopyState): void {
+    this.#file.write(() => this.#save(this.pointer, state), true)
+    this.state = state
+  }
+
+  epochAt(index: number): number | undefined {
+    const { first, last } = this.#summary
+    if (index < first || index > last.index) return undefined
+    return index === last.index ? last.epoch : Number(this.#file.sql.epoch.get(this.#space, index)!['epoch'])
+  }
+
+  read(from: number): Entry[] {
+    if (from === this.#recent?.from) return [this.#recent.entry]
+    const entries: Entry[] = []
+    let bytes = 0
+    for (const row of this.#file.sql.read.iterate(this.#space, from)) {
+      const entry = row as unknown as Entry
+      entries.push(entry)
+      if ((bytes += entry.bytes.length) >= entryBytesMax) break
+    }
+    return entries
+  }
+
+  write(from: number, entries: readonly Entry[], isStart = false): void {
+    const { sql, write } = this.#file
+    const summary = this.#summary
+    const isAppended = !isStart && from === summary.last.index + 1
+    // A malformed entry must not reach the file.
+    const marks = Object.assign({}, ...entries.map(({ kind, bytes }, i) => markOf(kind, from + i, bytes)))
+    write(() => {
+      if (!isAppended) sql.remove.run(this.#space, isStart ? 0 : from, Number.MAX_SAFE_INTEGER)
+      for (const [i, { epoch, kind, bytes }] of entries.entries())
+        sql.insert.run(this.#space, from + i, epoch, kind, bytes)
+    })
+    const [index, entry] = [from + entries.length - 1, entries.at(-1)!]
+    const bytes = entries.reduce((sum, { bytes }) => sum + bytes.length + rowBytes, summary.bytes)
+    this.#known = isAppended
+      ? { ...summary, ...marks, bytes, last: { epoch: entry.epoch, index } }
+      : undefined
+    this.#recent = { from: index, entry }
+  }
+
+  dropUpTo(index: number): void {
+    this.#file.write(() => this.#file.sql.remove.run(this.#space, 0, index))
+    this.#known = undefined
+  }
+
+  erase(): void {
+    this.#file.write(() => {
+      this.#file.sql.remove.run(this.#space, 0, Number.MAX_SAFE_INTEGER)
+      this.#save(this.pointer, undefined)
+    })
+    this.#known = this.#recent = this.state = undefined
+  }
+
+  #save(pointer: Pointer | undefined, state: CopyState | undefined): void {
+    this.#file.sql.save.run(this.#space, JSON.stringify(pointer ?? null), JSON.stringify(state ?? null))
+  }
+
+  get #summary(): Summary {
+    if (this.#known !== undefined) return this.#known
+    const { sql } = this.#file
+    const { first, last, bytes } = sql.bounds.get(this.#space)!
+    const [members, snapshot] = (['members', 'snapshot'] as const).map(kind => {
+      const row = sql.mark.get(this.#space, kind)
+      return row && markOf(kind, Number(row['place']), row['bytes'] as Uint8Array)
+    })
+    const epoch = Number(sql.epoch.get(this.#space, last ?? 0)?.['epoch'] ?? 0)
+    this.#known = {
+      first: Number(first ?? 1),
+      last: { epoch, index: Number(last ?? 0) },
+      bytes: Number(bytes),
+      members: members?.members,
+      snapshot: snapshot?.snapshot,
+    }
+    return this.#known
+  }
+}
+
+/** Fault bytes/malformed. */
+function markOf(kind: Entry['kind'], index: number, bytes: Uint8Array): Partial<Summary> | undefined {
+  if (kind !== 'members' && kind !== 'snapshot') return undefined
+  const where = [Buffer.from(bytes).toString(), 'bytes/malformed', 'an entry of a store'] as const
+  if (kind === 'members') return { members: { index, list: parseJson(peerList, ...where) } }
+  return { snapshot: { index, ...parseJson(snapshotEntry, ...where) } }
+}

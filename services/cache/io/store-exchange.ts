@@ -1,0 +1,143 @@
+// Carries the messages and requests about stores over the channel between edges.
+
+import type { Duplex } from 'node:stream'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
+import { EarlierEdgeFault } from '../../../overlay/io/peer-channel.ts'
+import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import type { Host } from '../../host.ts'
+import type { LocalStores } from '../leader/local-stores.ts'
+import type { StoreContext } from '../leader/store-context.ts'
+import {
+  decode,
+  encode,
+  memberMessage,
+  type StoreReply,
+  storeReply,
+  storeRequest,
+} from '../leader/store-messages.ts'
+import { labelOfSpace } from '../value-spaces.ts'
+
+export type ExchangeHost = Pick<Host, 'clock' | 'log'> & {
+  readonly peers: Pick<Host['peers'], 'channel'>
+  readonly tenures: Pick<Host['tenures'], 'keyOf' | 'ownerOf' | 'isCurrent'>
+}
+
+export type Exchange = Pick<StoreContext, 'send' | 'ask' | 'isReachable'>
+
+const answerMs = 5000
+const requestBytesMax = 16 * 1024 * 1024
+const messageBytesMax = 1024 * 1024
+/** Messages to an edge are dropped while this much waits for it. */
+const queuedBytesMax = 8 * 1024 * 1024
+const reconnectMs = 250
+/** An edge of release 42b76520 that restarts is waited for this long, because it may return without an upgrade. */
+const earlierEdgeMs = 600_000
+
+export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {
+  const { peers, clock, log } = host
+  const onBug = (err: unknown): void => log.error({ err }, 'a message about a store failed because of a bug')
+  const requests = new PeerRequests(peers.channel, {
+    name: 'stores',
+    bytesMax: requestBytesMax,
+    timeoutMs: answerMs,
+    onBug,
+    async answer(bytes, from) {
+      const { request, ...about } = decode(storeRequest, bytes)
+      return encode(await local().answer(from, spaceIn(host, about), request))
+    },
+  })
+  const send = openMessages(host, (bytes, from) => {
+    try {
+      const { id, message, ...about } = decode(memberMessage, bytes)
+      local().receive(from, spaceIn(host, about), id, message)
+    } catch (error) {
+      if (!isFault(error)) onBug(error)
+    }
+  })
+  const earlierUntil = new Map<string, number>()
+  return {
+    send(peer, space, id, message) {
+      if (host.tenures.isCurrent(space)) send(peer, encode({ ...aboutOf(host, space), id, message }))
+    },
+    async ask(peer, space, request): Promise<StoreReply> {
+      try {
+        const reply = decode(
+          storeReply,
+          await requests.ask(peer, encode({ ...aboutOf(host, space), request })),
+        )
+        earlierUntil.delete(peer)
+        return reply
+      } catch (cause) {
+        if (cause instanceof EarlierEdgeFault) earlierUntil.set(peer, clock.now() + earlierEdgeMs)
+        if (request.kind === 'find' && clock.now() < (earlierUntil.get(peer) ?? 0))
+          return { hasEarlierEdge: true }
+        throw cause
+      }
+    },
+    isReachable: peer =>
+      peers.channel.verify(peer).then(
+        () => true,
+        () => false,
+      ),
+  }
+}
+
+/** Fault access/denied for the space of a former owner. */
+export function aboutOf({ tenures }: ExchangeHost, space: string): { site: string; owner: string } {
+  const site = labelOfSpace(space)
+  if (!tenures.isCurrent(space)) throw otherOwner(site)
+  return { site, owner: tenures.ownerOf(site) ?? '' }
+}
+
+/** Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Fault access/denied. */
+export function spaceIn({ tenures }: ExchangeHost, { site, owner }: { site: string; owner: string }): string {
+  if (owner !== tenures.ownerOf(site)) throw otherOwner(site)
+  return tenures.keyOf(site)
+}
+
+const otherOwner = (label: string): Fault =>
+  new Fault('access/denied', `the owner of ${label} has just changed`)
+
+/** Returns a function that sends a message without a reply. All messages to an edge share one stream. */
+function openMessages(
+  { peers: { channel }, clock }: ExchangeHost,
+  receive: (bytes: Uint8Array, from: string) => void,
+): (peer: string, bytes: Uint8Array) => void {
+  const service = 'store-members'
+  const incoming = new Map<string, Duplex>()
+  const outgoing = new Map<string, { stream?: Duplex; waiting: Uint8Array[] }>()
+  const read = async (stream: Duplex, from: string): Promise<never> => {
+    for (;;) receive((await readMessage(stream, messageBytesMax)).payload, from)
+  }
+  channel.listen(service, {
+    accept:
+      ({ peer }) =>
+      stream => {
+        incoming.get(peer)?.destroy()
+        incoming.set(peer, stream)
+        read(stream, peer).catch(() => stream.destroy())
+      },
+  })
+  return (peer, bytes) => {
+    const known = outgoing.get(peer)
+    if (known?.stream !== undefined) {
+      if (known.stream.writableLength < queuedBytesMax) writeMessage(known.stream, 0, bytes)
+    } else if (known !== undefined) known.waiting = [...known.waiting.slice(-15), bytes]
+    else {
+      const link: { stream?: Duplex; waiting: Uint8Array[] } = { waiting: [bytes] }
+      const forget = (): void => void outgoing.delete(peer)
+      outgoing.set(peer, link)
+      channel.connect(peer, service).then(
+        stream => {
+          link.stream = stream
+            .once('close', forget)
+            .once('end', () => stream.destroy())
+            .resume()
+          for (const waiting of link.waiting.splice(0)) writeMessage(stream, 0, waiting)
+        },
+        () => clock.after(reconnectMs, forget),
+      )
+    }
+  }
+}

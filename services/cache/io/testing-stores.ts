@@ -1,0 +1,88 @@
+// A test helper: the stores of some edges in this process, with real sockets between them and a Redis port each.
+
+import assert from 'node:assert/strict'
+import { realClock } from '../../../base/io/clock.ts'
+import { silentLog } from '../../../base/io/log.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
+import { TestEdges } from '../../../overlay/io/testing-channel.ts'
+import type { Host, Peer } from '../../host.ts'
+import type { StoreLogs } from '../leader/store-log.ts'
+import { ReplicatedValues } from '../replicated-values.ts'
+import { openStores, type Stores } from './open-stores.ts'
+import { type RedisServerOptions, serveRedis } from './redis-server.ts'
+import { openSqliteLogs } from './sqlite-logs.ts'
+import { openSqliteStore } from './sqlite-store.ts'
+
+export interface TestStore extends Pick<Stores, 'keysOf'> {
+  readonly port: number
+  /** Holds the values from before the store had a leader. */
+  readonly earlier: ReplicatedValues
+  /** Whether this edge won the last election. */
+  leads(site: string): boolean
+  readonly logs: StoreLogs
+  stop(): Promise<void>
+}
+
+export interface TestStoreOptions
+  extends Partial<Pick<RedisServerOptions, 'authenticate' | 'certificateFor' | 'onCommands'>> {
+  readonly edges?: number
+  readonly settings: Partial<Settings>
+  readonly date?: () => number
+}
+
+/** By default, every password is valid. */
+export async function openTestStores(
+  stack: AsyncDisposableStack,
+  options: TestStoreOptions,
+): Promise<TestStore[]> {
+  const { edges: count = 1, date = Date.now } = options
+  const network = stack.use(new TestEdges())
+  const edges = []
+  while (edges.length < count) edges.push(await network.add())
+  const all = edges.map(({ peer }) => ({ peer }) as Peer)
+  const file = { path: ':memory:', bytesMax: 2 ** 30, onBroken: () => assert.fail('damaged') }
+  const store = await openSqliteStore({ ...file, siteBytesMax: 2 ** 30, now: date })
+  const earlier = new ReplicatedValues({
+    store,
+    self: 'this',
+    edgesOf: () => ['this'],
+    now: date,
+    ask: async () => ({}),
+  })
+  const onBug = (error: unknown): never => assert.ifError(Object(error).err ?? error) as never
+  return Promise.all(
+    edges.map(async ({ peer, channel, host: { close } }) => {
+      const own = stack.use(new AsyncDisposableStack())
+      const host = {
+        settings: { ...settingsFrom([]), ...options.settings },
+        log: Object.assign(Object.create(silentLog), { error: onBug }),
+        clock: realClock,
+        date,
+        stack: own,
+        isClockRight: () => true,
+        every() {},
+        tenures: { keyOf: (label: string) => label, ownerOf: () => 'owner', isCurrent: () => true },
+        sites: { ownerOf: () => 'owner', registeredEdgesOf: () => all, onZoneReplaced() {} },
+        peers: {
+          self: peer,
+          channel,
+          registered: () => all,
+          members: () => all,
+          storesValuesOf: () => true,
+          onChange() {},
+        },
+      } as unknown as Host
+      const logs = await openSqliteLogs(file)
+      const leads = (site: string): boolean => logs.of(site).state?.vote.candidate === peer
+      const { attach, keysOf } = await openStores(host, logs, earlier)
+      const defaults = { authenticate: () => () => true, onCommands() {}, spaceOf: (site: string) => site }
+      const server = await serveRedis(
+        { address: '127.0.0.1', port: 0 },
+        { ...defaults, ...options, attach, onBug },
+      )
+      own.defer(server.close)
+      return { port: server.port, keysOf, earlier, logs, leads, stop: () => close().then(() => own.disposeAsync()) }
+    }),
+  )
+}

@@ -1,0 +1,291 @@
+// The leader of a store during one epoch. It keeps three edges as members, tells the witnesses which these are, starts
+// the engine for the first client, and gives the lease up when nobody uses the store.
+
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { commandsOfAll } from '../embedded/engine-commands.ts'
+import { nextStep } from './choose-members.ts'
+import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
+import { appendSnapshot, type Leading, RunningEngine } from './running-engine.ts'
+import { membersWanted, pause, type StoreContext, within, witnessesMax } from './store-context.ts'
+import { compareIds, contentOf, type Entry, embeddedFormat, jsonBytes, type StoreLog } from './store-log.ts'
+
+export interface LeaderOptions {
+  readonly context: StoreContext
+  readonly space: string
+  readonly log: StoreLog
+  readonly replica: Replica
+  /** It is the format of this edge's engine. */
+  readonly ownFormat: number
+  /** Sends the effects, and then calls `update` or `close`. */
+  readonly carryOut: (effects: Effects) => void
+}
+
+const idleMs = 60_000
+const roundMs = 1000
+/** The members are reviewed this often, and in each round while they need a change. */
+const reviewMs = 10_000
+/** A member is replaced after this time, because an edge that restarts comes back. */
+const replaceMs = 30_000
+const catchUpMs = 3000
+const answerMs = 1500
+const pollMs = 20
+
+export class Leader implements Leading {
+  readonly log: StoreLog
+  readonly epoch: number
+  readonly #options: LeaderOptions
+  readonly #context: StoreContext
+  readonly #replica: Replica
+  readonly #startIndex: number
+  readonly #waiting = new Set<{ readonly index: number; readonly resolve: (isConfirmed: boolean) => void }>()
+  readonly #unfitSince = new Map<string, number>()
+  #opening: Promise<RunningEngine> | undefined
+  #running: RunningEngine | undefined
+  /** All members have an engine, and the oldest of them writes this format. */
+  #sharedFormat = embeddedFormat
+  #isPrepared: boolean
+  #announced = ''
+  #usedAt: number
+  #hasEnded = false
+
+  constructor(options: LeaderOptions) {
+    const { context, log, replica, ownFormat } = options
+    this.#options = options
+    this.#context = context
+    this.#replica = replica
+    this.log = log
+    this.epoch = replica.lease.epoch
+    this.#startIndex = log.last.index
+    this.#usedAt = context.clock.now()
+    const mayConvert = log.snapshot!.format === embeddedFormat && ownFormat !== embeddedFormat
+    this.#isPrepared = replica.members.length >= membersWanted && !mayConvert
+    this.#maintain().catch(err => {
+      context.log.error({ err }, 'leading a store failed because of a bug')
+      this.#resign(abstainMs)
+    })
+  }
+
+  /** Whether clients can be served now. */
+  get isReady(): boolean {
+    return this.#isPrepared && this.isConfirmed(this.#startIndex) && this.#isAdmitted()
+  }
+
+  append = (entries: readonly Omit<Entry, 'epoch'>[]): void => {
+    if (!this.#hasEnded) this.#options.carryOut(this.#replica.append(entries, this.#context.clock.now()))
+  }
+
+  isConfirmed = (index: number): boolean =>
+    !this.#hasEnded && this.#replica.commit >= index && this.#replica.lease.holds(this.#context.clock.now())
+
+  until = (index: number): Promise<boolean> =>
+    this.#hasEnded || this.isConfirmed(index)
+      ? Promise.resolve(!this.#hasEnded)
+      : new Promise(resolve => this.#waiting.add({ index, resolve }))
+
+  /** Starts the engine if necessary. Faults: net/unreachable, net/limited. */
+  engine(): Promise<RunningEngine> {
+    this.#usedAt = this.#context.clock.now()
+    this.#opening ??= this.#open().catch(error => {
+      if (!this.#hasEnded && isFault(error))
+        this.#context.log.warn({ site: this.#options.space, what: error.message }, 'a store does not start')
+      this.#resign(abstainMs)
+      throw error
+    })
+    return this.#opening
+  }
+
+  /** Call it when the commit or the lease may have advanced. */
+  update(): void {
+    this.#running?.release()
+    for (const one of this.#waiting)
+      if (this.isConfirmed(one.index) && this.#waiting.delete(one)) one.resolve(true)
+  }
+
+  close(): void {
+    this.#hasEnded = true
+    this.#stopEngine()
+    for (const { resolve } of this.#waiting) resolve(false)
+  }
+
+  async #open(): Promise<RunningEngine> {
+    const { log } = this
+    const { space, ownFormat } = this.#options
+    if (this.#mayConvert()) {
+      const format = this.#sharedFormat
+      await appendSnapshot(this, { at: log.last.index, format }, await commandsOfAll(contentOf(log)))
+    }
+    const over = new Fault('net/unreachable', 'the leader of the store has changed')
+    if (this.#hasEnded) throw over
+    const { format } = log.snapshot!
+    let running: RunningEngine | undefined
+    const onEnd = (why: string): void => {
+      if (running === undefined || running !== this.#running) return
+      this.#context.log.warn({ site: space, why }, 'the engine of a store ended')
+      this.#stopEngine()
+    }
+    const onChange = (): void => running?.afterCommit(() => {})
+    const engine = await this.#context.engines.open(format, {
+      space,
+      content: contentOf(log),
+      onChange,
+      onEnd,
+    })
+    const written = format === embeddedFormat ? format : ownFormat
+    running = this.#running = new RunningEngine(this.#context, this, { engine, format: written }, onEnd)
+    if (!this.#hasEnded) return running
+    this.#stopEngine()
+    throw over
+  }
+
+  #stopEngine(): void {
+    const running = this.#running
+    this.#running = this.#opening = undefined
+    running?.close()
+  }
+
+  #mayConvert(): boolean {
+    return this.log.snapshot!.format === embeddedFormat && this.#sharedFormat !== embeddedFormat
+  }
+
+  #isAdmitted(): boolean {
+    return this.#context.edgesOf(this.#options.space).admitted.includes(this.#context.self)
+  }
+
+  #resign(pauseMs: number): void {
+    if (!this.#hasEnded)
+      this.#options.carryOut(this.#replica.lease.release(this.#context.clock.now(), pauseMs))
+  }
+
+  async #maintain(): Promise<void> {
+    const { clock, isClockRight } = this.#context
+    let [reviewAt, reviewed] = [0, '']
+    await this.until(this.#startIndex)
+    while (!this.#hasEnded) {
+      const layout = layoutOf(this.#context, this.#options.space)
+      if (!isClockRight()) return this.#resign(abstainMs)
+      if (this.#running !== undefined && (!this.#isAdmitted() || this.#mayConvert())) this.#stopEngine()
+      if (layout !== reviewed || clock.now() >= reviewAt) {
+        const isDone = await this.#review()
+        if (!isDone || layout !== reviewed) this.#usedAt = clock.now()
+        reviewAt = isDone ? clock.now() + reviewMs : 0
+        reviewed = layout
+      }
+      if (this.#running?.isInUse) this.#usedAt = clock.now()
+      if (clock.now() > this.#usedAt + idleMs && !this.#running?.compact()) return this.#resign(0)
+      await pause(clock, roundMs)
+    }
+  }
+
+  /** Changes the members as far as that is possible now. Returns whether nothing is left to do. */
+  async #review(): Promise<boolean> {
+    const { self, clock, edgesOf, stores } = this.#context
+    const { space } = this.#options
+    const answered = await this.#askEngines()
+    for (const former = this.#replica.members; await this.until(this.log.members!.index); ) {
+      const { members } = this.#replica
+      const { admitted } = edgesOf(space)
+      const { unfit, add, remove } = nextStep({
+        self,
+        members,
+        answered,
+        admitted,
+        format: this.log.snapshot!.format,
+        stores: peer => stores(peer, space),
+        isGivenUp: member => clock.now() > (this.#unfitSince.get(member) ?? clock.now()) + replaceMs,
+      })
+      for (const member of this.#unfitSince.keys())
+        if (!unfit.includes(member)) this.#unfitSince.delete(member)
+      for (const member of unfit) this.#unfitSince.set(member, this.#unfitSince.get(member) ?? clock.now())
+      const added = await this.#catchUp(add)
+      if (this.#hasEnded) break
+      if (!this.#replica.isSettled) continue
+      if (added !== undefined) this.#setMembers([...members, added])
+      else if (remove !== undefined && remove !== self)
+        this.#setMembers(members.filter(one => one !== remove))
+      else {
+        // A single copy serves only if the site has no other edge.
+        const isSafe = members.length > 1 || !admitted.some(peer => peer !== self && stores(peer, space))
+        const isEstablished = Boolean(this.log.pointer?.index) || this.log.state!.id.generation > 1
+        if (isSafe || isEstablished) this.#prepare(answered, former)
+        if (remove === self) this.#handOver()
+        return this.#isPrepared && add.length === 0 && remove === undefined
+      }
+    }
+    return true
+  }
+
+  #prepare(answered: ReadonlyMap<string, number>, former: readonly string[]): void {
+    const { members } = this.#replica
+    this.#sharedFormat = Math.min(...members.map(member => answered.get(member) ?? embeddedFormat))
+    this.#announce([...former, ...answered.keys()])
+    this.#isPrepared = true
+    this.#options.carryOut([])
+  }
+
+  async #askEngines(): Promise<Map<string, number>> {
+    const { clock, edgesOf, ask } = this.#context
+    const { space } = this.#options
+    const peers = [...new Set([...edgesOf(space).live.slice(0, witnessesMax), ...this.#replica.members])]
+    const replies = await Promise.all(
+      peers.map(peer =>
+        within(clock, answerMs, ask(peer, space, { kind: 'find', wakes: false }).catch(withoutFault)),
+      ),
+    )
+    return new Map(
+      peers.flatMap((peer, i) => (replies[i]?.engine === undefined ? [] : [[peer, replies[i].engine]])),
+    )
+  }
+
+  /** Sends the log to future members. Returns one that has caught up, or undefined if that takes longer. */
+  async #catchUp(learners: readonly string[]): Promise<string | undefined> {
+    const { clock } = this.#context
+    const { commit } = this.#replica
+    this.#options.carryOut(this.#replica.setLearners(learners, clock.now()))
+    for (
+      const endAt = clock.now() + catchUpMs;
+      learners.length > 0 && clock.now() < endAt && !this.#hasEnded;
+    ) {
+      const ready = learners.find(peer => this.#replica.hasCaughtUp(peer, commit))
+      if (ready !== undefined) return ready
+      await pause(clock, pollMs)
+    }
+    return undefined
+  }
+
+  #setMembers(members: readonly string[]): void {
+    this.#context.log.info({ site: this.#options.space, members }, 'the home edges of a store change')
+    this.append([{ kind: 'members', bytes: jsonBytes(members) }])
+  }
+
+  #announce(others: readonly string[]): void {
+    const { edgesOf, ask } = this.#context
+    const { space } = this.#options
+    const { index, list: members } = this.log.members!
+    const peers = new Set([...edgesOf(space).admitted.slice(0, witnessesMax), ...others])
+    const announced = `${members} ${[...peers].sort()} ${others.length}`
+    if (announced === this.#announced) return
+    this.#announced = announced
+    const { id } = this.log.state!
+    const known = this.log.pointer
+    // Each epoch repeats the members, and an edge waits for its disk when it saves a new pointer.
+    const isKnown = known?.index && compareIds(known.id, id) === 0 && `${known.members}` === `${members}`
+    const pointer = isKnown ? known : { id, index, members }
+    if (!isKnown) isWritten(() => this.log.setPointer(pointer))
+    for (const peer of peers) ask(peer, space, { kind: 'point', pointer }).catch(withoutFault)
+  }
+
+  /** A leader never removes itself. It lets another member win, which then removes it. */
+  #handOver(): void {
+    const { self, ask } = this.#context
+    const others = this.#replica.members.filter(member => member !== self)
+    this.#resign(abstainMs)
+    for (const peer of others)
+      ask(peer, this.#options.space, { kind: 'find', wakes: true }).catch(withoutFault)
+  }
+}
+
+/** The members and the witnesses of a store need a review when this text changes. */
+export function layoutOf({ edgesOf, stores }: StoreContext, space: string): string {
+  const { admitted, live } = edgesOf(space)
+  return `${admitted.slice(0, witnessesMax)} ${live.filter(peer => stores(peer, space)).slice(0, witnessesMax)}`
+}

@@ -1,0 +1,205 @@
+// The part of this edge in the stores of all sites: it answers other edges, and keeps its copies and pointers.
+
+import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { leaseMs } from '../../lease.ts'
+import { foundStore, nextId } from './found-store.ts'
+import { type Leader, layoutOf } from './leader.ts'
+import { isWritten } from './replica.ts'
+import type { StoreContext } from './store-context.ts'
+import { StoreCopy } from './store-copy.ts'
+import { compareIds, isComplete, isNewer, jsonBytes, type Pointer, type StoreId } from './store-log.ts'
+import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.ts'
+
+/** A member that was woken waits this long for the election before it answers. */
+const electionWaitMs = 1400
+/** An edge erases its copy when it is no member any more, and no leader has written to it for this time. */
+const unusedCopyMs = 60_000
+
+export class LocalStores {
+  readonly #context: StoreContext
+  readonly #startedAt: number
+  readonly #copies = new Map<string, StoreCopy>()
+  readonly #foundings = createSingleFlight<StoreReply>()
+  /** This edge has sent claims for these stores, and may still create them. */
+  readonly #claiming = new Set<string>()
+  readonly #layouts = new Map<string, string>()
+  #isClosed = false
+
+  constructor(context: StoreContext) {
+    this.#context = context
+    this.#startedAt = context.clock.now()
+  }
+
+  /** Returns the leader of a store if it is this edge, and can serve clients now. */
+  leaderOf(space: string): Leader | undefined {
+    return this.#copies.get(space)?.leader
+  }
+
+  /** Members that the owner no longer admits take part until they have handed the store over. */
+  mayTakePart(peer: string, space: string): boolean {
+    if (this.#context.edgesOf(space).admitted.includes(peer)) return true
+    const { members, pointer } = this.#context.logs.of(space)
+    return (members?.list ?? pointer?.members ?? []).includes(peer)
+  }
+
+  receive(from: string, space: string, id: StoreId, message: MemberMessage): void {
+    const { self, logs, edgesOf, stores } = this.#context
+    if (this.#isClosed || !this.mayTakePart(from, space)) return
+    const log = logs.of(space)
+    const order = log.state === undefined ? 1 : compareIds(id, log.state.id)
+    const isReplaced =
+      log.pointer !== undefined && log.pointer.index > 0 && compareIds(id, log.pointer.id) < 0
+    if (order < 0 || isReplaced) return
+    if (order > 0) {
+      const isWelcome =
+        message.kind === 'append' && edgesOf(space).admitted.includes(self) && stores(self, space)
+      if (!isWelcome || !this.erase(space)) return
+      if (!isWritten(() => log.setState({ id, vote: { epoch: 0 }, isVoter: false }))) return
+    }
+    this.#copyOf(space)?.receive(message, from)
+  }
+
+  /** Faults: access/denied, store/full, and net/unreachable if the outcome is unknown. */
+  async answer(from: string, space: string, request: StoreRequest): Promise<StoreReply> {
+    const { admitted } = this.#context.edgesOf(space)
+    const isForMembers = request.kind === 'find' || request.kind === 'point'
+    if (this.#isClosed || !(isForMembers ? this.mayTakePart(from, space) : admitted.includes(from)))
+      throw new Fault('access/denied', 'the asking edge does not serve this site')
+    switch (request.kind) {
+      case 'find':
+        return this.#report(space, request.wakes)
+      case 'found':
+        return this.found(space, false)
+      case 'claim':
+        return { isGranted: await this.#grant(space, request.pointer, request.replaces) }
+      case 'point':
+        this.learn(space, request.pointer)
+        return {}
+      case 'recover':
+        return { isGranted: this.#recover(space, request.id) }
+      default: {
+        const engine = await this.leaderOf(space)?.engine().catch(withoutFault)
+        return { result: await engine?.run(request) }
+      }
+    }
+  }
+
+  /** Creates the store here, unless the site has one. Faults: store/full, net/unreachable. */
+  found(space: string, isForced: boolean): Promise<StoreReply> {
+    const { self, edgesOf } = this.#context
+    return this.#foundings.join(space, async () => {
+      if (!edgesOf(space).admitted.includes(self)) return {}
+      try {
+        const onClaim = (): void => void this.#claiming.add(space)
+        const outcome = await foundStore(this.#context, space, { isForced, onClaim })
+        if (outcome === 'founded') this.#startAlone(space)
+        return { isGranted: outcome === 'founded', hasEarlierEdge: outcome === 'has an earlier edge' }
+      } finally {
+        this.#claiming.delete(space)
+      }
+    })
+  }
+
+  /** Keeps a pointer that a leader has announced, if it is newer. */
+  learn(space: string, pointer: Pointer | undefined): void {
+    const log = this.#context.logs.of(space)
+    if (pointer === undefined || !isNewer(pointer, log.pointer)) return
+    if (log.pointer === undefined) void this.#context.earlier.stop(space)
+    isWritten(() => log.setPointer(pointer))
+    if (log.state !== undefined && compareIds(pointer.id, log.state.id) > 0) this.erase(space)
+  }
+
+  /** Erases copies that are no longer needed. Returns up to `countMax` stores whose edges have changed. */
+  review(countMax: number): string[] {
+    const { self, logs, clock, edgesOf } = this.#context
+    const changed: string[] = []
+    for (const space of logs.spaces()) {
+      const { state, pointer } = logs.of(space)
+      if (state === undefined || edgesOf(space).admitted.length === 0) continue
+      const isUnused = clock.now() > (this.#copies.get(space)?.activeAt ?? this.#startedAt) + unusedCopyMs
+      if (isUnused && this.#isLeftOut(space, pointer, self)) this.erase(space)
+      else if (changed.length < countMax && this.#layouts.get(space) !== layoutOf(this.#context, space)) {
+        this.#layouts.set(space, layoutOf(this.#context, space))
+        changed.push(space)
+      }
+    }
+    return changed
+  }
+
+  /** Returns false if the disk refuses. */
+  erase(space: string): boolean {
+    this.#close(space)
+    return isWritten(() => this.#context.logs.of(space).erase())
+  }
+
+  close(): void {
+    for (const space of this.#copies.keys()) this.#close(space)
+    this.#isClosed = true
+  }
+
+  /** Both the pointer and the log must say so, because this edge may have become a member again since either. */
+  #isLeftOut(space: string, pointer: Pointer | undefined, self: string): boolean {
+    const { members } = this.#context.logs.of(space)
+    if (pointer === undefined || pointer.index === 0 || pointer.members.includes(self)) return false
+    return members === undefined || members.index < pointer.index || !members.list.includes(self)
+  }
+
+  async #report(space: string, wakes: boolean): Promise<StoreReply> {
+    const engine = await this.#context.engines.format()
+    if (wakes) await this.#copyOf(space)?.want(electionWaitMs)
+    const log = this.#context.logs.of(space)
+    const { state, members, last: position } = log
+    const copy = state && {
+      pointer: { id: state.id, index: members?.index ?? 0, members: members?.list ?? [this.#context.self] },
+      position,
+      isComplete: isComplete(log),
+      isVoter: state.isVoter,
+    }
+    const leads = this.leaderOf(space)?.epoch
+    return { engine, copy, leads, pointer: log.pointer, isFounding: this.#claiming.has(space) }
+  }
+
+  async #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): Promise<boolean> {
+    const log = this.#context.logs.of(space)
+    const { pointer } = log
+    const isFree = pointer === undefined || replaces.some(id => compareIds(id, pointer.id) === 0)
+    if (!isFree || isComplete(log) || !isWritten(() => log.setPointer({ ...claim, index: 0 }))) return false
+    await this.#context.earlier.stop(space)
+    return true
+  }
+
+  /** Makes this copy a new store with this edge as its only member. */
+  #recover(space: string, former: StoreId): boolean {
+    const { self, logs } = this.#context
+    const log = logs.of(space)
+    if (log.state === undefined || compareIds(former, log.state.id) !== 0 || !isComplete(log)) return false
+    if (this.leaderOf(space) !== undefined) return false
+    this.#close(space)
+    const [id, epoch] = [nextId(this.#context, former), log.state.vote.epoch + 1]
+    log.setState({ id, vote: { epoch }, isVoter: true })
+    log.write(log.last.index + 1, [{ epoch, kind: 'members', bytes: jsonBytes([self]) }])
+    this.#context.log.error({ site: space }, 'a store has lost its majority, and continues from this copy')
+    this.#startAlone(space)
+    return true
+  }
+
+  /** Nobody has a promise of this edge for a new store. */
+  #startAlone(space: string): void {
+    this.#close(space)
+    if (!this.#isClosed)
+      this.#copies.set(space, new StoreCopy(this.#context, space, this.#startedAt - leaseMs))
+  }
+
+  #copyOf(space: string): StoreCopy | undefined {
+    if (this.#isClosed || this.#context.logs.of(space).state === undefined) return undefined
+    const copy = this.#copies.get(space) ?? new StoreCopy(this.#context, space, this.#startedAt)
+    this.#copies.set(space, copy)
+    return copy
+  }
+
+  #close(space: string): void {
+    this.#copies.get(space)?.close()
+    this.#copies.delete(space)
+  }
+}

@@ -1,0 +1,267 @@
+// One member of a store: it takes part in the lease, and follows the leader's log or sends its own (Raft, §3.5, §4.1).
+//
+// An entry is committed when a majority of the members has it. A learner gets the log without being a member yet.
+
+import { isFault } from '../../../base/fault.ts'
+import type { Random } from '../../../base/random.ts'
+import type { Effect, StateMachine } from '../../../overlay/state-machine.ts'
+import { Lease, reachedByMajority } from '../../lease.ts'
+import { type CopyState, type Entry, isComplete, jsonBytes, type StoreLog } from './store-log.ts'
+import type { Append, Appended, MemberMessage } from './store-messages.ts'
+
+export type Effects = Effect<MemberMessage, never>[]
+
+export interface ReplicaOptions {
+  readonly self: string
+  /** It must have a state. */
+  readonly log: StoreLog
+  readonly random: Random
+  readonly startedAt: number
+  readonly mayLead: () => boolean
+}
+
+interface Progress {
+  next: number
+  match: number
+  round: number
+  unanswered: number
+  /** The leader has asked where the copy ends, and sends nothing until it knows. */
+  isProbing: boolean
+  probeAt: number
+  isVoter: boolean
+}
+
+const unansweredMax = 4
+/** A follower that is silent for this time has lost a message, or has started again. */
+const probeMs = 2000
+/** A leader that commits nothing for this time gives up, for example because the disks of the others are full. */
+const stuckMs = 6000
+/** A leader that cannot write leaves the election to the others for this time. */
+export const abstainMs = 5000
+
+export class Replica implements StateMachine<MemberMessage, never> {
+  readonly lease: Lease
+  readonly #self: string
+  readonly #log: StoreLog
+  readonly #followers = new Map<string, Progress>()
+  #learners: readonly string[] = []
+  /** The leader began this epoch with the entry at this index. */
+  #start = { epoch: 0, index: 0 }
+  #commit: number
+  #progressAt = 0
+
+  constructor({ self, log, random, startedAt, mayLead }: ReplicaOptions) {
+    this.#self = self
+    this.#log = log
+    this.#commit = log.first - 1
+    this.lease = new Lease({
+      self,
+      random,
+      startedAt,
+      members: () => this.members,
+      position: () => log.last,
+      mayVote: () => log.state!.isVoter,
+      mayHold: () => isComplete(log) && mayLead(),
+      vote: () => log.state!.vote,
+      save: vote => this.#save({ vote }),
+    })
+  }
+
+  get members(): readonly string[] {
+    return this.#log.members?.list ?? []
+  }
+
+  get commit(): number {
+    return this.#commit
+  }
+
+  /** The leader may change the members only now: its epoch has begun, and the last change is committed. */
+  get isSettled(): boolean {
+    return this.lease.isElected && this.#commit >= this.#log.members!.index
+  }
+
+  /** Whether a follower may vote, and lacks nothing that was committed at `index`. */
+  hasCaughtUp(peer: string, index: number): boolean {
+    const progress = this.#followers.get(peer)
+    return progress?.isVoter === true && progress.match >= index
+  }
+
+  setLearners(learners: readonly string[], now: number): Effects {
+    this.#learners = learners
+    return this.#replicate(now)
+  }
+
+  /** Call it at the leader only. If the disk refuses the entries, the lease ends. */
+  append(entries: readonly Omit<Entry, 'epoch'>[], now: number): Effects {
+    const [log, { epoch }] = [this.#log, this.lease]
+    if (this.#commit === log.last.index) this.#progressAt = now
+    const stamped = entries.map(entry => ({ ...entry, epoch }))
+    if (!isWritten(() => log.write(log.last.index + 1, stamped))) return this.lease.release(now, abstainMs)
+    return this.#replicate(now)
+  }
+
+  receive(message: MemberMessage, from: string, now: number): Effects {
+    if (message.kind === 'append') return this.#follow(message, from, now)
+    if (message.kind === 'appended') return this.#advance(message, from, now)
+    return [...this.lease.receive(message, from, now), ...this.#begin(now)]
+  }
+
+  wakeAt(): number {
+    return this.lease.wakeAt()
+  }
+
+  wake(now: number): Effects {
+    const effects = [...this.lease.wake(now), ...this.#begin(now)]
+    if (!this.lease.isElected) return effects
+    const isStuck = this.#commit < this.#log.last.index && now > this.#progressAt + stuckMs
+    return [...effects, ...(isStuck ? this.lease.release(now, 0) : this.#replicate(now))]
+  }
+
+  /** Entries of earlier epochs count as committed only with an entry of the present one (Raft, §3.6.2). */
+  #begin(now: number): Effects {
+    const { isElected, epoch } = this.lease
+    if (!isElected || this.#start.epoch === epoch) return []
+    this.#start = { epoch, index: this.#log.last.index + 1 }
+    this.#progressAt = now
+    this.#followers.clear()
+    this.#learners = []
+    return this.append([{ kind: 'members', bytes: jsonBytes(this.members) }], now)
+  }
+
+  #replicate(now: number): Effects {
+    const wanted = new Set([...this.members, ...this.#learners])
+    wanted.delete(this.#self)
+    for (const peer of this.#followers.keys()) if (!wanted.has(peer)) this.#followers.delete(peer)
+    const matchOf = (peer: string): number =>
+      peer === this.#self ? this.#log.last.index : (this.#followers.get(peer)?.match ?? 0)
+    const commit = reachedByMajority(this.members.map(matchOf))
+    if (commit >= this.#start.index && commit > this.#commit) {
+      this.#progressAt = now
+      this.#commitUpTo(commit)
+    }
+    return [...wanted].flatMap(to =>
+      this.#appendsFor(to, now).map(message => ({ do: 'send' as const, to, message })),
+    )
+  }
+
+  #appendsFor(peer: string, now: number): Append[] {
+    const log = this.#log
+    const progress = this.#followers.get(peer) ?? newProgress()
+    this.#followers.set(peer, progress)
+    const appendOf = (from: number, entries: readonly Entry[]): Append => ({
+      kind: 'append',
+      epoch: this.lease.epoch,
+      round: progress.round,
+      from,
+      before: log.epochAt(from - 1),
+      entries,
+      commit: this.#commit,
+      enough: Math.max(this.#commit, this.#start.index),
+    })
+    if (now >= progress.probeAt) {
+      progress.round++
+      progress.isProbing = true
+      progress.probeAt = now + probeMs
+      progress.next = log.last.index + 1
+      return [appendOf(progress.next, [])]
+    }
+    const appends: Append[] = []
+    while (!progress.isProbing && progress.unanswered < unansweredMax && progress.next <= log.last.index) {
+      const from = Math.max(progress.next, log.first)
+      const entries = log.read(from)
+      progress.next = from + entries.length
+      progress.unanswered++
+      appends.push(appendOf(from, entries))
+    }
+    return appends
+  }
+
+  #advance({ epoch, round, isAccepted, index, isVoter }: Appended, from: string, now: number): Effects {
+    this.lease.observe(epoch)
+    const progress = this.#followers.get(from)
+    if (!this.lease.isElected || epoch !== this.lease.epoch || progress === undefined) return []
+    if (index > this.#log.last.index) return []
+    if (isAccepted) progress.match = Math.max(progress.match, index)
+    if (round === progress.round) {
+      progress.unanswered = progress.isProbing || !isAccepted ? 0 : progress.unanswered - 1
+      progress.isProbing = false
+      progress.probeAt = now + probeMs
+      progress.isVoter = isVoter
+      if (!isAccepted) {
+        progress.round++
+        progress.next = index + 1
+        progress.match = Math.min(progress.match, index)
+      }
+    }
+    return this.#replicate(now)
+  }
+
+  #follow(append: Append, from: string, now: number): Effects {
+    const { epoch, round, before, entries, commit, enough } = append
+    const log = this.#log
+    const reply = (isAccepted: boolean, index: number): Effects => {
+      const { isVoter } = log.state!
+      const message = {
+        kind: 'appended',
+        epoch: this.lease.epoch,
+        round,
+        isAccepted,
+        index,
+        isVoter,
+      } as const
+      return [{ do: 'send', to: from, message }]
+    }
+    if (!this.lease.follow(from, epoch, now)) return epoch < this.lease.epoch ? this.#refuseFormer(from) : []
+    const has = (index: number, epoch: number): boolean => index < log.first || log.epochAt(index) === epoch
+    if (before !== undefined && !has(append.from - 1, before))
+      return reply(false, append.from - 1 > log.last.index ? log.last.index : this.#commit)
+    const known = entries.findIndex((entry, i) => !has(append.from + i, entry.epoch))
+    const isStart = before === undefined && known === 0
+    if (known >= 0 && !isWritten(() => log.write(append.from + known, entries.slice(known), isStart)))
+      return []
+    const index = append.from - 1 + entries.length
+    this.#commitUpTo(Math.max(this.#commit, log.first - 1, Math.min(commit, index)))
+    if (!log.state!.isVoter && index >= enough && isComplete(log)) this.#save({ isVoter: true })
+    return reply(true, index)
+  }
+
+  /** Round 0 is never current, so a leader that has won again meanwhile ignores the refusal. */
+  #refuseFormer(to: string): Effects {
+    const { epoch } = this.lease
+    const message = {
+      kind: 'appended',
+      epoch,
+      round: 0,
+      isAccepted: false,
+      index: 0,
+      isVoter: false,
+    } as const
+    return [{ do: 'send', to, message }]
+  }
+
+  #commitUpTo(index: number): void {
+    const { snapshot, first } = this.#log
+    this.#commit = index
+    if (snapshot !== undefined && snapshot.index <= index && snapshot.at >= first)
+      isWritten(() => this.#log.dropUpTo(snapshot.at))
+  }
+
+  #save(change: Partial<CopyState>): boolean {
+    return isWritten(() => this.#log.setState({ ...this.#log.state!, ...change }))
+  }
+}
+
+function newProgress(): Progress {
+  return { next: 0, match: 0, round: 0, unanswered: 0, isProbing: true, probeAt: 0, isVoter: false }
+}
+
+/** Returns false if the disk refuses the write. */
+export function isWritten(write: () => void): boolean {
+  try {
+    write()
+    return true
+  } catch (error) {
+    if (isFault(error)) return false
+    throw error
+  }
+}

@@ -1,0 +1,205 @@
+// Finds the leader of a site's store for the clients of this edge, and sends it the requests of functions.
+
+import { LRUCache } from 'lru-cache'
+import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { LocalStores } from './local-stores.ts'
+import { isWritten } from './replica.ts'
+import { pause, type StoreContext, within, witnessesMax } from './store-context.ts'
+import type { KeyRequest, KeyResult, StoreReply, StoreRequest } from './store-messages.ts'
+import { type Location, Survey } from './survey.ts'
+
+/** A site keeps the values of release 42b76520 until all of its edges are upgraded. */
+export const earlierValues = 'earlier values'
+
+/** A client waits this long for a leader, which covers an election. */
+const waitMs = 6000
+/** It waits up to this long while a majority answers, for example because the store is being created. */
+const waitMsMax = 20_000
+const retryMs = 200
+/** A failure is repeated for this time without asking again, so that clients do not wait one after the other. */
+const failureMs = 500
+const earlierMs = 5000
+const checkMs = 1000
+const sitesMax = 10_000
+/** At most this many stores are woken in one round after edges have changed. */
+const wokenMax = 20
+
+type Known = { readonly untilAt: number; readonly outcome: Location | typeof earlierValues | Fault }
+
+export class SiteStores {
+  readonly local: LocalStores
+  readonly #context: StoreContext
+  readonly #known = new LRUCache<string, Known>({ max: sitesMax })
+  readonly #searches = createSingleFlight<Known>()
+
+  /** `context.ask` is used for other edges only. */
+  constructor(context: StoreContext) {
+    const ask = (peer: string, space: string, request: StoreRequest): Promise<StoreReply> =>
+      peer === context.self ? this.local.answer(peer, space, request) : context.ask(peer, space, request)
+    this.#context = { ...context, ask }
+    this.local = new LocalStores(this.#context)
+  }
+
+  /** The result may be out of date. Fault net/unreachable. */
+  async locate(space: string): Promise<Location | typeof earlierValues> {
+    const { clock, logs, isClockRight } = this.#context
+    if (!isClockRight())
+      throw new Fault('net/unreachable', 'the clock of this edge is wrong; use another edge')
+    const known = this.#known.get(space)
+    const isValid =
+      known !== undefined &&
+      clock.now() < known.untilAt &&
+      (known.outcome !== earlierValues || logs.of(space).pointer === undefined)
+    const { outcome } = isValid ? known : await this.#searches.join(space, () => this.#search(space))
+    if (outcome instanceof Fault) throw outcome
+    return outcome
+  }
+
+  /**
+   * Calls `attempt` with the leader until it returns a result. It must return undefined only if it has changed
+   * nothing. Fault net/unreachable.
+   */
+  async atLeader<Result>(
+    space: string,
+    attempt: (leader: Location | typeof earlierValues) => Promise<Result | undefined>,
+  ): Promise<Result> {
+    const { clock } = this.#context
+    for (let tries = 0, endAt = clock.now() + waitMs; tries < 2 || clock.now() < endAt; tries++) {
+      if (tries > 1) await pause(clock, retryMs)
+      const leader = await this.locate(space)
+      const result = await attempt(leader)
+      if (result !== undefined) return result
+      this.#forget(space, leader)
+    }
+    throw new Fault('net/unreachable', 'the leader of the store does not serve it')
+  }
+
+  /** Faults: store/full, net/unreachable. After the latter, a write may or may not have happened. */
+  run(
+    space: string,
+    request: KeyRequest,
+    earlier: () => Promise<KeyResult | undefined> | undefined = () => undefined,
+  ): Promise<KeyResult> {
+    const { self, ask, isReachable } = this.#context
+    const isRead = request.kind === 'get' || request.kind === 'list'
+    return this.atLeader(space, async leader => {
+      if (leader === earlierValues) return earlier()
+      if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
+      try {
+        return (await ask(leader.peer, space, request)).result
+      } catch (error) {
+        if (!isFault(error) || error.code === 'store/full') throw error
+        if (isRead || error.code === 'access/denied') return undefined
+        this.#forget(space, leader)
+        throw new Fault('net/unreachable', `the write may or may not have happened: ${error.message}`)
+      }
+    })
+  }
+
+  /** Whether an edge still leads in the same epoch. If it does not answer at once, the others are asked. */
+  async stillLeads(space: string, leader: Location): Promise<boolean> {
+    const { clock, ask } = this.#context
+    const asking = ask(leader.peer, space, { kind: 'find', wakes: false }).catch(withoutFault)
+    if ((await within(clock, checkMs, asking))?.leads === leader.epoch) return true
+    this.#forget(space, leader)
+    const now = await this.locate(space).catch(withoutFault)
+    return typeof now === 'object' && now.peer === leader.peer && now.epoch === leader.epoch
+  }
+
+  /** Wakes the stores whose edges have changed, so that their leaders replace members. */
+  async review(): Promise<void> {
+    await Promise.all(this.local.review(wokenMax).map(space => this.#survey(space, true)))
+  }
+
+  /** The owner has replaced all edges that were the first of a site. They may know a store, so they must be asked. */
+  async follow(space: string, formerEdges: readonly string[]): Promise<void> {
+    const log = this.#context.logs.of(space)
+    const id = { generation: 0, foundedAt: 0, nonce: 0 }
+    const pointer = { id, index: 0, members: formerEdges.slice(0, witnessesMax) }
+    if (log.pointer === undefined) isWritten(() => log.setPointer(pointer))
+    const survey = await this.#survey(space, true)
+    if (survey.isEmpty && log.pointer === pointer) isWritten(() => log.setPointer(undefined))
+  }
+
+  /**
+   * Continues a store that has no leader from its newest copy, or empty if no edge that answers has one. Faults:
+   * net/unreachable, store/full.
+   */
+  async recover(space: string): Promise<'intact' | 'recovered' | 'emptied'> {
+    this.#known.delete(space)
+    if ((await this.locate(space).catch(withoutFault)) !== undefined) return 'intact'
+    const best = (await this.#survey(space, true)).bestCopy
+    const { isGranted } = await (best === undefined
+      ? this.local.found(space, true)
+      : this.#context.ask(best.peer, space, { kind: 'recover', id: best.copy.pointer.id }))
+    if (!isGranted) throw new Fault('net/unreachable', 'the store changed during its recovery')
+    this.#known.delete(space)
+    await this.locate(space)
+    return best === undefined ? 'emptied' : 'recovered'
+  }
+
+  #forget(space: string, leader: Known['outcome']): void {
+    if (this.#known.get(space)?.outcome === leader) this.#known.delete(space)
+  }
+
+  async #search(space: string): Promise<Known> {
+    const { self, clock, edgesOf, random, engines } = this.#context
+    const remember = (outcome: Known['outcome'], forMs: number): Known => {
+      const known = { outcome, untilAt: clock.now() + forMs }
+      this.#known.set(space, known)
+      return known
+    }
+    let why = ''
+    const lastAt = clock.now() + waitMsMax
+    for (let tries = 0, endAt = clock.now() + waitMs; clock.now() < Math.min(endAt, lastAt); tries++) {
+      const startedAt = clock.now()
+      why = 'this edge does not serve the site'
+      if (edgesOf(space).admitted.includes(self)) {
+        why = 'this edge reaches no majority of the edges that store the site'
+        const before = this.#context.logs.of(space).pointer
+        const survey = await this.#survey(space, tries > 0 || before === undefined)
+        if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
+        // Edges try their engine at its first use, and answer only then.
+        if (!survey.replies.has(self)) await engines.format()
+        if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted)) endAt = clock.now() + waitMs
+        const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
+        const log = this.#context.logs.of(space)
+        if (
+          hasEarlierEdge &&
+          log.pointer === before &&
+          (!before || isWritten(() => log.setPointer(undefined)))
+        )
+          return remember(earlierValues, earlierMs)
+        if (isGranted) continue
+      }
+      await pause(clock, startedAt + retryMs * (1 + random.next()) - clock.now())
+    }
+    return remember(new Fault('net/unreachable', why), failureMs)
+  }
+
+  async #survey(space: string, isWide: boolean): Promise<Survey> {
+    const { self, edgesOf } = this.#context
+    const others = isWide ? edgesOf(space).live.slice(0, witnessesMax) : []
+    const survey = await Survey.take(this.#context, space, [self, ...others])
+    this.local.learn(space, survey.announced)
+    return survey
+  }
+
+  /** Creates a store that is missing, and recovers one whose majority is gone for good. */
+  async #repair(space: string, survey: Survey): Promise<StoreReply> {
+    const { edgesOf, stores, ask } = this.#context
+    if (survey.isEmpty) {
+      if (survey.hasEarlierEdge) return { hasEarlierEdge: true }
+      const founder = edgesOf(space).live.find(peer => survey.replies.has(peer) && stores(peer, space))
+      return founder === undefined ? {} : ask(founder, space, { kind: 'found' })
+    }
+    if (!survey.isBeyondRepair) return {}
+    // The first answers may be from different moments of a change of members.
+    const again = await this.#survey(space, true)
+    const best = again.bestCopy
+    const isSame = again.leader === undefined && again.newest?.index === survey.newest?.index
+    if (best === undefined || !isSame || !again.isBeyondRepair) return {}
+    return ask(best.peer, space, { kind: 'recover', id: best.copy.pointer.id })
+  }
+}

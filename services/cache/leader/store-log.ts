@@ -1,0 +1,124 @@
+// The copy of a store at one edge: a log of its changes, with snapshots among them.
+//
+//   members    JSON: the edges that vote from here on. Each epoch begins with such an entry.
+//   change     changes of values, in the format of the last snapshot; `more` entries before it belong to it
+//   part       a piece of a snapshot
+//   snapshot   JSON: the parts since `from` are the values after the entry `at`
+//
+// Snapshots travel as entries, so an edge that is far behind needs nothing but the log of the leader. Once a snapshot
+// is committed, each edge drops the entries up to `at`.
+
+import * as v from 'valibot'
+import { type Infer, wholeNumber } from '../../../base/schema.ts'
+import type { Position, Vote } from '../../lease.ts'
+
+export const entryKinds = ['members', 'more', 'change', 'part', 'snapshot'] as const
+
+export interface Entry {
+  readonly epoch: number
+  readonly kind: (typeof entryKinds)[number]
+  readonly bytes: Uint8Array
+}
+
+export const entryBytesMax = 256 * 1024
+/** The embedded store has this format. Any other is the version of an engine's RDB files. */
+export const embeddedFormat = 0
+
+export const peerList = v.pipe(v.array(v.pipe(v.string(), v.maxLength(100))), v.minLength(1), v.maxLength(9))
+export const snapshotEntry = v.object({
+  at: wholeNumber,
+  from: wholeNumber,
+  format: wholeNumber,
+  bytes: wholeNumber,
+})
+export type Snapshot = Infer<typeof snapshotEntry>
+
+/** A store that was recovered has a higher generation than the one that it replaces. */
+export const storeId = v.object({ generation: wholeNumber, foundedAt: wholeNumber, nonce: wholeNumber })
+export type StoreId = Infer<typeof storeId>
+
+/** A pointer names the members of a store since an entry of its log. With the index 0, it only names edges to ask. */
+export const pointer = v.object({ id: storeId, index: wholeNumber, members: peerList })
+export type Pointer = Infer<typeof pointer>
+
+/** Returns a positive number if the store `a` replaces the store `b`, and 0 for the same store. */
+export const compareIds = (a: StoreId, b: StoreId): number =>
+  a.generation - b.generation || b.foundedAt - a.foundedAt || a.nonce - b.nonce
+
+export const isNewer = (a: Pointer, b: Pointer | undefined): boolean =>
+  a.index > 0 && (b === undefined || b.index === 0 || (compareIds(a.id, b.id) || a.index - b.index) > 0)
+
+export interface CopyState {
+  readonly id: StoreId
+  readonly vote: Vote
+  /** The copy has once had everything that was committed, so its votes count. */
+  readonly isVoter: boolean
+}
+
+/** All methods that write throw Fault store/full if the disk refuses, and then change nothing. */
+export interface StoreLog {
+  readonly pointer: Pointer | undefined
+  /** It is undefined while this edge has no copy. */
+  readonly state: CopyState | undefined
+  readonly first: number
+  /** Its index is `first - 1` in an empty log. */
+  readonly last: Position
+  readonly bytes: number
+  /** These are the last entries of their kinds, whether committed or not. */
+  readonly members: { readonly index: number; readonly list: readonly string[] } | undefined
+  readonly snapshot: (Snapshot & { readonly index: number }) | undefined
+  /** Pointers and states survive a power cut. Entries survive the end of the process. */
+  setPointer(pointer: Pointer | undefined): void
+  setState(state: CopyState): void
+  epochAt(index: number): number | undefined
+  /** Returns the entries from `from` on: at least one if there is one, and about `entryBytesMax` at most. */
+  read(from: number): Entry[]
+  /** Replaces the entries from `from` on. With `isStart`, the log begins there. */
+  write(from: number, entries: readonly Entry[], isStart?: boolean): void
+  dropUpTo(index: number): void
+  /** Removes the copy, and keeps the pointer. */
+  erase(): void
+}
+
+export interface StoreLogs {
+  /** Returns the spaces that have a pointer or a copy. */
+  spaces(): string[]
+  /** Returns the same object for each call. */
+  of(space: string): StoreLog
+}
+
+export const jsonBytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))
+
+/** A log that is still being received begins behind its last snapshot, or has none. */
+export const isComplete = ({ snapshot, first, members }: StoreLog): boolean =>
+  members !== undefined && snapshot !== undefined && snapshot.at >= first - 1
+
+export function inPieces(bytes: Uint8Array): Uint8Array[] {
+  return Array.from({ length: Math.ceil(bytes.length / entryBytesMax) }, (_, i) =>
+    bytes.subarray(i * entryBytesMax, (i + 1) * entryBytesMax),
+  )
+}
+
+/** Yields the last snapshot of a complete log, and then the changes since. */
+export function* contentOf(log: StoreLog): Generator<Uint8Array> {
+  const { at, from, index } = log.snapshot!
+  for (const { kind, bytes } of entriesOf(log, from, index)) if (kind === 'part') yield bytes
+  let unfinished: Uint8Array[] = []
+  for (const { kind, bytes } of entriesOf(log, at + 1, log.last.index)) {
+    if (kind === 'more') unfinished.push(bytes)
+    else {
+      if (kind === 'change') yield* [...unfinished, bytes]
+      // A leader that died in the middle of a change has left pieces before the next epoch.
+      unfinished = []
+    }
+  }
+}
+
+function* entriesOf(log: StoreLog, from: number, to: number): Generator<Entry> {
+  for (let index = from; index <= to; ) {
+    const entries = log.read(index).slice(0, to - index + 1)
+    if (entries.length === 0) return
+    index += entries.length
+    yield* entries
+  }
+}

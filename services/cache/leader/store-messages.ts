@@ -1,0 +1,134 @@
+// What edges send each other about a store: one-way messages among its members, and requests of any edge of the site.
+//
+//   message = length of the JSON (4) | JSON | bytes
+//
+// In the JSON, `{ "$": n }` stands for the next n of the bytes.
+
+import * as v from 'valibot'
+import { Fault } from '../../../base/fault.ts'
+import { type Infer, parse, type Schema, wholeNumber } from '../../../base/schema.ts'
+import { leaseMessages, position } from '../../lease.ts'
+import { entryKinds, pointer, storeId } from './store-log.ts'
+
+const bytes = v.custom<Uint8Array>(value => value instanceof Uint8Array)
+const text = v.pipe(v.string(), v.maxLength(4096))
+const epoch = wholeNumber
+
+const append = v.object({
+  kind: v.literal('append'),
+  epoch,
+  /** The reply repeats it, so that the leader can ignore replies from before its last step back. */
+  round: wholeNumber,
+  from: v.pipe(wholeNumber, v.minValue(1)),
+  /** It is the epoch of the entry before `from`, and missing at the start of the leader's log. */
+  before: v.optional(epoch),
+  entries: v.array(v.object({ epoch, kind: v.picklist(entryKinds), bytes })),
+  commit: wholeNumber,
+  /** A copy that reaches this index has everything that any leader has committed. */
+  enough: wholeNumber,
+})
+
+const appended = v.object({
+  kind: v.literal('appended'),
+  epoch,
+  round: wholeNumber,
+  isAccepted: v.boolean(),
+  /** The copy equals the leader's log up to here. After a refusal, the leader continues behind it. */
+  index: wholeNumber,
+  isVoter: v.boolean(),
+})
+
+/** Edges name a store by the label and its owner, so that they exchange nothing while they disagree about a sale. */
+const about = { site: text, owner: text }
+
+export const memberMessage = v.object({
+  ...about,
+  id: storeId,
+  message: v.variant('kind', [...leaseMessages, append, appended]),
+})
+export type MemberMessage = Infer<typeof memberMessage>['message']
+export type Append = Infer<typeof append>
+export type Appended = Infer<typeof appended>
+
+const options = { metadata: v.optional(text), expiresAt: v.optional(v.pipe(v.number(), v.finite())) }
+const keyRequests = [
+  v.object({ kind: v.literal('get'), key: text }),
+  v.object({ kind: v.literal('put'), key: text, value: bytes, ...options }),
+  v.object({ kind: v.literal('delete'), key: text }),
+  v.object({
+    kind: v.literal('list'),
+    prefix: text,
+    after: text,
+    countMax: v.pipe(wholeNumber, v.minValue(1), v.maxValue(1000)),
+  }),
+] as const
+export type KeyRequest = Infer<(typeof keyRequests)[number]>
+
+const keyResult = v.object({
+  found: v.optional(v.object({ value: bytes, ...options })),
+  keys: v.optional(v.array(v.object({ key: text, ...options }))),
+  next: v.optional(text),
+})
+export type KeyResult = Infer<typeof keyResult>
+
+export const storeRequest = v.object({
+  ...about,
+  request: v.variant('kind', [
+    ...keyRequests,
+    /** With `wakes`, a member stands for election if there is no leader, and waits a moment for the outcome. */
+    v.object({ kind: v.literal('find'), wakes: v.boolean() }),
+    v.object({ kind: v.literal('found') }),
+    /** The edge stores the pointer if it has none, or one of those that are known to lead nowhere. */
+    v.object({ kind: v.literal('claim'), pointer, replaces: v.pipe(v.array(storeId), v.maxLength(200)) }),
+    v.object({ kind: v.literal('point'), pointer }),
+    v.object({ kind: v.literal('recover'), id: storeId }),
+  ]),
+})
+export type StoreRequest = Infer<typeof storeRequest>['request']
+
+export const storeReply = v.object({
+  /** It is missing if the edge is not the leader, and so has not run the request. */
+  result: v.optional(keyResult),
+  /** The edge serves clients in this epoch. */
+  leads: v.optional(epoch),
+  pointer: v.optional(pointer),
+  copy: v.optional(v.object({ pointer, position, isComplete: v.boolean(), isVoter: v.boolean() })),
+  isFounding: v.optional(v.boolean()),
+  /** It is the format that the edge's engine writes. */
+  engine: v.optional(wholeNumber),
+  isGranted: v.optional(v.boolean()),
+  /** The site has an edge of release 42b76520. */
+  hasEarlierEdge: v.optional(v.boolean()),
+})
+export type StoreReply = Infer<typeof storeReply>
+
+export function encode(message: object): Uint8Array {
+  const parts: Uint8Array[] = []
+  // A replacer would get a Buffer as JSON already.
+  const withoutBytes = (value: unknown): unknown => {
+    if (value instanceof Uint8Array) return { $: parts[parts.push(value) - 1]!.length }
+    if (Array.isArray(value)) return value.map(withoutBytes)
+    if (typeof value !== 'object' || value === null) return value
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withoutBytes(one)]))
+  }
+  const json = Buffer.from(`....${JSON.stringify(withoutBytes(message))}`)
+  json.writeUInt32BE(json.length - 4)
+  return Buffer.concat([json, ...parts])
+}
+
+/** Fault bytes/malformed. */
+export function decode<S extends Schema>(schema: S, message: Uint8Array): Infer<S> {
+  const all = Buffer.from(message.buffer, message.byteOffset, message.length)
+  let json: unknown
+  try {
+    let at = 4 + all.readUInt32BE()
+    json = JSON.parse(all.toString('utf8', 4, at), (_, value) => {
+      if (value?.$ === undefined) return value
+      if (!Number.isInteger(value.$) || value.$ < 0 || at + value.$ > all.length) throw new RangeError()
+      return all.subarray(at, (at += value.$))
+    })
+  } catch {
+    throw new Fault('bytes/malformed', 'the message about a store is incomplete')
+  }
+  return parse(schema, json, 'bytes/malformed', 'the message about a store')
+}

@@ -1,0 +1,118 @@
+// Asks the edges of a site what they know of its store, and follows their pointers to its members.
+
+import { withoutFault } from '../../../base/fault.ts'
+import { isAtLeast } from '../../lease.ts'
+import { type StoreContext, within, witnessesMax } from './store-context.ts'
+import { compareIds, isNewer, type Pointer } from './store-log.ts'
+import type { StoreReply } from './store-messages.ts'
+
+export interface Location {
+  readonly peer: string
+  readonly epoch: number
+}
+
+const surveyMs = 2000
+const askedMax = 200
+
+export class Survey {
+  readonly replies = new Map<string, StoreReply>()
+  /** Holds the pointers of all replies, and that of this edge. */
+  readonly pointers: Pointer[] = []
+  leader: Location | undefined
+  readonly #context: StoreContext
+
+  private constructor(context: StoreContext) {
+    this.#context = context
+  }
+
+  /** Ends as soon as a leader answers. Members that are asked stand for election if there is none. */
+  static async take(context: StoreContext, space: string, first: Iterable<string>): Promise<Survey> {
+    const survey = new Survey(context)
+    const asked = new Set<string>()
+    const found = Promise.withResolvers<void>()
+    let isOver = false
+    const follow = (pointer: Pointer | undefined): Promise<unknown> | undefined =>
+      pointer && survey.pointers.push(pointer) ? Promise.all(pointer.members.map(visit)) : undefined
+    const visit = async (peer: string): Promise<void> => {
+      if (asked.has(peer) || asked.size >= askedMax) return
+      asked.add(peer)
+      const reply = await context.ask(peer, space, { kind: 'find', wakes: true }).catch(withoutFault)
+      if (reply === undefined || isOver) return
+      survey.replies.set(peer, reply)
+      const more = [follow(reply.pointer), follow(reply.copy?.pointer)]
+      const isReplaced = survey.pointers.some(
+        ({ id, index }) => index > 0 && reply.copy !== undefined && compareIds(id, reply.copy.pointer.id) > 0,
+      )
+      if (reply.leads !== undefined && !isReplaced && context.edgesOf(space).admitted.includes(peer)) {
+        survey.leader = { peer, epoch: reply.leads }
+        found.resolve()
+      }
+      await Promise.all(more)
+    }
+    const all = Promise.all([follow(context.logs.of(space).pointer), ...[...first].map(visit)])
+    await within(context.clock, surveyMs, Promise.race([all, found.promise]))
+    isOver = true
+    return survey
+  }
+
+  /** Returns the edges that any pointer names. */
+  get named(): Set<string> {
+    return new Set(this.pointers.flatMap(({ members }) => members))
+  }
+
+  /** Returns the newest pointer that a leader has announced. The members in a log may not be committed. */
+  get announced(): Pointer | undefined {
+    return newestOf([...this.replies.values()].flatMap(({ pointer }) => pointer ?? []))
+  }
+
+  get newest(): Pointer | undefined {
+    return newestOf(this.pointers)
+  }
+
+  get hasEarlierEdge(): boolean {
+    return this.newest === undefined && [...this.replies.values()].some(reply => reply.hasEarlierEdge)
+  }
+
+  /** Whether the site certainly has no store: no edge has a copy, and every pointer leads nowhere. */
+  get isEmpty(): boolean {
+    const isUnused = [...this.replies.values()].every(
+      ({ copy, isFounding }) => !copy?.isComplete && !isFounding,
+    )
+    return isUnused && [...this.named].every(peer => this.#isAccountedFor(peer))
+  }
+
+  /** Whether a majority of the members has lost its copies or has left the registry, and so will never vote. */
+  get isBeyondRepair(): boolean {
+    const members = this.newest?.members ?? []
+    const voters = members.filter(peer => this.replies.get(peer)?.copy?.isVoter)
+    return members.every(peer => this.#isAccountedFor(peer)) && 2 * voters.length <= members.length
+  }
+
+  /** Returns the edge with the newest complete copy. */
+  get bestCopy(): { readonly peer: string; readonly copy: NonNullable<StoreReply['copy']> } | undefined {
+    const copies = [...this.replies].flatMap(([peer, { copy }]) => (copy?.isComplete ? { peer, copy } : []))
+    return copies.sort(
+      ({ peer: one, copy: a }, { peer: other, copy: b }) =>
+        compareIds(b.pointer.id, a.pointer.id) ||
+        Number(isAtLeast(b.position, a.position)) - Number(isAtLeast(a.position, b.position)) ||
+        (one < other ? -1 : 1),
+    )[0]
+  }
+
+  /** Whether most members have answered, or most witnesses if there is no store yet. */
+  hasMajority(admitted: readonly string[]): boolean {
+    const voters = this.newest?.members ?? admitted.slice(0, witnessesMax)
+    return 2 * voters.filter(peer => this.replies.has(peer)).length > voters.length
+  }
+
+  #isAccountedFor(peer: string): boolean {
+    return this.replies.has(peer) || !this.#context.isRegistered(peer)
+  }
+}
+
+function newestOf(pointers: readonly Pointer[]): Pointer | undefined {
+  return pointers.reduce<Pointer | undefined>(
+    (newest, one) => (isNewer(one, newest) ? one : newest),
+    undefined,
+  )
+}

@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { firstViolation, type Operation } from './linearizability.ts'
+import { simulateHistories } from './store-histories.ts'
+import { StoreWorld, space } from './store-world.ts'
+
+test('the check of histories finds an old value, and accepts a write without a reply', () => {
+  const put = (value: string, startAt: number, endAt: number): Operation => ({
+    text: 'put',
+    startAt,
+    endAt,
+    apply: () => value,
+  })
+  const get = (value: string, startAt: number): Operation => ({
+    text: `get at ${startAt}`,
+    startAt,
+    endAt: startAt + 1,
+    apply: state => state === value && state,
+  })
+  assert.equal(firstViolation([put('a', 0, 1), put('b', 2, Infinity), get('a', 4), get('b', 6)]), undefined)
+  assert.equal(firstViolation([put('a', 0, 1), put('b', 2, 3), get('a', 4)])?.text, 'get at 4')
+  assert.equal(firstViolation([put('a', 0, 1), put('b', 2, 9), get('b', 4), get('a', 6)])?.text, 'get at 6')
+})
+
+test('histories are linearizable under partitions, kills, full disks and wrong clocks', async () => {
+  for (const [seed, edges] of [
+    [1, 5],
+    [2, 3],
+    [3, 5],
+    [4, 3],
+  ] as const) {
+    const { confirmed, failed, violations, resumedMs } = await simulateHistories({ seed, edges, seconds: 60 })
+    assert.deepEqual(violations, [], `seed ${seed}`)
+    assert.ok(
+      confirmed > 100 && failed > 0 && resumedMs < 5000,
+      JSON.stringify({ seed, confirmed, failed, resumedMs }),
+    )
+  }
+})
+
+async function inWorld(edges: number, story: (world: StoreWorld) => Promise<void>): Promise<void> {
+  const world = await StoreWorld.create(1, edges)
+  await world.run(story(world))
+  assert.deepEqual(world.bugs, [])
+}
+
+const put = async (world: StoreWorld, edge: number, text: string): Promise<boolean> =>
+  (await world.request(edge, { kind: 'put', key: 'key', value: Buffer.from(text) })) !== undefined
+
+async function get(world: StoreWorld, edge: number): Promise<string | undefined> {
+  const result = await world.request(edge, { kind: 'get', key: 'key' })
+  return result && Buffer.from(result.found?.value ?? 'nothing').toString()
+}
+
+test('only the majority of a split network creates a store, and an unused store sends no messages', () =>
+  inWorld(5, async world => {
+    const heal = world.network.cut((from, to) => from < 2 !== to < 2)
+    assert.deepEqual(await Promise.all([put(world, 0, 'few'), put(world, 3, 'most')]), [false, true])
+    heal()
+    await world.clock.wait(1000)
+    assert.equal(await get(world, 0), 'most')
+    await world.clock.wait(100_000)
+    const { messages } = world
+    await world.clock.wait(100_000)
+    assert.deepEqual([world.messages, world.leader], [messages, -1])
+    assert.equal(await get(world, 1), 'most')
+  }))
+
+test('an unused store outlives all of its first members, and a former member erases its copy', () =>
+  inWorld(6, async world => {
+    await put(world, 0, 'kept')
+    const first = world.members
+    for (const member of first) {
+      await world.clock.wait(100_000)
+      world.kill(member)
+    }
+    await world.clock.wait(100_000)
+    world.start(first[0]!)
+    await world.clock.wait(100_000)
+    assert.equal(world.edges[first[0]!]!.logs.of(space).state, undefined)
+    assert.equal(await get(world, first[0]!), 'kept')
+  }))
+
+test('a log is shortened by snapshots, and a member that lost its disk gets everything back', () =>
+  inWorld(3, async world => {
+    await put(world, 0, 'first')
+    const [leader, other, lost] = [
+      world.leader,
+      ...world.members.filter(one => one !== world.leader),
+    ] as number[]
+    world.kill(lost!)
+    await world.edges[lost!]!.wipe()
+    for (let i = 0; i < 20; i++) await put(world, leader!, `${i}`.padEnd(1_000_000))
+    world.start(lost!)
+    await world.clock.wait(10_000)
+    assert.ok(world.edges.every(({ logs }) => logs.of(space).bytes < 6e6))
+    world.kill(other!)
+    await put(world, leader!, 'last')
+    world.kill(leader!)
+    world.start(other!)
+    assert.equal(await get(world, other!), 'last')
+    assert.equal(world.leader, lost)
+  }))
+
+test('a store moves to the edges that its owner admits instead', () =>
+  inWorld(4, async world => {
+    world.edges[3]!.isAdmitted = false
+    await put(world, 0, 'kept')
+    await world.clock.wait(100_000)
+    for (const [i, edge] of world.edges.entries()) edge.isAdmitted = i === 3
+    await world.edges[3]!.stores!.follow(space, ['0', '1', '2'])
+    assert.equal(await put(world, 0, 'refused'), false)
+    await world.clock.wait(20_000)
+    assert.deepEqual(world.members, [3])
+    assert.equal(await get(world, 3), 'kept')
+  }))
+
+test('a store without a majority waits for its owner, or for its members to leave the registry', async () => {
+  for (const isByOwner of [true, false])
+    await inWorld(3, async world => {
+      await put(world, 0, 'kept')
+      await world.clock.wait(1000)
+      assert.equal(await world.edges[0]!.stores!.recover(space), 'intact')
+      for (const number of [0, 1]) world.kill(number)
+      assert.equal(await get(world, 2), undefined)
+      if (isByOwner) assert.equal(await world.edges[2]!.stores!.recover(space), 'recovered')
+      else for (const number of [0, 1]) world.edges[number]!.isRegistered = false
+      await world.clock.wait(1000)
+      assert.equal(await get(world, 2), 'kept')
+      assert.equal(await put(world, 2, 'new'), true)
+      if (!isByOwner) return
+      for (const number of [0, 1]) world.start(number)
+      assert.equal(await get(world, 0), 'new')
+    })
+})
