@@ -69,7 +69,14 @@ describe('a container', { skip }, () => {
     await copyFile(join(projectRoot, 'deploy', 'container', 'Containerfile'), join(context, 'Containerfile'))
     const base = await packBase()
     await podman('import', '--change', 'ENV PATH=/usr/local/bin:/bin', base, 'localhost/base:latest')
-    const build = ['build', '--layers=false', '--build-arg', 'BASE=localhost/base:latest']
+    const build = [
+      'build',
+      '--layers=false',
+      '--build-arg',
+      'BASE=localhost/base:latest',
+      '--build-arg',
+      'PACKAGES=',
+    ]
     await podman(...build, '--tag', 'localhost/inxt:latest', context)
   }
 

@@ -40,9 +40,10 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { reportError } from '../../report-error.ts'
-import { createTerminal, printJson, quiet, type Terminal } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { checkDelegation, printDelegation } from '../network/delegation.ts'
 import { checkPorts } from './check-machine.ts'
+import { installEngine } from './install-engine.ts'
 import { service, usualAuthority, withUsualPaths, writeSettings } from './settings-file.ts'
 import { logHint, prepareService, requireSystemd, startService } from './systemd-service.ts'
 
@@ -151,6 +152,10 @@ export class ServerSetup {
     // An edge that has joined holds its ports itself.
     if (this.joined === undefined) await this.#checkPorts(settings, network.edges)
     if (this.#isService) await prepareService(this.#paths)
+    if (this.#isService && settings['redis.engine'] === 'auto' && !(await installEngine()))
+      printWarning(
+        'install bubblewrap and Valkey or Redis 7: without them, the stores of sites have no transactions',
+      )
     const { key } = await openIdentity(join(this.data, 'identity.pem'))
     const own = {
       peerKey: peerKeyOf(key),

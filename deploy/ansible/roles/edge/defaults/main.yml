@@ -22,3 +22,5 @@ inxt_user: inxt
 inxt_status_url: "http://{{ inxt_settings['edge.address'] | default('127.0.0.1') }}:{{ inxt_settings['http.port'] | default(8080) }}/inxt/status"
 # systemd, or plain for hosts without it.
 inxt_service: "{{ 'systemd' if ansible_service_mgr == 'systemd' else 'plain' }}"
+# These Debian packages run the commands of key-value stores. Use an empty list on a system without apt.
+inxt_packages: [bubblewrap, redis-tools]

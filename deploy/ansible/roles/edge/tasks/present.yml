@@ -9,6 +9,17 @@
   ansible.builtin.set_fact:
     inxt_release: "{{ inxt_home }}/releases/{{ inxt_archive | basename | regex_replace('\\.tar\\.gz$', '') }}"
 
+# The module apt would first install its own Python library.
+- name: Install the engine of stores and its sandbox
+  ansible.builtin.shell: |
+    dpkg -s {{ inxt_packages | map('quote') | join(' ') }} >/dev/null 2>&1 && exit
+    apt-get update -q && apt-get install -qy --no-install-recommends {{ inxt_packages | map('quote') | join(' ') }}
+  environment:
+    DEBIAN_FRONTEND: noninteractive
+  register: inxt_installed
+  changed_when: inxt_installed.stdout != ''
+  when: inxt_packages | length > 0
+
 - name: Create the group of the service
   ansible.builtin.group:
     name: "{{ inxt_user }}"

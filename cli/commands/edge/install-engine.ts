@@ -1,0 +1,28 @@
+// Installs what the stores of sites need: Valkey or Redis, and bubblewrap to confine it.
+
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { findEngine } from '../../../services/cache/io/engine-process.ts'
+
+/** Unlike the packages of the servers, these start no service. Debian 12 has only the second. */
+const engines = ['valkey-tools', 'redis-tools']
+
+const succeeds = (program: string, ...words: string[]): Promise<boolean> =>
+  promisify(execFile)(program, words, {
+    timeout: 300_000,
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+  }).then(
+    () => true,
+    () => false,
+  )
+
+/** Returns false if they are missing and apt cannot install them. */
+export async function installEngine(): Promise<boolean> {
+  const hasEngine = await findEngine('auto').catch(() => undefined)
+  if (hasEngine && (await succeeds('bwrap', '--version'))) return true
+  await succeeds('apt-get', 'update')
+  for (const names of hasEngine ? [[]] : engines.map(name => [name]))
+    if (await succeeds('apt-get', 'install', '-y', '--no-install-recommends', 'bubblewrap', ...names))
+      return true
+  return false
+}
