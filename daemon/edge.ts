@@ -195,6 +195,7 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
   // The services need the zones, so their own records are added later. No listener is open until then.
   let serviceRecords: Names['service']
+  let carriers: Service['tunnels']
   let certificates: CertificatePart | undefined
   const names = createNames(network, subdomains, {
     service: (label, site, name) => serviceRecords?.(label, site, name),
@@ -215,7 +216,8 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
   network.addReferences(() => ownerZones.roots())
   let currentZones = () => domains.zones(domainZones.zones())
   const zones = () => currentZones()
-  const addRecordsOf = ({ dns }: Service): void => {
+  const addRecordsOf = ({ dns, tunnels }: Service): void => {
+    carriers = tunnels
     serviceRecords = dns?.records
     currentZones = dns?.withZones(currentZones, names) ?? currentZones
   }
@@ -223,6 +225,7 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
   const isPrivate = isPrivateNetwork(chain.addresses)
   certificates = await openCertificates(context, network, {
     isPrivate,
+    carriersOf: host => carriers?.addressesOf(host) ?? [],
     domains,
     subdomains,
     zones,

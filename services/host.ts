@@ -89,6 +89,8 @@ export interface Service {
     readonly find: FindTunnelledService
     /** Returns the site that pays for the traffic of a host. */
     readonly siteOf: (host: string) => string | undefined
+    /** Returns the addresses of the edges that carry a host. Only they get its certificate. */
+    readonly addressesOf: (host: string) => readonly string[]
   }
   readonly dns?: {
     /** Finds the records below a site that has no zone of its own. */

@@ -42,18 +42,24 @@ export function addServices(program: Command): void {
     .option('--tag <text>', 'text for clients, such as path=/docs; may be repeated', collect, [])
     .option('--subtype <name>', 'subtype, such as _printer; may be repeated', collect, [])
     .option('--weight <number>', 'share of the clients among equally near machines', wholeNumber, 1)
-    .option(
-      '--check <kind>',
-      'health check: tcp, udp, http:PATH or none by edges, script:COMMAND by this machine (default: tcp)',
-    )
+    .option('--check <kind>', 'health check: tcp, udp, http:PATH, script:COMMAND or none (default: tcp)')
     .option(...allowWords, collect, [])
     .option('--lease <duration>', 'time until the registration ends, up to 2d (default: 1d)', durationMs)
     .option('--maintenance', 'register the service, but send it no clients yet', false)
-    .option('--keep', 'keep running, renew the lease, and remove the service at the end', false)
+    .option(
+      '--keep',
+      'keep running, renew the lease, check a private address, and remove the service at the end',
+      false,
+    )
     .option(
       '--through-edge',
-      'for machines behind a router: an edge forwards HTTP requests while the command runs',
+      'for machines behind a router: two edges forward its clients while the command runs',
       false,
+    )
+    .option(
+      '--edge-port <port>',
+      'port of a TCP service at the edges (default: derived from its name)',
+      wholeNumber,
     )
     .action(async (name, options) => {
       if (!options.throughEdge) return (await load()).serviceRegister(name, options)
@@ -72,10 +78,11 @@ export function addServices(program: Command): void {
     .action(async (domain, options) => (await load()).serviceWatch(domain, options))
 
   example(changing(service.command('remove')), 'inxt service remove demo --under lab.mysite')
-    .description('remove a service that this machine registered')
+    .description('remove a service, also that of another machine')
     .argument(...nameWords)
     .requiredOption(...underOption)
     .option('--type <type>', 'only the service of this type')
+    .option('--host <address>', 'the service at this address, whichever machine registered it')
     .action(async (name, options) => (await load()).serviceRemove(name, options))
 
   example(changing(service.command('maintenance')), 'inxt service maintenance demo --under lab.mysite')

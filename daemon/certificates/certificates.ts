@@ -34,6 +34,8 @@ import { openDnsChallenges } from './open-dns-challenges.ts'
 export interface CertificateSources {
   readonly isPrivate: boolean
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
+  /** Returns the addresses of the edges that have a tunnel to a host. */
+  readonly carriersOf: (host: string) => readonly string[]
   readonly subdomains: CidSubdomains | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
@@ -48,7 +50,7 @@ export async function openCertificates(
   sources: CertificateSources,
 ): Promise<CertificatePart | undefined> {
   const { settings } = context
-  const { domains, subdomains, zones } = sources
+  const { domains, subdomains, zones, carriersOf } = sources
   const suffix = settings['edge.suffix']
   const hasContent = (label: string | undefined): boolean => {
     const name = label === undefined ? undefined : network.name(label)
@@ -63,7 +65,11 @@ export async function openCertificates(
     case 'local':
       return openLocal(
         context,
-        host => host === suffix || hasContent(labelBelow(suffix, host)) || subdomains?.isHost(host) === true,
+        host =>
+          host === suffix ||
+          carriersOf(host).length > 0 ||
+          hasContent(labelBelow(suffix, host)) ||
+          subdomains?.isHost(host) === true,
       )
     default: {
       const { isPrivate } = sources
@@ -72,6 +78,7 @@ export async function openCertificates(
         suffix,
         isPrivate,
         usesWildcards,
+        carriersOf,
         hasContent,
         domains,
         subdomains,

@@ -14,6 +14,8 @@ export interface HostRulesOptions {
   /** Only invited edges take part in a private network. */
   readonly isPrivate: boolean
   readonly usesWildcards: boolean
+  /** Returns the addresses of the edges that have a tunnel to a host. */
+  readonly carriersOf?: (host: string) => readonly string[]
   readonly hasContent: (label: string) => boolean
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow'>
   readonly subdomains: Pick<CidSubdomains, 'isPreviewHost'> | undefined
@@ -33,18 +35,25 @@ export class HostRules {
   /** Whether the host gets a certificate. Clients choose the host, so this is cheap. */
   hasCertificate(host: string): boolean {
     if (host.startsWith('*.') && !this.#options.usesWildcards) return false
-    if (this.#isOfSuffix(host)) return true
+    if (this.#isOfSuffix(host) || this.#carriersOf(host).length > 0) return true
     const label = this.#siteOf(host)
     return label !== undefined && this.#options.hasContent(label)
   }
 
   /** Whether `edge` may order the certificate, answer its challenges and get its key. */
   admits(host: string, edge: EdgeAddress): boolean {
+    const carriers = this.#carriersOf(host)
+    if (carriers.length > 0) return carriers.includes(edge.address)
     if (!this.hasCertificate(host) || !this.#isNamedInDns(host, edge)) return false
     if (!host.startsWith('*.') || this.#options.isPrivate) return true
     return this.#hostsAt(parentHost(host)).every(
       other => !this.hasCertificate(other) || this.#isNamedInDns(other, edge),
     )
+  }
+
+  #carriersOf(host: string): readonly string[] {
+    const { suffix, carriersOf } = this.#options
+    return (suffix.includes('.') && carriersOf?.(host)) || []
   }
 
   #isOfSuffix(host: string): boolean {

@@ -71,7 +71,11 @@ export function domainPrefix(domain: string): string {
 }
 
 /** Fault input/invalid for an invalid domain or type, and if both are too long. */
-export function registrationKey(domain: string, type: string, value: Registration): string {
+export function registrationKey(
+  domain: string,
+  type: string,
+  value: Pick<Registration, 'name' | 'hosts' | 'port'>,
+): string {
   const key = `${domainPrefix(domain)}${type}/${registrationId(value)}`
   if (!typePattern.test(type)) {
     throw new Fault('input/invalid', `${JSON.stringify(type.slice(0, 80))} is not a type of service`, {
@@ -90,7 +94,7 @@ export function parseRegistrationKey(key: string): RegistrationKey | undefined {
 }
 
 /** Registrations with equal name, addresses and port are one instance. */
-function registrationId({ name, hosts, port }: Registration): string {
+function registrationId({ name, hosts, port }: Pick<Registration, 'name' | 'hosts' | 'port'>): string {
   const identity = [name.replace(/[A-Z]/g, letter => letter.toLowerCase()), ...hosts, port]
   return createHash('sha256').update(identity.join('\0')).digest('hex').slice(0, 16)
 }

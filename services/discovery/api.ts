@@ -21,8 +21,9 @@ const serviceEntry = v.object({
   tags: about(texts, 'The strings of the TXT record: `key=value`, or a key alone.'),
   check: v.string(),
   state: about(
-    knownWord(['passing', 'failing', 'critical', 'maintenance', 'unreachable'], 'failing'),
-    'DNS names only `passing` services. `failing`: edges cannot reach the service. `critical`: the service reports ' +
+    knownWord(['passing', 'failing', 'critical', 'maintenance', 'unreachable', 'unchecked'], 'failing'),
+    'DNS names `passing` services, and `unchecked` ones, whose check nobody runs. ' +
+      '`failing`: edges cannot reach the service. `critical`: the service reports ' +
       'a failure. `unreachable`: edges cannot reach its local network.',
   ),
   expiresAt: about(v.number(), 'The lease ends at this time.'),
@@ -34,6 +35,10 @@ const servicesResponse = v.object({
   edge: about(v.string(), 'The peer id of the edge that responds.'),
   client: about(v.string(), 'The address that sent the request.'),
   services: about(v.array(serviceEntry), 'The nearest service is first.'),
+  keepsPrivate: about(
+    v.optional(v.boolean()),
+    'The edge keeps services with an access list out of the P-Grid.',
+  ),
   records: about(v.optional(texts), 'The signed records of the site, in base64url.'),
 })
 
@@ -49,6 +54,7 @@ const services = {
     tag: optionalText,
     state: about(optionalText, '`any` includes the services that are not passing.'),
     records: about(optionalText, '`all` includes the signed records.'),
+    reader: about(optionalText, 'A fresh record of an admitted key, for which access lists do not apply.'),
     index: about(optionalText, 'The edge waits while this is the current index.'),
     wait: about(
       v.optional(numberParameter(0, 1e9)),
@@ -85,13 +91,16 @@ export const discoveryApi = defineRoutes({
     method: 'GET',
     path: '/inxt/carried/<host>',
     summary:
-      'Tests whether a service behind a router answers through its tunnel. ' +
+      'Tests whether the machine of a service behind a router has a tunnel to the edge. ' +
       'With `Upgrade`, the machine that registered the service proves its key and opens a tunnel.',
     caller: 'anybody',
     upgrade: 'inxt-app',
     response: v.object({ host: v.string() }),
   },
 })
+
+/** The tunnel of a TCP service has a name that no visitor can send as a host. */
+export const tcpTunnelName = (host: string, port: number): string => `_${port}.${host}`
 
 export type ServiceEntry = Infer<typeof serviceEntry>
 export type ServiceState = ServiceEntry['state']

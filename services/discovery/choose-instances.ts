@@ -9,12 +9,15 @@ import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
 import { createObservers, type FailureReports, withoutFailing } from './health-reports.ts'
 import type { ServiceTable } from './instance-table.ts'
 import type { RegisteredInstance } from './read-registration.ts'
+import { withoutRemoved } from './removals.ts'
 
 export interface CatalogueOptions {
   readonly table: Pick<ServiceTable<RegisteredInstance>, 'ofSite'>
   readonly reports: Pick<FailureReports, 'count'>
   /** Returns the accounts that may register services of a site, or undefined for an unregistered name. */
   readonly publishersOf: (site: string) => readonly string[] | undefined
+  /** Whether edges may connect to an address. */
+  readonly permits?: (address: string) => boolean
   /** The array is the same until an edge joins or leaves. */
   readonly livePeers: () => readonly string[]
   /** Returns the round trip from `client`, or else from this edge. It is undefined if unknown. */
@@ -35,8 +38,11 @@ export interface Catalogue {
   tunnelled(host: string): readonly RegisteredInstance[]
 }
 
+/** A machine that checks its service itself renews the lease at least this often. */
+export const heartbeatMs = 30_000
+
 export function createCatalogue(options: CatalogueOptions): Catalogue {
-  const { table, reports, publishersOf, livePeers, rttMs } = options
+  const { table, reports, publishersOf, livePeers, rttMs, permits = () => true } = options
   const observers = createObservers()
   const observersOf = (id: string): readonly string[] => observers(id, livePeers())
   let turn = 0
@@ -44,7 +50,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     const publishers = publishersOf(site)
     return publishers === undefined
       ? []
-      : table.ofSite(site).filter(({ signer }) => publishers.includes(signer))
+      : withoutRemoved(table.ofSite(site).filter(({ signer }) => publishers.includes(signer)))
   }
   const isReachable = ({ isTied, edge }: RegisteredInstance): boolean => !isTied || livePeers().includes(edge)
   const available = (site: string): readonly RegisteredInstance[] =>
@@ -53,6 +59,8 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
       ({ id }) => reports.count(id, observersOf(id)),
       ({ id }) => observersOf(id).length,
     )
+  const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>
+    check !== 'none' && !isTied && !hosts.some(host => permits(host)) && expiresAt - sequence > heartbeatMs
   const distance = (client: ClientPrefix | undefined) => (instance: RegisteredInstance) => {
     if (client !== undefined && instance.hosts.some(host => isNeighbour(host, client))) return 0
     return instance.edge === '' ? undefined : rttMs(instance.edge, client)
@@ -62,8 +70,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     observersOf,
     tunnelled: host =>
       registered(host.slice(host.lastIndexOf('.') + 1)).filter(
-        ({ check, state }) =>
-          check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}` && state === 'passing',
+        ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
       ),
     bands: instances => bandsOf(instances, distance(undefined)),
     nearest: (instances, client) =>
@@ -74,7 +81,8 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
       const answered = new Set(available(site).map(identityOf))
       return registered(site).map(instance => {
         if (instance.state !== 'passing') return { instance, state: instance.state }
-        if (answered.has(identityOf(instance))) return { instance, state: 'passing' }
+        if (answered.has(identityOf(instance)))
+          return { instance, state: isUnchecked(instance) ? 'unchecked' : 'passing' }
         return { instance, state: isReachable(instance) ? 'failing' : 'unreachable' }
       })
     },

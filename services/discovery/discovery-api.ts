@@ -23,6 +23,8 @@ export interface DiscoveryRoutesOptions {
   readonly accept: (record: SignedRecord, isForwarded: boolean) => boolean
   /** Stores the record in the P-Grid, and returns the number of nodes that have it. */
   readonly store: (record: SignedRecord) => Promise<number>
+  /** Whether a record proves that its sender may list all services of a site. */
+  readonly isReader?: (site: string, record: SignedRecord) => boolean
   /** Returns the time of a monotonic clock in ms. */
   readonly now: () => number
   readonly after: (delayMs: number, action: () => void) => () => void
@@ -36,6 +38,11 @@ const waitingMax = 5000
 
 export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
   const limiter = new RateLimiter(registrations)
+  const list = (request: CheckedRequest<typeof discoveryApi.services>, type: string | undefined) => {
+    if (request.query.reader !== undefined && !limiter.take(networkOf(request.client, 32), options.now()))
+      throw new Fault('net/limited', 'this client sent too many signed requests')
+    return listServices(options, request, type)
+  }
   return {
     ...serve(discoveryApi.register, async ({ body: { records, isForwarded }, client }) => {
       let accepted = 0
@@ -49,8 +56,8 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
       }
       return { accepted, ...(storedBy !== undefined && { storedBy }) }
     }),
-    ...serve(discoveryApi.services, request => listServices(options, request, undefined)),
-    ...serve(discoveryApi.servicesOfType, request => listServices(options, request, request.params.type)),
+    ...serve(discoveryApi.services, request => list(request, undefined)),
+    ...serve(discoveryApi.servicesOfType, request => list(request, request.params.type)),
   }
 }
 
@@ -74,12 +81,14 @@ async function listServices(
   const site = domain.slice(domain.lastIndexOf('.') + 1)
   const { index, wait, subtype, tag } = query
   if (index === `${changes.index(site)}`) await waitForChange(options, site, wait, signal)
+  const reader = query.reader && decodeRecord(Buffer.from(query.reader, 'base64url'))
+  const seesAll = reader && options.isReader?.(site, reader)
   const all = catalogue.entries(site).filter(({ instance }) => isWithin(instance.domain, domain))
   const states = new Map(all.map(({ instance, state }) => [instance, state]))
   const wanted = all.filter(
     ({ instance, state }) =>
-      isAllowed(instance.allow, client) &&
-      (state === 'passing' || query.state === 'any') &&
+      (seesAll || isAllowed(instance.allow, client)) &&
+      (state === 'passing' || state === 'unchecked' || query.state === 'any') &&
       (type === undefined || instance.type === type.toLowerCase()) &&
       (subtype === undefined || instance.subtypes.includes(subtype)),
   )
@@ -94,6 +103,7 @@ async function listServices(
     index: changes.index(site),
     edge: options.edge,
     client,
+    keepsPrivate: true,
     services: services.filter(({ tags }) => tag === undefined || tags.includes(tag)),
     ...(query.records === 'all' && {
       records: nearest.map(instance => Buffer.from(encodeRecord(instance.record)).toString('base64url')),

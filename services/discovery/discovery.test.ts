@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseRegistrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { bob, TestNetwork } from '../testing-host.ts'
+import { heartbeatMs } from './choose-instances.ts'
 import { Discovery } from './discovery.ts'
-import { owner, signedRegistration } from './testing-registrations.ts'
+import { placeholder, readerType, removalName, removalType } from './removals.ts'
+import { owner, signedRegistration, stranger } from './testing-registrations.ts'
 
 /** Three edges that check two instances of a service, whose leases last five minutes. */
 async function setUp() {
@@ -35,7 +38,7 @@ async function setUp() {
       .catalogue.available('mysite')
       .map(({ name }) => name)
       .sort()
-  return { network, blocked, open, namesAt }
+  return { network, blocked, open, namesAt, first: edges.get(1)!, grid, expiresAt }
 }
 
 test('an instance that fails its checks leaves the answers of all edges, and returns', async () => {
@@ -59,6 +62,42 @@ test('a new edge finds the instances in the P-Grid, and they end with their leas
   assert.deepEqual(namesAt(4), ['web0', 'web1'])
   await network.pass(300_000, 1000)
   assert.deepEqual(namesAt(4), [])
+})
+
+test('another machine removes an instance, until its own machine registers it again', async () => {
+  const { namesAt, first, grid, expiresAt } = await setUp()
+  const removal = placeholder(removalName(parseRegistrationKey(grid[0]!.key)!))
+  const about = { type: removalType, domain: 'mysite', from: 1, expiresAt } as const
+  const forged = await signedRegistration(removal, { ...about, by: stranger })
+  assert.throws(() => first.acceptance.accept(forged, false), { code: 'service/refused' })
+  first.acceptance.accept(await signedRegistration(removal, about), false)
+  assert.deepEqual([namesAt(3), first.catalogue.entries('mysite').length], [['web1'], 1])
+  const again = await signedRegistration({ name: 'web0', hosts: ['9.9.9.1'] }, { sequence: 2, expiresAt })
+  first.acceptance.accept(again, false)
+  assert.deepEqual(namesAt(3), ['web0', 'web1'])
+})
+
+test('a check that neither edges nor the machine run does not show as passing', async () => {
+  const { network, namesAt, first, expiresAt } = await setUp()
+  const hidden = { name: 'db', hosts: ['10.0.0.5'], check: 'tcp' }
+  const states = []
+  for (const sequence of [network.clock.now(), expiresAt - heartbeatMs]) {
+    first.acceptance.accept(await signedRegistration(hidden, { sequence, expiresAt }), false)
+    states.push(first.catalogue.entries('mysite').find(({ instance }) => instance.name === 'db')!.state)
+    assert.ok(namesAt(2).includes('db'))
+  }
+  assert.deepEqual(states, ['unchecked', 'passing'])
+})
+
+test('only a fresh record of an admitted key lists private services', async () => {
+  const { network, first, expiresAt } = await setUp()
+  const valid = { type: readerType, sequence: network.clock.now(), expiresAt }
+  const changes = [{}, { by: stranger }, { sequence: 1 }, { type: '_http._tcp' }, { domain: 'other' }]
+  const records = await Promise.all(changes.map(change => signedRegistration({}, { ...valid, ...change })))
+  assert.deepEqual(
+    records.map(record => first.isReader('mysite', record)),
+    [true, false, false, false, false],
+  )
 })
 
 test('instances end with the owner who admitted them', async () => {

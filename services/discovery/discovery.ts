@@ -8,10 +8,11 @@ import { join } from 'node:path'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
 import { createGuard } from '../../edge/io/origin/public-address.ts'
-import type { SignedRecord } from '../../overlay/records/record.ts'
+import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
+import { createVerify } from '../../overlay/signature.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import type { LinkService } from '../../resolver/multicast/find-local-services.ts'
-import { foldCase, nameBytesMax, nameText, parseName } from '../../resolver/wire/name.ts'
+import { foldCase, nameBytesMax, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
 import { createServiceZone } from '../../resolver/zone/dns-sd-zones.ts'
 import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
@@ -28,9 +29,11 @@ import { defaultLimits, ServiceTable } from './instance-table.ts'
 import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
 import { probe } from './io/health-check.ts'
 import { createLocalNetworks } from './io/local-networks.ts'
+import { openPrivateRegistrations, type PrivateRegistrations } from './io/private-registrations.ts'
 import { createExchange, type Exchange } from './io/send-registrations.ts'
 import { openTunnels } from './io/tunnels.ts'
-import type { RegisteredInstance } from './read-registration.ts'
+import { isPrivate, type RegisteredInstance, registrationEntry } from './read-registration.ts'
+import { readerType } from './removals.ts'
 import { type Checks, createChecks } from './run-health-checks.ts'
 import { parseSrpNames, SrpNames } from './srp-names.ts'
 import { withSrp } from './srp-registrar.ts'
@@ -41,17 +44,28 @@ const roundIntervalMs = 1000
 /** The edge reads all registrations from the P-Grid this often, in case it missed one. */
 const repairIntervalMs = 60_000
 const firstRepairMs = 1000
+/** The clocks of a reader and of the edge may differ by this. */
+const readerMs = 300_000
+const verify = createVerify()
 
 export async function openDiscovery(host: Host): Promise<Service> {
   const { settings, peers, clock } = host
-  const discovery = new Discovery(host)
+  const kept = await openPrivateRegistrations(host, () => discovery.privateRecords())
+  const discovery: Discovery = new Discovery(host, { ...createExchange(host), ...kept })
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
   const { routes, tunnels } = openTunnels(host, catalogue.tunnelled)
+  const suffix = foldCase(parseName(settings['edge.suffix']))
+  const indexOf = (site: string): number => changes.index(site)
+  const answers = createServiceAnswers(catalogue, indexOf, clock.now)
+  // Access lists close domains below the suffix only, because an owner's domain has other records too.
+  const available = (site: string) => catalogue.available(site).filter(({ allow }) => allow.length === 0)
+  const publicAnswers = createServiceAnswers({ ...catalogue, available }, indexOf, clock.now)
   return {
     tunnels,
     dns: {
-      records: createServiceAnswers(catalogue, site => changes.index(site), clock.now),
+      records: (site, siteName, name) =>
+        (parentOf(siteName) === suffix ? answers : publicAnswers)(site, siteName, name),
       withZones: (zones, names) => discovery.withZones(zones, names),
       wrap: respond => withSrpRegistrar(withAccessLists(respond, () => discovery.closedDomains())),
     },
@@ -63,7 +77,8 @@ export async function openDiscovery(host: Host): Promise<Service> {
         changes,
         edge: peers.self,
         accept: acceptance.accept,
-        store: record => peers.records.put(record),
+        store: record => storeUnlessPrivate(host, record),
+        isReader: (site, record) => discovery.isReader(site, record),
         now: clock.now,
         after: clock.after,
       }),
@@ -78,13 +93,16 @@ export class Discovery {
   readonly acceptance: Acceptance
   readonly #host: Host
   readonly #table: ServiceTable<RegisteredInstance>
+  readonly #private: Partial<PrivateRegistrations>
+  #savedPrivate = ''
   readonly #reports = new FailureReports()
   readonly #checks: Checks
+  #permits: (address: string) => boolean
   #cancelRound: (() => void) | undefined
   #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
 
   /** Tests replace `exchange` and `check`, which use sockets. */
-  constructor(host: Host, exchange: Exchange = createExchange(host), check = probe) {
+  constructor(host: Host, exchange: Exchange & Partial<PrivateRegistrations>, check = probe) {
     const { sites, peers, clock, date } = host
     const changes = new Changes(Math.floor(clock.now()))
     const table = new ServiceTable<RegisteredInstance>({
@@ -96,12 +114,18 @@ export class Discovery {
     })
     const common = { table, reports: this.#reports, publishersOf: sites.publishersOf }
     this.#host = host
+    this.#permits = permittedAddresses(host)
+    host.onReload(() => {
+      this.#permits = permittedAddresses(host)
+    })
     this.#table = table
+    this.#private = exchange
     this.changes = changes
     this.catalogue = createCatalogue({
       ...common,
       livePeers: memoize(peers.members, members => members.map(({ peer }) => peer)),
       rttMs: peers.rttMs,
+      permits: address => this.#permits(address),
     })
     this.acceptance = createAcceptance({
       ...common,
@@ -141,6 +165,21 @@ export class Discovery {
     })
   }
 
+  privateRecords(): SignedRecord[] {
+    return [...this.#table.all()].flatMap(({ allow, record }) => (allow.length > 0 ? record : []))
+  }
+
+  isReader(site: string, record: SignedRecord): boolean {
+    const { sites, date } = this.#host
+    const entry = registrationEntry(record)
+    if (entry === undefined || !('signer' in entry) || entry.type !== readerType || entry.site !== site)
+      return false
+    const isFresh = Math.abs(date() - entry.sequence) < readerMs
+    return (
+      isFresh && sites.publishersOf(site)?.includes(entry.signer) === true && hasGoodSignature(record, verify)
+    )
+  }
+
   /** Returns the domains with a service that only some clients may find. */
   closedDomains(): readonly ClosedDomain[] {
     const version = this.changes.total
@@ -158,6 +197,8 @@ export class Discovery {
 
   /** Works in slices, because each new record costs two signature checks. */
   async #repair(): Promise<void> {
+    // The P-Grid comes second, because it has the withdrawals of private registrations too.
+    await runInSlices(this.#restore((await this.#private.read?.()) ?? []))
     const records = await this.#host.peers.records.range('service/', defaultLimits.instancesMax)
     await runInSlices(this.#restore(records))
   }
@@ -181,24 +222,26 @@ export class Discovery {
     this.#table.expire(date)
     if (this.#reports.expire(date)) this.changes.allChanged()
     this.#checks.round()
+    const saved = `${this.privateRecords().map(({ sequence }) => sequence)}`
+    if (saved !== this.#savedPrivate) this.#private.save?.()
+    this.#savedPrivate = saved
     this.#scheduleRound()
   }
 
   #createChecks(exchange: Exchange, check: typeof probe): Checks {
-    const { settings, peers, clock, date } = this.#host
-    const createPermits = () => {
-      const networks = settings['origin.privateNetworks']
-      return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
-    }
-    let permits = createPermits()
+    const { peers, clock, date } = this.#host
     let sequence = 0
-    this.#host.onReload(() => {
-      permits = createPermits()
-    })
+    // The tunnel of a TCP service is checked at the HTTP port of its edge.
+    const atCheckedPort = (instance: RegisteredInstance): RegisteredInstance => {
+      const edge = instance.isTied ? peers.members().find(({ peer }) => peer === instance.edge) : undefined
+      return edge === undefined ? instance : { ...instance, port: edge.httpPort }
+    }
     return createChecks({
       observed: () =>
-        [...this.#table.all()].filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self)),
-      permits: address => permits(address),
+        [...this.#table.all()]
+          .filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self))
+          .map(atCheckedPort),
+      permits: address => this.#permits(address),
       probe: check,
       now: clock.now,
       onReport: failing => {
@@ -213,6 +256,16 @@ export class Discovery {
   }
 }
 
+function permittedAddresses({ settings }: Host): (address: string) => boolean {
+  const networks = settings['origin.privateNetworks']
+  return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
+}
+
+/** Returns the number of nodes of the P-Grid that have the record. */
+async function storeUnlessPrivate({ peers }: Host, record: SignedRecord): Promise<number> {
+  return isPrivate(record) ? 0 : peers.records.put(record)
+}
+
 /** Publishes the devices of local networks. The returned function adds their registration by SRP to a responder. */
 async function openDevices(host: Host, acceptance: Acceptance): Promise<(respond: Respond) => Respond> {
   const { settings, stack, log, folder, peers } = host
@@ -224,7 +277,7 @@ async function openDevices(host: Host, acceptance: Acceptance): Promise<(respond
       identity: async () => ({ id: peers.self, sign: peers.sign }),
       async submit(record) {
         acceptance.accept(record, false)
-        await peers.records.put(record)
+        await storeUnlessPrivate(host, record)
       },
       log,
       edge: () => peers.self,

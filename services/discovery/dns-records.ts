@@ -49,14 +49,19 @@ export function createServiceAnswers(
       addressesFor(wanted as readonly Answered[], client, hasIpv6).slice(0, countMax),
     )
   }
-  const addressesFor = (wanted: readonly Answered[], client: ClientPrefix, hasIpv6: boolean): EdgeAddress[] =>
-    catalogue
-      .nearest(
-        wanted.map(({ instance }) => instance),
-        client,
-      )
-      .flatMap(({ hosts }) => addressesOf(hosts))
-      .filter(({ ipv6 }) => !hasIpv6 || ipv6 !== undefined)
+  const addressesFor = (
+    wanted: readonly Answered[],
+    client: ClientPrefix,
+    hasIpv6: boolean,
+  ): EdgeAddress[] => {
+    const nearest = catalogue.nearest(
+      wanted.map(({ instance }) => instance),
+      client,
+    )
+    // A machine may offer the service at several ports.
+    const hosts = new Set(nearest.flatMap(({ hosts }) => hosts))
+    return addressesOf([...hosts]).filter(({ ipv6 }) => !hasIpv6 || ipv6 !== undefined)
+  }
   return (site, siteName, name) => {
     const index = indexOf(site)
     const known = made.get(siteName)

@@ -52,6 +52,7 @@ test('a device is registered once, renewed in time, and removed when it has gone
   assert.deepEqual(await update(printer), [])
   state.now = 9 * 60_000
   assert.deepEqual(await update(printer), ['+Büro 2'])
+  assert.deepEqual(await update({ ...printer, text: [Buffer.from('state=busy')] }), ['+Büro 2'])
   assert.deepEqual(await update({ ...printer, port: 632 }), ['+Büro 2', '-Büro 2'])
   assert.deepEqual(await update(), ['-Büro 2'])
 })

@@ -29,6 +29,8 @@ interface Published {
   record?: SignedRecord
   renewAt: number
   isRefused: boolean
+  /** It is the JSON of what was registered last. */
+  offer: string
 }
 
 /** A proxy that disappears leaves its services for this time; a tied one only until its edge counts as dead. */
@@ -70,12 +72,15 @@ export function createLinkPublisher(options: LinkPublisherOptions): LinkPublishe
       const present = new Set<string>()
       for (const service of services.slice(0, servicesMax)) {
         const offer = offerOf(service, options)
-        const key = JSON.stringify([service.type, offer])
+        // These fields make the key of the record, so a device with a new text replaces its record.
+        const key = JSON.stringify([service.type, offer.name.toLowerCase(), offer.hosts, offer.port])
         if (present.has(key)) continue // two interfaces in one network
         present.add(key)
-        const entry = published.get(key) ?? { renewAt: 0, isRefused: false }
+        const entry = published.get(key) ?? { renewAt: 0, isRefused: false, offer: '' }
         published.set(key, entry)
-        if (entry.renewAt <= now()) void publish(service.type, offer, entry)
+        const text = JSON.stringify(offer)
+        if (entry.renewAt <= now() || entry.offer !== text) void publish(service.type, offer, entry)
+        entry.offer = text
       }
       for (const [key, entry] of published) {
         if (present.has(key)) continue

@@ -38,6 +38,12 @@ export function registrationPlace(record: SignedRecord): (Withdrawal & Registrat
   return { ...place, key: `${record.key} ${publisher}`, site, sequence, expiresAt }
 }
 
+/** Whether a record is a registration with an access list. */
+export function isPrivate(record: SignedRecord): boolean {
+  const entry = registrationEntry(record)
+  return entry !== undefined && 'allow' in entry && entry.allow.length > 0
+}
+
 /** Returns undefined unless the record is a registration or a withdrawal. It does not check the record's signature. */
 export function registrationEntry(record: SignedRecord): RegisteredInstance | Withdrawal | undefined {
   const place = registrationPlace(record)

@@ -39,6 +39,11 @@ zeroconf.Zeroconf(interfaces=['${printer}']).register_service(info)
 signal.pause()
 `
 
+const greeter = `
+const greet = client => client.on('error', () => {}).pipe(client).write('hello\\n')
+require('net').createServer(greet).listen(7000, '127.0.0.1')
+`
+
 describe('services', { skip }, () => {
   const stack = new AsyncDisposableStack()
   let office: Namespace
@@ -117,9 +122,73 @@ describe('services', { skip }, () => {
     web.kill('SIGKILL')
     await awaitAnswers(0)
     await elsewhere.start('web', 'python3', server.split(' '))
-    await awaitAnswers(1)
+    await awaitAnswers(2)
+    const [url] = /https:\/\/home\S+\//.exec(await elsewhere.logOf('home'))!
+    const authority = join(data, 'authority', 'local-authority.pem')
+    await until('the page by HTTPS', deadlineMs, async () => {
+      const { stdout } = await office.run('curl', ['-sS', '-m', '10', '--cacert', authority, url])
+      return stdout.includes('behind a router') || undefined
+    })
     register.kill('SIGTERM')
     await awaitAnswers(0)
+  })
+
+  test('two edges carry a TCP service whose server speaks first', async () => {
+    await elsewhere.start('echo', process.execPath, ['-e', greeter])
+    const words =
+      'service register db --type db --port 7000 --host 127.0.0.1 --under lab.mysite --through-edge'
+    await elsewhere.start(
+      'db',
+      ...command(...words.split(' '), '--edge-port', '21007', '--data', data, '--yes'),
+    )
+    for (const edge of ['127.0.1.1', '127.0.1.2'])
+      await until(`the greeting through ${edge}`, deadlineMs, async () => {
+        const talk = `exec 3<>/dev/tcp/${edge}/21007; read -t9 a <&3; echo you >&3; read -t9 b <&3; echo $a $b`
+        return (await office.run('bash', ['-c', talk])).stdout === 'hello you\n' || undefined
+      })
+    await until('both edges in DNS', deadlineMs, async () => (await ask('A', 'db')).length === 2 || undefined)
+  })
+
+  test('its machine checks a private address, maintenance outlasts renewals, and others remove entries', async () => {
+    const server = await elsewhere.start('nas', process.execPath, [
+      '-e',
+      greeter.replace('127.0.0.1', printer),
+    ])
+    const words = `service register nas --type nas --port 7000 --host ${printer} --under own.mysite --allow 192.0.2.1`
+    const keeping = await elsewhere.start(
+      'keep',
+      ...command(...`${words} --keep --lease 10s --data ${data} --yes`.split(' ')),
+    )
+    const listed = async (): Promise<{ state: string; expiresAt: number } | undefined> => {
+      const { stdout } = await office.run(
+        ...command('service', 'list', 'own.mysite', '--data', data, '--json'),
+      )
+      return JSON.parse(stdout)[0]
+    }
+    const awaitState = (state: string, afterAt = 0) =>
+      until(`the state ${state}`, deadlineMs, async () => {
+        const entry = await listed()
+        return entry?.state === state && entry.expiresAt > afterAt ? entry : undefined
+      })
+    await awaitState('passing')
+    assert.doesNotMatch(
+      (await office.run('curl', ['-sS', 'http://127.0.1.2/v1/services/mysite'])).stdout,
+      /nas/,
+    )
+    await inxt('service maintenance nas --under own.mysite')
+    await awaitState('maintenance', Date.now() + 10_000)
+    await inxt('service maintenance nas --under own.mysite --end')
+    server.kill('SIGKILL')
+    await awaitState('critical')
+    keeping.kill('SIGKILL')
+    await inxt(`${words} --check tcp`)
+    const other = `XDG_CONFIG_HOME=${join(office.folder, 'other machine')}`
+    const [env, [, ...rest]] = command(
+      ...`service remove nas --under own.mysite --host ${printer} --yes`.split(' '),
+    )
+    const { code, stderr } = await office.run(env, [other, ...rest, '--data', data])
+    assert.equal(code, 0, stderr)
+    await until('the entry is gone', deadlineMs, async () => (await listed()) === undefined || undefined)
   })
 
   test('a service that ends is out of answers', async () => {

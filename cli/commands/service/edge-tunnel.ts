@@ -17,6 +17,8 @@ export interface CarriedOptions {
   readonly edge: { readonly peer: string; readonly address: string; readonly httpPort: number }
   /** The host has no suffix, as in `demo.lab.mysite`. */
   readonly host: string
+  /** The first byte of the edge only announces a client. */
+  readonly isTcp: boolean
   /** The service listens here. */
   readonly target: { readonly host: string; readonly port: number }
 }
@@ -30,12 +32,12 @@ const retryMs = 500
 /** After this time without any connection, another edge has to carry the requests. */
 const lostMs = 5000
 
-/** Resolves when `signal` aborts, or when the edge is lost. `onOpen` is called once, with the first connection. */
+/** Resolves when `signal` aborts, or with the reason when the edge is lost. `onOpen` is called once. */
 export async function carryRequests(
-  { identity, edge, host, target }: CarriedOptions,
+  { identity, edge, host, target, isTcp }: CarriedOptions,
   signal: AbortSignal,
   onOpen: () => void = () => {},
-): Promise<void> {
+): Promise<string> {
   const all = new Set<TLSSocket>()
   const waiting = new Set<TLSSocket>()
   const channelKeys = {
@@ -53,6 +55,7 @@ export async function carryRequests(
     }
     const socket = await connectChannel({ ...at, authorization, key, timeoutMs: connectMs })
     const timer = setTimeout(() => socket.destroy(), unusedMs)
+    socket.allowHalfOpen = isTcp
     all.add(socket)
     waiting.add(socket)
     const used = (): void => {
@@ -65,27 +68,32 @@ export async function carryRequests(
         all.delete(socket)
         used()
       })
+    socket.once('end', () => waiting.has(socket) && socket.destroy())
     socket.once('data', first => {
       used()
-      join(socket, connect({ ...target, allowHalfOpen: true }), first)
+      socket.setKeepAlive(true, unusedMs)
+      join(socket, connect({ ...target, allowHalfOpen: true }), isTcp ? first.subarray(1) : first)
     })
   }
   let pause = new AbortController()
-  let openedAt = performance.now()
-  while (!signal.aborted && performance.now() - openedAt < lostMs) {
+  let failure: { readonly since: number; readonly why: string } | undefined
+  while (!signal.aborted && (failure === undefined || performance.now() - failure.since < lostMs)) {
     pause = new AbortController()
     const missing = Array.from({ length: waitingMax - waiting.size }, open)
     const results = await Promise.allSettled(missing)
     if (waiting.size > 0) {
-      openedAt = performance.now()
       onOpen()
       onOpen = () => {}
     }
-    const hasFailed = results.some(({ status }) => status === 'rejected')
-    if (hasFailed) await delay(retryMs, signal)
+    const failed = results.find(result => result.status === 'rejected')
+    const isCut =
+      failed !== undefined && results.every(({ status }) => status === 'rejected') && waiting.size === 0
+    failure = isCut ? { since: failure?.since ?? performance.now(), why: failed.reason.message } : undefined
+    if (failed !== undefined) await delay(retryMs, signal)
     else if (waiting.size >= waitingMax) await delay(unusedMs, AbortSignal.any([signal, pause.signal]))
   }
   for (const socket of all) socket.destroy()
+  return failure?.why ?? 'the command has ended'
 }
 
 function join(edge: TLSSocket, service: Socket, first: Uint8Array): void {

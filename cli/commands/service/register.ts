@@ -1,6 +1,5 @@
 // `inxt service`: registers services of this machine below a site, and shows and removes them.
 
-import { spawn } from 'node:child_process'
 import { isIP } from 'node:net'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
@@ -12,16 +11,33 @@ import {
   decodeRegistration,
   encodeText,
   parseRegistrationKey,
+  registrationKey,
 } from '../../../overlay/records/dns-sd-registration.ts'
-import { decodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { SignedRecord } from '../../../overlay/records/record.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
+import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
 import { probe } from '../../../services/discovery/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
-import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import {
+  createTerminal,
+  durationText,
+  printJson,
+  printWarning,
+  quiet,
+  type Terminal,
+} from '../../terminal.ts'
 import { counted, type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
-import type { NearestEdge } from './edge-requests.ts'
+import type { NearestEdge, ServicesQuery } from './edge-requests.ts'
 import { nearestEdge, readServices } from './edge-requests.ts'
-import { type Offer, openRegistrar, type Registrar, type ServiceKind } from './registrar.ts'
+import { keepRegistered, localCheck, scriptPrefix } from './keep-registered.ts'
+import {
+  type Offer,
+  openRegistrar,
+  type Registrar,
+  readerQuery,
+  recordsIn,
+  type ServiceKind,
+} from './registrar.ts'
 
 export interface RegisterOptions extends PublishingOptions {
   type: string
@@ -37,51 +53,73 @@ export interface RegisterOptions extends PublishingOptions {
   maintenance: boolean
   keep: boolean
   throughEdge: boolean
+  edgePort?: number
 }
 
-export const leaseMsDefault = 24 * 3_600_000
+const leaseMsDefault = 24 * 3_600_000
 /** This limits the wait until every edge answers with a new service. It usually takes less than a second. */
 const spreadMs = 10_000
 const localCheckMs = 1000
-const scriptIntervalMs = 2000
-const scriptPrefix = 'script:'
 
 export async function serviceRegister(name: string, options: RegisterOptions): Promise<void> {
-  const { lease: leaseMs = leaseMsDefault } = options
-  const { network, edges, terminal, registrar, domain, nearest } = await openFor(options.under, options)
+  const { network, edges, terminal, registrar, domain, nearest, query } = await openFor(
+    options.under,
+    options,
+  )
   const kind = { domain, type: typeOf(options.type) }
   const hosts = await hostsFor(options.host, nearest.edge, nearest.answer.client)
   const { check, note } = await checkFor(options, hosts[0]!, kind)
-  const script = check.startsWith(scriptPrefix) ? check.slice(scriptPrefix.length) : undefined
-  const offer: Offer = {
+  const isScript = check.startsWith(scriptPrefix)
+  const keeps = options.keep || isScript
+  // Edges cannot check a private address. A short lease shows them that this machine does.
+  const isHidden = check !== 'none' && hosts.every(isPrivateAddress)
+  const leaseMs = Math.min(
+    options.lease ?? leaseMsDefault,
+    keeps && isHidden ? heartbeatMs : Number.POSITIVE_INFINITY,
+  )
+  const runCheck = localCheck(check, hosts[0]!, options.port)
+  const works = (isHidden && leaseMs <= heartbeatMs ? await runCheck?.() : undefined) ?? true
+  const fresh: Offer = {
     name,
     hosts,
     port: options.port,
     weight: options.weight,
     subtypes: options.subtype.map(typeLabel),
     text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
-    check: script === undefined ? check : 'none',
+    check: isScript ? 'none' : check,
     allow: options.allow.map(networkOf),
-    state: options.maintenance ? 'maintenance' : 'passing',
+    state: works ? 'passing' : 'critical',
     edge: nearest.answer.edge,
     isTied: false,
   }
+  const before = await registrar.stateOf({ key: registrationKey(domain, kind.type, fresh) })
+  const offer: Offer =
+    options.maintenance || before === 'maintenance' ? { ...fresh, state: 'maintenance' } : fresh
   const startedAt = performance.now()
   const record = await registrar.register(kind, offer, leaseMs)
-  const seen = await awaitEdges(edges, kind, name, !options.maintenance)
+  const seen = await awaitEdges(edges, kind, name, offer.state === 'passing', query)
   const took = durationText(performance.now() - startedAt)
   const entry = seen[0]?.entry
   if (options.json) printJson({ ...kind, ...offer, host: entry?.host ?? null, edges: seen.length })
   else {
     terminal.line(`\n  ${name} is registered until ${timeText(Date.now() + leaseMs)}`)
     terminal.line(`  ${seen.length} of ${counted(edges.length, 'edge')} answered with it after ${took}`)
-    for (const text of [note, ...addressNotes(hosts, nearest.answer.client)])
+    for (const text of [note, stateNote(entry?.state), ...addressNotes(hosts, nearest.answer.client)])
       if (text !== undefined) terminal.line(`  ${terminal.paint('yellow', 'note')} ${text}`)
     if (entry) terminal.line(`  ${terminal.paint('cyan', addressOf(entry, network))}`)
     terminal.line()
   }
-  if (options.keep || script !== undefined)
-    await keepRegistered(registrar, kind, offer, { leaseMs, script, record }, untilShutdown())
+  // Where edges check, a machine that cannot reach its own public address must not remove the service.
+  const ownCheck = isHidden || isScript ? runCheck : undefined
+  if (keeps)
+    await keepRegistered(registrar, kind, offer, { leaseMs, record, check: ownCheck }, untilShutdown())
+}
+
+function stateNote(state: ServiceEntry['state'] | undefined): string | undefined {
+  if (state === 'unchecked')
+    return 'edges cannot check a private address. With --keep, this machine checks it'
+  if (state === 'critical') return 'the service fails its check, so it is not in answers yet'
+  return state === 'maintenance' ? 'it is in maintenance until: inxt service maintenance --end' : undefined
 }
 
 /** Aborts at Ctrl-C. */
@@ -91,27 +129,26 @@ export function untilShutdown(): AbortSignal {
   return ended.signal
 }
 
-interface Opened {
+export interface Opened {
   readonly network: Network
   readonly edges: readonly NetworkEdge[]
   readonly terminal: Terminal
   readonly registrar: Registrar
   readonly domain: string
   readonly nearest: NearestEdge
+  /** Returns the parameters with which edges list private services too. */
+  readonly query: () => Promise<ServicesQuery>
 }
 
-/** `lost` are addresses of edges to leave out, as long as there are others. */
 export async function openFor(
   under: string,
-  options: PublishingOptions,
-  lost: ReadonlySet<string> = new Set(),
+  options: PublishingOptions & { readonly allow?: readonly string[] },
 ): Promise<Opened> {
-  const all = await findEdges(options)
-  const others = all.edges.filter(({ address }) => !lost.has(address))
-  const network = others.length > 0 ? { ...all, edges: others } : all
+  const network = await findEdges(options)
   const domain = domainBelow(under, network.suffix)
   const terminal = options.json ? quiet : createTerminal()
-  const nearest = await nearestEdge(network.edges, domain, { state: 'any', records: 'all' })
+  if (options.allow?.length) await warnOfEarlierEdges(network.edges, domain)
+  const nearest = await nearestEdge(network.edges, domain)
   const edges = [nearest.edge, ...network.edges.filter(edge => edge !== nearest.edge)]
   const session = sessionOptions(options, network, terminal)
   return {
@@ -120,9 +157,18 @@ export async function openFor(
     terminal,
     domain,
     nearest,
+    query: () => readerQuery(network.suffix, domain),
     registrar: await openRegistrar({ network, edges, session }),
   }
 }
+
+async function warnOfEarlierEdges(edges: readonly NetworkEdge[], domain: string): Promise<void> {
+  const answers = await Promise.all(edges.map(edge => readServices(edge, domain).catch(withoutFault)))
+  if (answers.some(answer => answer !== undefined && !answer.keepsPrivate))
+    printWarning('some edges are of an earlier version, which lets everybody read the service in the P-Grid')
+}
+
+export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)
 
 /** `lab.mysite.inxt` and `lab.mysite` are the same. */
 export function domainBelow(text: string, suffix: string): string {
@@ -161,13 +207,14 @@ function addressNotes(hosts: readonly string[], seen: string): (string | undefin
 
 /** Without --check, edges check the port if something listens there now. */
 async function checkFor(
-  { check, port }: RegisterOptions,
+  { check, port, keep }: RegisterOptions,
   host: string,
   { type }: ServiceKind,
 ): Promise<{ check: string; note?: string }> {
-  if (check !== undefined) return { check: check === 'http' ? 'http:/' : check }
+  if (check !== undefined) return { check: checkOf(check) }
   if (!type.endsWith('._tcp')) return { check: 'none' }
-  if (await probe({ host, port, check: 'tcp' }, localCheckMs)) return { check: 'tcp' }
+  if ((keep && isPrivateAddress(host)) || (await probe({ host, port, check: 'tcp' }, localCheckMs)))
+    return { check: 'tcp' }
   const note = `nothing answers at ${host} port ${port}, so edges do not check it; --check tcp makes them`
   return { check: 'none', note }
 }
@@ -183,11 +230,13 @@ export async function awaitEdges(
   { domain, type }: ServiceKind,
   name: string,
   isAnswered: boolean,
+  reader: Opened['query'],
 ): Promise<readonly Seen[]> {
+  const query = { ...(await reader()), ...(!isAnswered && { state: 'any' }) }
   const endsAt = performance.now() + spreadMs
   const ask = async (edge: NetworkEdge): Promise<Seen[]> => {
     while (performance.now() < endsAt) {
-      const answer = await readServices(edge, domain, isAnswered ? {} : { state: 'any' }).catch(withoutFault)
+      const answer = await readServices(edge, domain, query).catch(withoutFault)
       if (answer === undefined) return []
       const entry = answer.services.find(
         one => one.type === type && one.name === name && one.domain === domain,
@@ -211,50 +260,19 @@ export function addressOf(
   return new URL(`${scheme}://${host}:${port}/`).href
 }
 
-/** Renews the lease and runs the script until `ended`. Then it withdraws the service. */
-export async function keepRegistered(
-  registrar: Registrar,
-  kind: ServiceKind,
-  offer: Offer,
-  options: { leaseMs: number; script?: string | undefined; record: SignedRecord },
-  ended: AbortSignal,
-): Promise<void> {
-  const { leaseMs, script } = options
-  let { record } = options
-  let state = offer.state
-  let renewedAt = performance.now()
-  while (!ended.aborted) {
-    await delay(script === undefined ? Math.min(leaseMs / 10, 60_000) : scriptIntervalMs, ended)
-    if (ended.aborted) break
-    const now = script === undefined || offer.state !== 'passing' ? offer.state : await runScript(script)
-    // RFC 9664 renews at 80 % of a lease.
-    if (now === state && performance.now() - renewedAt < 0.8 * leaseMs) continue
-    const renewed = await registrar.register(kind, { ...offer, state: now }, leaseMs).catch(withoutFault)
-    if (renewed === undefined) continue
-    record = renewed
-    state = now
-    renewedAt = performance.now()
-  }
-  await registrar.withdraw(record)
-}
-
-function runScript(command: string): Promise<'passing' | 'critical'> {
-  const child = spawn(command, { shell: true, stdio: 'ignore', timeout: 5 * scriptIntervalMs })
-  return new Promise(resolve => {
-    child.once('error', () => resolve('critical'))
-    child.once('exit', code => resolve(code === 0 ? 'passing' : 'critical'))
-  })
-}
-
 interface ListOptions extends NetworkOptions {
   json: boolean
   type?: string
 }
 
+async function everyService({ suffix }: Network, domain: string): Promise<ServicesQuery> {
+  return { state: 'any', ...(await readerQuery(suffix, domain)) }
+}
+
 export async function serviceList(typed: string, options: ListOptions): Promise<void> {
   const network = await findEdges(options)
   const domain = domainBelow(typed, network.suffix)
-  const { answer } = await nearestEdge(network.edges, domain, { state: 'any' })
+  const { answer } = await nearestEdge(network.edges, domain, await everyService(network, domain))
   const type = options.type === undefined ? undefined : typeOf(options.type)
   const services = answer.services.filter(service => type === undefined || service.type === type)
   if (options.json) return printJson(services)
@@ -268,6 +286,7 @@ export async function serviceList(typed: string, options: ListOptions): Promise<
 function printServices(terminal: Terminal, services: readonly ServiceEntry[], network: Network): void {
   const colours = {
     passing: 'green',
+    unchecked: 'yellow',
     maintenance: 'dim',
     failing: 'red',
     critical: 'red',
@@ -292,7 +311,7 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
   const domain = domainBelow(typed, network.suffix)
   const ended = untilShutdown()
   let shown: string | undefined
-  let { edge, answer } = await nearestEdge(network.edges, domain, { state: 'any' })
+  let { edge, answer } = await nearestEdge(network.edges, domain, await everyService(network, domain))
   while (!ended.aborted) {
     const services = answer.services.toSorted((a, b) =>
       a.name < b.name ? -1 : a.name > b.name ? 1 : a.port - b.port,
@@ -305,13 +324,13 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
       if (services.length > 0) printServices(terminal, services, network)
     }
     shown = text
-    const query = { state: 'any', index: `${answer.index}` }
+    const query = { ...(await everyService(network, domain)), index: `${answer.index}` }
     const request = { timeoutMs: 30_000, signal: ended }
     const next = await readServices(edge, domain, query, request).catch(withoutFault)
     if (next !== undefined) answer = next
     else if (!ended.aborted) {
       await delay(500, ended)
-      ;({ edge, answer } = await nearestEdge(network.edges, domain, { state: 'any' }))
+      ;({ edge, answer } = await nearestEdge(network.edges, domain, await everyService(network, domain)))
     }
   }
 }
@@ -319,35 +338,48 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
 interface ChangeOptions extends PublishingOptions {
   under: string
   type?: string
+  host?: string
   end?: boolean
 }
 
-/** Registrations of this machine with that name. Fault input/invalid if there are none. */
-function ownRecords(
+/** Returns the registrations with that name, of all machines. */
+async function recordsNamed(
   name: string,
-  { type }: ChangeOptions,
-  { nearest, registrar, domain }: Opened,
-): SignedRecord[] {
-  const records = (nearest.answer.records ?? []).map(text => decodeRecord(Buffer.from(text, 'base64url')))
-  const own = records.filter(({ key, value, publisher }) => {
+  { type, host }: ChangeOptions,
+  { network, domain }: Opened,
+): Promise<SignedRecord[]> {
+  const query = { ...(await everyService(network, domain)), records: 'all' }
+  return recordsIn((await nearestEdge(network.edges, domain, query)).answer).filter(({ key, value }) => {
     const kind = parseRegistrationKey(key)
-    const isWanted = kind?.domain === domain && (type === undefined || kind.type === typeOf(type))
-    return isWanted && publisher === registrar.publisher && decodeRegistration(value, key).name === name
+    if (kind?.domain !== domain || (type !== undefined && kind.type !== typeOf(type))) return false
+    const registration = decodeRegistration(value, key)
+    return registration.name === name && (host === undefined || registration.hosts.includes(host))
   })
-  if (own.length > 0) return own
-  throw new Fault(
-    'input/invalid',
-    `this machine has registered no service ${JSON.stringify(name)} below ${domain}`,
-    {
-      hint: `See all of them: inxt service list ${domain}`,
-    },
-  )
 }
 
+function noService(what: string, domain: string): Fault {
+  return new Fault('input/invalid', `${what} below ${domain}`, {
+    hint: `See all of them: inxt service list ${domain}`,
+  })
+}
+
+/** Without --host, it removes this machine's registrations, or those of the only other machine with that name. */
 export async function serviceRemove(name: string, options: ChangeOptions): Promise<void> {
   const opened = await openFor(options.under, options)
-  const records = ownRecords(name, options, opened)
-  for (const record of records) await opened.registrar.withdraw(record)
+  const { registrar, domain } = opened
+  let named = await recordsNamed(name, options, opened)
+  // A machine sees private services only once its key is admitted, and admitting registers a free name.
+  if (named.length === 0 && options.host !== undefined) {
+    await registrar.admit(domain)
+    named = await recordsNamed(name, options, opened)
+  }
+  const own = named.filter(({ publisher }) => publisher === registrar.publisher)
+  const records = own.length > 0 && options.host === undefined ? own : named
+  if (records.length === 0) throw noService(`there is no service ${JSON.stringify(name)}`, domain)
+  if (options.host === undefined && new Set(records.map(({ publisher }) => publisher)).size > 1)
+    throw noService(`name one with --host: several machines have the service ${JSON.stringify(name)}`, domain)
+  for (const record of records)
+    await (own.includes(record) ? registrar.withdraw(record) : registrar.remove(record))
   if (options.json) return printJson({ name, domain: opened.domain, removed: records.length })
   opened.terminal.line(`\n  ${name} is removed from ${opened.domain}.${opened.network.suffix}.\n`)
 }
@@ -355,7 +387,11 @@ export async function serviceRemove(name: string, options: ChangeOptions): Promi
 export async function serviceMaintenance(name: string, options: ChangeOptions): Promise<void> {
   const opened = await openFor(options.under, options)
   const state = options.end ? 'passing' : 'maintenance'
-  for (const { key, value, expiresAt } of ownRecords(name, options, opened)) {
+  const named = await recordsNamed(name, options, opened)
+  const own = named.filter(({ publisher }) => publisher === opened.registrar.publisher)
+  if (own.length === 0)
+    throw noService(`this machine has registered no service ${JSON.stringify(name)}`, opened.domain)
+  for (const { key, value, expiresAt } of own) {
     const { admission: _, ...offer } = decodeRegistration(value, key)
     await opened.registrar.register(parseRegistrationKey(key)!, { ...offer, state }, expiresAt - Date.now())
   }

@@ -1,15 +1,20 @@
 // Signs the registrations of this machine and sends them to the edges.
 
-import { isFault } from '../../../base/fault.ts'
+import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
 import type { SessionOptions } from '../../../client/publish/publication-session.ts'
 import {
+  decodeRegistration,
   encodeRegistration,
+  parseRegistrationKey,
   type Registration,
   registrationKey,
 } from '../../../overlay/records/dns-sd-registration.ts'
-import { type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
-import { sendRecord } from './edge-requests.ts'
+import { decodeRecord, encodeRecord, type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
+import type { ServicesResponse } from '../../../services/discovery/api.ts'
+import { placeholder, readerType, removalName, removalType } from '../../../services/discovery/removals.ts'
+import { nearestEdge, sendRecord } from './edge-requests.ts'
+import { hasServiceKey } from './machine-key.ts'
 import { openServiceKey, type ServiceKey } from './owner-permission.ts'
 
 export type Offer = Omit<Registration, 'admission'>
@@ -27,6 +32,12 @@ export interface Registrar {
   register(kind: ServiceKind, offer: Offer, leaseMs: number): Promise<SignedRecord>
   /** Withdraws a registration of this machine. */
   withdraw(record: SignedRecord): Promise<void>
+  /** Has the owner admit this machine's key, unless that has been done. Faults of the wallet. */
+  admit(domain: string): Promise<void>
+  /** Takes a registration of another machine out of the catalogue. */
+  remove(record: SignedRecord): Promise<void>
+  /** Returns the state of this machine's registration with that key, if an edge answers and has it. */
+  stateOf(record: Pick<SignedRecord, 'key'>): Promise<Offer['state'] | undefined>
 }
 
 export interface RegistrarOptions {
@@ -36,12 +47,68 @@ export interface RegistrarOptions {
   readonly session: SessionOptions
 }
 
+const askedMax = 3
+/** A removal must outlast the differences between clocks. */
+const removalMsMin = 60_000
+
+export const siteOf = (domain: string): string => domain.slice(domain.lastIndexOf('.') + 1)
+
+export function recordsIn(answer: ServicesResponse | undefined): SignedRecord[] {
+  return (answer?.records ?? []).map(text => decodeRecord(Buffer.from(text, 'base64url')))
+}
+
+/** Returns the proof with which this machine sees private services too, if the owner has admitted its key. */
+export async function readerQuery(suffix: string, domain: string): Promise<{ reader?: string }> {
+  const [site, sequence] = [siteOf(domain), Date.now()]
+  if (!hasServiceKey()) return {}
+  const { identity, kept } = await openServiceKey(suffix)
+  const admission = await kept(site, sequence)
+  if (admission === undefined) return {}
+  const registration = { ...placeholder('reader'), admission }
+  const fields = {
+    key: registrationKey(site, readerType, registration),
+    value: encodeRegistration(registration),
+  }
+  const record = signRecord(
+    { ...fields, sequence, expiresAt: sequence, publisher: identity.id },
+    identity.sign,
+  )
+  return { reader: Buffer.from(encodeRecord(record)).toString('base64url') }
+}
+
 /** Faults: state/broken, config/unreadable. */
 export async function openRegistrar(options: RegistrarOptions): Promise<Registrar> {
   const key = await openServiceKey(options.network.suffix)
   return {
     publisher: key.identity.id,
     register: (kind, offer, leaseMs) => register(options, key, kind, offer, leaseMs),
+    async admit(domain) {
+      const site = siteOf(domain)
+      if ((await key.kept(site, Date.now())) === undefined)
+        await key.admit(site, options.session, options.edges)
+    },
+    async remove({ key: recordKey, sequence, expiresAt }) {
+      const place = parseRegistrationKey(recordKey)!
+      const at = Math.max(Date.now(), sequence)
+      const kind = { domain: siteOf(place.domain), type: removalType }
+      await register(
+        options,
+        key,
+        kind,
+        placeholder(removalName(place)),
+        Math.max(expiresAt - at, removalMsMin),
+        at,
+      )
+    },
+    async stateOf({ key: recordKey }) {
+      const { domain } = parseRegistrationKey(recordKey)!
+      const query = { state: 'any', records: 'all', ...(await readerQuery(options.network.suffix, domain)) }
+      const nearest = await nearestEdge(options.edges.slice(0, askedMax), domain, query).catch(withoutFault)
+      const own = recordsIn(nearest?.answer).find(
+        one => one.key === recordKey && one.publisher === key.identity.id,
+      )
+      return own && decodeRegistration(own.value, own.key).state
+    },
     async withdraw({ key: recordKey, sequence: before, expiresAt }) {
       const sequence = Math.max(Date.now(), before + 1)
       const fields = { key: recordKey, value: new Uint8Array(0), sequence, expiresAt }
@@ -59,9 +126,9 @@ async function register(
   { domain, type }: ServiceKind,
   offer: Offer,
   leaseMs: number,
+  sequence = Date.now(),
 ): Promise<SignedRecord> {
-  const site = domain.slice(domain.lastIndexOf('.') + 1)
-  const sequence = Date.now()
+  const site = siteOf(domain)
   const expiresAt = sequence + leaseMs
   const signed = (admission: Registration['admission']): SignedRecord => {
     const registration = { ...offer, admission }

@@ -1,6 +1,6 @@
 // Carries requests to services of machines behind routers, which keep connections to this edge open for them.
 //
-//   visitor ─► edge ─► waiting connection ◄─ `inxt service register --through-edge` ─► local web server
+//   visitor ─► edge ─► waiting connection ◄─ `inxt service register --through-edge` ─► local server
 //
 // A machine may do so for a name that it has registered, with the permission of the site's owner. The connections are
 // those of services/io/secure-socket.ts: only the machine and this edge can read them.
@@ -10,21 +10,22 @@ import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
 import { forwardToOrigin, originFailed } from '../../../edge/pipeline/forward-to-origin.ts'
 import { withoutEdgeFields } from '../../../edge/proxy/edge-fields.ts'
-import type { Origin } from '../../../edge/proxy/origin-messages.ts'
 import { fieldValue, type IngressResponse } from '../../../edge/semantics/message.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers, Service } from '../../host.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection, channelProtocol } from '../../io/secure-socket.ts'
 import { isAllowed } from '../access-lists.ts'
-import { discoveryApi } from '../api.ts'
+import { discoveryApi, tcpTunnelName } from '../api.ts'
 import type { Catalogue } from '../choose-instances.ts'
 import { TunnelConnections } from '../tunnel-connections.ts'
+import { TcpTunnels } from './tcp-tunnels.ts'
 
 /** Machines replace unused connections sooner. */
 const idleMs = 600_000
+/** Pools of database clients keep unused connections. */
+const tcpIdleMs = 86_400_000
 const cleanIntervalMs = 60_000
-const checkMs = 900
 const waitMs = 5000
 
 type Connection = ReturnType<typeof acceptConnection>['secure']
@@ -44,16 +45,35 @@ export function openTunnels(
     return client
   }
   const accept = acceptConnections(edge.peers, registered)
-  const open = (host: string, authorization: string) => {
-    if (!clients.has(host) && clients.size >= settings['discovery.carriedMax'])
+  const serviceOf = (host: string) => registered(host).find(({ state }) => state === 'passing')
+  const paidServiceOf = (host: string) => [serviceOf(host)].find(one => one && !sites.isUnpaid(one.site))
+  const tcp = stack.use(
+    new TcpTunnels(edge, { serviceOf: paidServiceOf, take: host => waiting.take(host, waitMs) }),
+  )
+  /** Counts the connections of each tunnel, used or not. */
+  const counts = new Map<string, number>()
+  const count = (host: string, change: number): void => {
+    counts.set(host, (counts.get(host) ?? 0) + change)
+    if (counts.get(host) === 0) counts.delete(host)
+  }
+  const open = async (host: string, authorization: string) => {
+    const carried = [...clients.keys(), ...tcp.hosts]
+    if (!carried.includes(host) && carried.length >= settings['discovery.carriedMax'])
       throw new Fault('net/limited', 'this edge has reached its limit of forwarded services')
     const { outside, secure } = accept(host, authorization)
-    clientOf(host)
-    secure.once('secure', () => waiting.add(host, secure))
+    const port = registered(host).find(({ port }) => host.startsWith(tcpTunnelName('', port)))?.port
+    if (port === undefined) clientOf(host)
+    else await tcp.open(host, port)
+    secure.once('secure', () => {
+      count(host, 1)
+      secure.once('close', () => count(host, -1))
+      waiting.add(host, secure)
+    })
     secure.once('close', () => waiting.remove(host, secure))
-    return tunnelOver(outside, idleMs)
+    return tunnelOver(outside, port === undefined ? idleMs : tcpIdleMs)
   }
   const removeUnused = async (): Promise<void> => {
+    for (const host of tcp.hosts) if (registered(host).length === 0) await tcp.close(host)
     for (const [host, client] of clients) {
       if (registered(host).length > 0) continue
       clients.delete(host)
@@ -68,10 +88,12 @@ export function openTunnels(
   return {
     tunnels: {
       siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
+      addressesOf: host =>
+        registered(nameOf(host)).flatMap(({ type, hosts }) => (type === '_http._tcp' ? hosts : [])),
       find(host, client) {
         const name = nameOf(host)
         const origin = clients.get(name)
-        const [service] = origin === undefined ? [] : registered(name)
+        const service = origin && serviceOf(name)
         if (origin === undefined || service === undefined) return undefined
         if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
         if (sites.isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
@@ -81,11 +103,12 @@ export function openTunnels(
         return async context => withoutEdgeFields(await answer(context), host, [settings['edge.suffix']])
       },
     },
-    routes: serve(discoveryApi.tunnel, async ({ params: { host }, fields, signal }) => {
+    routes: serve(discoveryApi.tunnel, async ({ params: { host }, fields }) => {
       if (fieldValue(fields, 'upgrade')?.toLowerCase() === channelProtocol)
         return open(host, fieldValue(fields, 'authorization') ?? '')
-      await check(clients.get(host), signal)
-      return { host }
+      // The machine checks the service itself, so a slow page does not end its tunnel.
+      if (counts.has(host)) return { host }
+      throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
     }),
   }
 }
@@ -124,14 +147,4 @@ function openClient(
       throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
     },
   })
-}
-
-/** Whether the service answers now, for the health checks of all edges. Fault net/unreachable. */
-async function check(origin: Origin | undefined, signal: AbortSignal): Promise<void> {
-  const late = AbortSignal.any([signal, AbortSignal.timeout(checkMs)])
-  const question = { method: 'HEAD', path: '/', fields: [], body: undefined, upgrade: undefined }
-  const answer = await origin?.request({ ...question, client: '', signal: late }).catch(() => undefined)
-  if (answer === undefined || 'failure' in answer)
-    throw new Fault('net/unreachable', 'the service does not answer')
-  for await (const _ of answer.body); // the connection can be used again
 }

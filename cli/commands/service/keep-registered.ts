@@ -1,0 +1,70 @@
+// Keeps a service registered while a command runs, and checks it from this machine.
+
+import { spawn } from 'node:child_process'
+import { withoutFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
+import type { SignedRecord } from '../../../overlay/records/record.ts'
+import { CheckResults } from '../../../services/discovery/health-reports.ts'
+import { probe } from '../../../services/discovery/io/health-check.ts'
+import type { Offer, Registrar, ServiceKind } from './registrar.ts'
+
+export interface Keeping {
+  readonly leaseMs: number
+  readonly record: SignedRecord
+  /** Returns whether the service works. */
+  readonly check: (() => Promise<boolean>) | undefined
+}
+
+export const scriptPrefix = 'script:'
+const intervalMs = 2000
+/** Pages of development servers take seconds. */
+const timeoutMs = 10_000
+
+/** `check` is the value of --check. */
+export function localCheck(check: string, host: string, port: number): Keeping['check'] {
+  if (check === 'none') return undefined
+  if (!check.startsWith(scriptPrefix))
+    return () => probe({ host, port, check }, check.startsWith('http:') ? timeoutMs : intervalMs / 2)
+  return () => {
+    const child = spawn(check.slice(scriptPrefix.length), {
+      shell: true,
+      stdio: 'ignore',
+      timeout: timeoutMs,
+    })
+    return new Promise(resolve =>
+      child.once('error', () => resolve(false)).once('exit', code => resolve(code === 0)),
+    )
+  }
+}
+
+/** Renews the lease and reports the health of the service until `ended`. Then it withdraws the service. */
+export async function keepRegistered(
+  registrar: Registrar,
+  kind: ServiceKind,
+  offer: Offer,
+  { leaseMs, check, record }: Keeping,
+  ended: AbortSignal,
+): Promise<void> {
+  const results = new CheckResults()
+  let { state } = offer
+  let hasWorked = state !== 'critical'
+  let renewedAt = performance.now()
+  for (;;) {
+    await delay(check === undefined ? Math.min(leaseMs / 10, 60_000) : intervalMs, ended)
+    if (ended.aborted) break
+    const hasPassed = (await check?.()) ?? true
+    results.add(hasPassed)
+    hasWorked ||= hasPassed
+    const health = hasWorked && !results.isFailing ? 'passing' : 'critical'
+    const isDue = performance.now() - renewedAt >= leaseMs / 2
+    if (!isDue && health === 'passing' && state !== 'critical') continue
+    // Another command may have begun or ended a maintenance.
+    const known = (await registrar.stateOf(record)) ?? state
+    state = known === 'maintenance' ? known : health
+    if (!isDue && state === known) continue
+    const renewed = await registrar.register(kind, { ...offer, state }, leaseMs).catch(withoutFault)
+    if (renewed === undefined) state = known
+    else [record, renewedAt] = [renewed, performance.now()]
+  }
+  await registrar.withdraw(record)
+}

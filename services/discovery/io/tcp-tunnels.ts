@@ -1,0 +1,109 @@
+// The ports at which this edge accepts the clients of TCP services behind routers.
+
+import { createServer, type Server, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import { listenTcp } from '../../../base/io/listen.ts'
+import type { Host } from '../../host.ts'
+import { isAllowed } from '../access-lists.ts'
+import type { Instance } from '../instance.ts'
+
+export interface TcpTunnelOptions {
+  /** Returns the service that a tunnel leads to, while clients may use it. */
+  readonly serviceOf: (host: string) => Instance | undefined
+  /** Returns a connection to its machine, or undefined if there is none. */
+  readonly take: (host: string) => Promise<Duplex | undefined>
+}
+
+const connectionsMax = 256
+const keepAliveMs = 30_000
+/** The machine connects to the service when the first byte arrives, and many servers speak first. */
+const startByte = Uint8Array.of(0)
+
+export class TcpTunnels {
+  readonly #edge: Host
+  readonly #options: TcpTunnelOptions
+  readonly #ports = new Map<string, Promise<Server[]>>()
+  readonly #sockets = new Set<Socket>()
+
+  constructor(edge: Host, options: TcpTunnelOptions) {
+    this.#edge = edge
+    this.#options = options
+  }
+
+  get hosts(): string[] {
+    return [...this.#ports.keys()]
+  }
+
+  /** Faults: access/denied, net/port-taken. */
+  async open(host: string, port: number): Promise<void> {
+    const range = this.#edge.settings['discovery.tcpPorts']
+    const [first = 1, last = 0] = range.split('-').filter(Boolean).map(Number)
+    if (port < first || port > last)
+      throw new Fault(
+        'access/denied',
+        `this edge opens ${range ? `only the ports ${range}` : 'no ports'} for services`,
+      )
+    const opening = this.#ports.get(host) ?? this.#listen(host, port)
+    this.#ports.set(host, opening)
+    await opening.catch(error => {
+      this.#ports.delete(host)
+      throw error
+    })
+  }
+
+  /** Connections that are open stay so. */
+  async close(host: string): Promise<void> {
+    const opening = this.#ports.get(host)
+    this.#ports.delete(host)
+    for (const server of (await opening?.catch(() => [])) ?? []) server.close()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.hosts.map(host => this.close(host)))
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  async #listen(host: string, port: number): Promise<Server[]> {
+    const servers: Server[] = []
+    const options = {
+      noDelay: true,
+      allowHalfOpen: true,
+      keepAlive: true,
+      keepAliveInitialDelay: keepAliveMs,
+    }
+    try {
+      for (const address of this.#edge.addresses.listening) {
+        const server = createServer(options, client => void this.#serve(host, client))
+        server.maxConnections = connectionsMax
+        await listenTcp(server, 'a TCP service', { address, port })
+        servers.push(server)
+      }
+      return servers
+    } catch (error) {
+      for (const server of servers) server.close()
+      throw error
+    }
+  }
+
+  async #serve(host: string, client: Socket): Promise<void> {
+    const { serviceOf, take } = this.#options
+    this.#sockets.add(client)
+    client.on('error', () => {}).once('close', () => this.#sockets.delete(client))
+    const service = serviceOf(host)
+    const machine =
+      service && isAllowed(service.allow, client.remoteAddress ?? '') ? await take(host) : undefined
+    if (service === undefined || machine === undefined || client.destroyed) {
+      client.destroy()
+      machine?.destroy()
+      return
+    }
+    machine.write(startByte)
+    client.pipe(machine).pipe(client)
+    machine.on('data', ({ length: amount }: Buffer) =>
+      this.#edge.usage.add({ service: 'traffic', site: service.site, unit: 'bytes', amount }),
+    )
+    client.once('close', () => machine.destroy())
+    machine.once('close', () => client.destroySoon())
+  }
+}
