@@ -28,10 +28,13 @@ interface Progress {
   /** The leader has asked where the copy ends, and sends nothing until it knows. */
   isProbing: boolean
   probeAt: number
+  sentAt: number
   isVoter: boolean
 }
 
 const unansweredMax = 4
+/** A follower that the last commit did not need gets entries this often, which saves half of all messages. */
+const laggingMs = 50
 /** A follower that is silent for this time has lost a message, or has started again. */
 const probeMs = 2000
 /** A leader that commits nothing for this time gives up, for example because the disks of the others are full. */
@@ -49,6 +52,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
   #start = { epoch: 0, index: 0 }
   #commit: number
   #progressAt = 0
+  #sendAt = Number.POSITIVE_INFINITY
 
   constructor({ self, log, random, startedAt, mayLead }: ReplicaOptions) {
     this.#self = self
@@ -107,7 +111,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
   }
 
   wakeAt(): number {
-    return this.lease.wakeAt()
+    return Math.min(this.lease.wakeAt(), this.lease.isElected ? this.#sendAt : Number.POSITIVE_INFINITY)
   }
 
   wake(now: number): Effects {
@@ -139,6 +143,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
       this.#progressAt = now
       this.#commitUpTo(commit)
     }
+    this.#sendAt = Number.POSITIVE_INFINITY
     return [...wanted].flatMap(to =>
       this.#appendsFor(to, now).map(message => ({ do: 'send' as const, to, message })),
     )
@@ -165,12 +170,17 @@ export class Replica implements StateMachine<MemberMessage, never> {
       progress.next = log.last.index + 1
       return [appendOf(progress.next, [])]
     }
+    if (progress.match < this.#commit && now < progress.sentAt + laggingMs) {
+      if (progress.next <= log.last.index) this.#sendAt = Math.min(this.#sendAt, progress.sentAt + laggingMs)
+      return []
+    }
     const appends: Append[] = []
     while (!progress.isProbing && progress.unanswered < unansweredMax && progress.next <= log.last.index) {
       const from = Math.max(progress.next, log.first)
       const entries = log.read(from)
       progress.next = from + entries.length
       progress.unanswered++
+      progress.sentAt = now
       appends.push(appendOf(from, entries))
     }
     return appends
@@ -252,7 +262,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
 }
 
 function newProgress(): Progress {
-  return { next: 0, match: 0, round: 0, unanswered: 0, isProbing: true, probeAt: 0, isVoter: false }
+  return { next: 0, match: 0, round: 0, unanswered: 0, isProbing: true, probeAt: 0, sentAt: 0, isVoter: false }
 }
 
 /** Returns false if the disk refuses the write. */
