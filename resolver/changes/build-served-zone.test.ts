@@ -5,8 +5,10 @@ import { createOnlineSigner } from '../dnssec/online-signer.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
 import { validateZone } from '../dnssec/validate-zone.ts'
 import { classes, types } from '../wire/codes.ts'
-import { nameText, parseName } from '../wire/name.ts'
+import { type Name, nameText, parseName } from '../wire/name.ts'
+import { createServiceNodes, type ServiceInstance } from '../zone/dns-sd-records.ts'
 import { createZoneLookup } from '../zone/look-up-name.ts'
+import type { Rrset } from '../zone/rrset.ts'
 import { type BuildOptions, buildServedZone } from './build-served-zone.ts'
 import type { Entry } from './change.ts'
 import { dnskeyText } from './change-key.ts'
@@ -105,4 +107,41 @@ test('a signed zone is valid as a whole, now and a year later', async () => {
     const { findings, freshness } = validateZone(all, log.apex, nowS)
     assert.deepEqual([findings, freshness], [[], 'fresh'])
   }
+})
+
+test('a signed zone answers for services, and its denials then cover none of them', async () => {
+  const records = await logWith('@ MX 10 mail')
+  const key = signingKey(records.apex, false, 15, new Uint8Array(32).fill(1))
+  const log = await edited(records, draft => {
+    draft.extras.signing = { ttlS: 60, keys: [dnskeyText(key)], otherKeys: [], signatures: [], secrets: [] }
+  })
+  const signer = createOnlineSigner({ keys: [key], lifetimeS: 86_400, leadS: 3600, cacheMax: 100 })
+  const demo = {
+    id: 'ab',
+    labels: [],
+    type: '_http._tcp',
+    name: 'demo',
+    subtypes: [],
+    priority: 0,
+    weight: 1,
+  }
+  let instances: ServiceInstance[] = []
+  const service = (_: string, site: Name, name: Name) =>
+    createServiceNodes(site, instances, () => []).node(name)
+  const { zone } = buildServedZone(log, around, {
+    ...usual,
+    names: { ...usual.names, service },
+    signerFor: () => signer,
+  })
+  const setAt = (host: string, type: number) =>
+    zone.node(parseName(host), log.apex)?.rrset(type) as Rrset | undefined
+  const ends = (): string[] =>
+    zone.denial!.nxdomain(parseName('dd.example.com'), log.apex).map(({ name }) => nameText(name).slice(0, 2))
+  const [keys, chain] = [setAt('example.com', types.DNSKEY), ends()]
+  assert.equal(setAt('demo._http._tcp.example.com', types.SRV), undefined)
+  instances = [{ ...demo, port: 80, text: [new Uint8Array()], addresses: [{ ipv4: '192.0.2.9' }] }]
+  assert.equal(setAt('demo._http._tcp.example.com', types.SRV)!.signatures.length, 1)
+  assert.equal(setAt('example.com', types.MX)!.signatures.length, 1)
+  assert.deepEqual(setAt('example.com', types.DNSKEY), keys)
+  assert.deepEqual([chain[0] === 'dc', ends()[0]], [false, 'dc'])
 })

@@ -14,6 +14,7 @@ import { createUnavailableZone, type Zone } from '../zone/zone.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { recordsOfSet } from './record-sets.ts'
+import { withSignedServices } from './signed-services.ts'
 import { isPresigned, type Surroundings, type ZoneRecords, zoneRecords } from './zone-records.ts'
 
 export interface BuildOptions {
@@ -62,7 +63,11 @@ function zoneOf(log: ChangeLog, content: ZoneRecords, around: Surroundings, opti
   const records = [...content.records, ...keyRecords(log), ...challengeRecords(content)]
   const chained = createZone([...records, ...nsecRecords(records, apex)], apex)
   const signing = { signer: signerFor(records.length), nowS, addressTtlS: around.addressTtlS }
-  return signOnDemand(answering(chained), chained.denial!, signing)
+  const signed = signOnDemand(answering(chained), chained.denial!, signing)
+  const { site } = around
+  if (site === undefined || names.service === undefined) return signed
+  const unchained = () => answering(createZone([...content.records, ...challengeRecords(content)], apex))
+  return withSignedServices(signed, site, names, { ...signing, unchained })
 }
 
 /** Returns the DNSKEY set with the signatures of the owner. Throws a Fault for invalid data. */

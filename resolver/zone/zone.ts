@@ -60,6 +60,8 @@ export interface Cut extends ZoneNode {
 }
 
 export interface Zone {
+  /** The zone is signed, and answers for the services of its site too. */
+  readonly signsServices?: boolean
   /** The apex is in lower case. */
   readonly apex: Name
   /**

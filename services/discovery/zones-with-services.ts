@@ -1,6 +1,6 @@
 // The zones with the services of sites whose owners publish a signed zone (resolver/zone/dns-sd-zones.ts).
 
-import { type Name, nameBytesMax } from '../../resolver/wire/name.ts'
+import { childOf, type Name, nameBytesMax } from '../../resolver/wire/name.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 
 export interface ZonesBelowOptions {
@@ -27,11 +27,14 @@ export function withZonesBelow(options: ZonesBelowOptions): () => readonly Zone[
     const now = version()
     if (own === known && now === knownVersion) return all
     const wanted = new Map<string, Zone>()
-    for (const { apex, denial } of own) {
+    for (const parent of own) {
+      const { apex, denial } = parent
       const label = denial === undefined ? undefined : labelOf(apex)
       if (label === undefined) continue
       for (const domain of new Set(domainsOf(label).flatMap(firstBelow))) {
         if (apex.length + 1 + domain.length > nameBytesMax) continue
+        // A zone that the edges sign has the services itself, unless it delegates their domain.
+        if (parent.signsServices && parent.node(childOf(domain, apex), apex)?.cut === undefined) continue
         const key = `${domain} ${apex}`
         const zone = below.get(key) ?? create(apex, label, domain)
         if (!own.some(other => other.apex === zone.apex)) wanted.set(key, zone)

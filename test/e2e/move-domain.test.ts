@@ -169,6 +169,17 @@ describe('moving a signed domain to the edges', { skip: labMissing() }, () => {
     assert.match((await update('_acme-challenge.example.com 2 TXT late')).stderr, /NOTAUTH/)
   })
 
+  test('a service directly below the domain is signed, and all other answers stay', async () => {
+    await lab.type(
+      'inxt service register demo --type http --port 80 --host 192.0.2.77 --check none --under mysite --yes',
+    )
+    await lab.answered(resolverAddress, 'demo.example.com A', / ad;.*IN\sA\s192\.0\.2\.77/s)
+    await lab.answered(resolverAddress, 'demo._http._tcp.example.com SRV', / ad;.* 80 demo\.example\.com/s)
+    await lab.answered(resolverAddress, 'demo.example.com MX', /NOERROR.* ad;/s)
+    await watcher.passed()
+    await lab.type('inxt service remove demo --under mysite --yes')
+  })
+
   test('all edges restart', async () => {
     for (const edge of lab.network.edges) await lab.restartEdge(edge)
     await watcher.passed()

@@ -82,7 +82,14 @@ export async function openTestStores(
         { ...defaults, ...options, attach, onBug },
       )
       own.defer(server.close)
-      return { port: server.port, keysOf, earlier, logs, leads, stop: () => close().then(() => own.disposeAsync()) }
+      return {
+        port: server.port,
+        keysOf,
+        earlier,
+        logs,
+        leads,
+        stop: () => close().then(() => own.disposeAsync()),
+      }
     }),
   )
 }

@@ -262,7 +262,16 @@ export class Replica implements StateMachine<MemberMessage, never> {
 }
 
 function newProgress(): Progress {
-  return { next: 0, match: 0, round: 0, unanswered: 0, isProbing: true, probeAt: 0, sentAt: 0, isVoter: false }
+  return {
+    next: 0,
+    match: 0,
+    round: 0,
+    unanswered: 0,
+    isProbing: true,
+    probeAt: 0,
+    sentAt: 0,
+    isVoter: false,
+  }
 }
 
 /** Returns false if the disk refuses the write. */

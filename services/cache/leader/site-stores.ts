@@ -162,7 +162,8 @@ export class SiteStores {
         if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
         // Edges try their engine at its first use, and answer only then.
         if (!survey.replies.has(self)) await engines.format()
-        if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted)) endAt = clock.now() + waitMs
+        if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
+          endAt = clock.now() + waitMs
         const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
         const log = this.#context.logs.of(space)
         if (
