@@ -1,5 +1,6 @@
 // The logs of all stores of an edge, in one SQLite file.
 
+import { stat } from 'node:fs/promises'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
@@ -59,6 +60,7 @@ export async function openSqliteLogs(
 ): Promise<SqliteLogs> {
   const database = await openDatabase({ ...options, schema })
   const file = fileOf(database, hasSpace)
+  await distrustCopy(database, options.path)
   const logs = new Map<string, SqliteLog>()
   for (const { space, pointer, state } of file.sql.stores.all()) {
     const [savedPointer, savedState] = [pointer, state].map(json => JSON.parse(`${json}`) ?? undefined)
@@ -72,6 +74,18 @@ export async function openSqliteLogs(
       return log
     },
     close: () => database.close(),
+  }
+}
+
+/** A file from a backup lacks later votes and entries, so its stores must catch up before they vote. */
+async function distrustCopy(database: DatabaseSync, path: string): Promise<void> {
+  const inode = path === ':memory:' ? 0 : Number((await stat(path, { bigint: true })).ino % 2n ** 31n)
+  if (database.prepare('PRAGMA user_version').get()!['user_version'] === inode) return
+  try {
+    database.exec(`UPDATE store1 SET state = json_replace(state, '$.isVoter', json('false'));
+                   PRAGMA user_version = ${inode}`)
+  } catch (cause) {
+    throw new Fault('config/unreadable', `${path}: ${(cause as Error).message}`, { cause })
   }
 }
 
