@@ -35,7 +35,7 @@ import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
 import { logRequests, type RequestLog } from './pipeline/log-requests.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
-import { earlierFiles, versionHosts } from './pipeline/other-versions.ts'
+import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
 import { rulesAndSecurityHeaders, securityFieldsWith } from './pipeline/rules-and-security-headers.ts'
@@ -108,7 +108,14 @@ export function createIngress(options: IngressOptions): Handler {
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
   const pull = pullByName(options.pull, { isByHash, suffixes, atEdge })
   const { countryOf, httpsPort } = options
-  const access = { secretsOf: options.functions?.secretsOf, countryOf, httpsPort, isByHash, atEdge }
+  const access = accessRules({
+    secretsOf: options.functions?.secretsOf,
+    countryOf,
+    httpsPort,
+    isByHash,
+    atEdge,
+  })
+  const otherHosts = cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
     options.homepage ?? edgeHomepage(suffixes[0]!),
@@ -125,10 +132,10 @@ export function createIngress(options: IngressOptions): Handler {
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes),
       tunnelledService(options.findTunnelled),
-      versionHosts(sites, suffixes, cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))),
+      versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
       earlierFiles(sites, content),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
-      accessRules(access),
+      access,
       functions(options.functions, isByHash, suffixes),
       originForOtherMethods(pull),
       allowedMethods(),

@@ -19,6 +19,7 @@ import {
 } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
+import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { checkEdgePolicy } from '../io/check-edge-policy.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
@@ -117,8 +118,8 @@ export async function hashFiles(
 
 /** A folder `docs/` without index.html can also be served by `docs.html`. */
 function findFoldersWithoutIndex(files: FolderScan['files']): string[] {
-  // Functions may answer there.
-  if (files.has(optionsFile)) return []
+  // Functions or an origin may answer there.
+  if (files.has(optionsFile) || files.has(proxyFileName)) return []
   const folders = new Set<string>([''])
   for (const path of files.keys())
     if (path.endsWith('.html')) folders.add(path.slice(0, path.lastIndexOf('/') + 1))

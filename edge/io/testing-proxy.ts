@@ -65,8 +65,9 @@ function contentOf({ origin, settings, cache, access, files }: TestSite): Conten
     ...files,
   }
   return {
-    resolve: async (_root, path) =>
-      all[path] === undefined
+    // The version `earlier` had no settings yet.
+    resolve: async (root, path) =>
+      all[path] === undefined || (root === 'earlier' && path === '_proxy.json')
         ? { kind: 'missing' }
         : { kind: 'file', cid: path, sizeBytes: utf8(all[path]).length },
     async *read(_root, cid, { start, end }) {
@@ -139,6 +140,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     functions,
     sites: {
       find: () => ({ root: 'root', sequence: 1 }),
+      findVersion: () => ({ label: 'shop', root: 'earlier', sequence: 0 }),
       labelOfDomain: host => (host.endsWith('shop.example') ? 'shop' : 'other'),
     },
     ...site.ingress,

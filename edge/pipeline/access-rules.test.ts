@@ -94,3 +94,16 @@ test('a site that wants HTTPS only redirects plain requests, if the edge has HTT
   assert.equal((await send('/.well-known/acme-challenge/token')).status, 200)
   assert.equal((await (await startEdge(t, { origin, files })).send('/')).status, 200)
 })
+
+test('the current rules protect the host of an earlier version too', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end())
+  const access = [{ path: '/admin/*', passwordSecret: 'USERS' }]
+  const { send } = await startEdge(t, { origin, access, secrets: { USERS: 'ann:right' } })
+  const statusOf = async (path: string, headers = {}) =>
+    (await send(path, { headers: { host: 'abcdefgh--shop.ipfs.cdn.example.org', ...headers } })).status
+  assert.deepEqual(
+    [await statusOf('/'), await statusOf('/admin/a'), await statusOf('//admin/a')],
+    [200, 401, 401],
+  )
+  assert.equal(await statusOf('/admin/a', basic('ann:right').headers), 200)
+})

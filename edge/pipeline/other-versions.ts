@@ -10,11 +10,18 @@ import { type IngressStep, type RequestContext, required } from '../request-cont
 import { discard } from '../semantics/body.ts'
 import { fieldValue, type IngressResponse } from '../semantics/message.ts'
 import { mayBeHashed } from '../sites/file-cache-control.ts'
+import type { RuleCache } from '../sites/rule-files.ts'
 import { splitVersionLabel } from '../sites/version-hosts.ts'
 import { faultPage } from './handle-faults.ts'
+import { withoutEmptySegments } from './rules-and-security-headers.ts'
 
-/** Hosts that name no version go to `otherwise`. */
-export function versionHosts(sites: Sites, suffixes: readonly string[], otherwise: IngressStep): IngressStep {
+/** Hosts that name a version pass `guard` first. Others go to `otherwise`. */
+export function versionHosts(
+  sites: Sites,
+  suffixes: readonly string[],
+  guard: IngressStep,
+  otherwise: IngressStep,
+): IngressStep {
   const refusal = (context: RequestContext, label: string, root: string): IngressResponse | undefined => {
     const { segments } = required(context, 'target')
     if (!sites.refusesPath?.(label, root, segments)) return undefined
@@ -31,8 +38,23 @@ export function versionHosts(sites: Sites, suffixes: readonly string[], otherwis
     if (label === undefined || splitVersionLabel(label) === undefined) return otherwise(context, next)
     return andThen(sites.findVersion?.(label), site => {
       if (site === undefined) return notKept(host)
-      return refusal(context, site.label, site.root) ?? andThen(next({ ...context, site }), withoutIndexing)
+      return (
+        refusal(context, site.label, site.root) ?? andThen(guard({ ...context, site }, next), withoutIndexing)
+      )
     })
+  }
+}
+
+/** Another version reaches the same origin with the same secrets, so it must not be a way around a newer rule. */
+export function currentAccessRules(sites: Sites, ruleCache: RuleCache, access: IngressStep): IngressStep {
+  return (context, next) => {
+    const { label, root } = required(context, 'site')
+    const current = sites.find(label)
+    if (typeof current === 'string' || current.root === root) return next(context)
+    const rules = ruleCache.cached(current.root) ?? ruleCache.load(current.root, context.request.signal)
+    const target = withoutEmptySegments(required(context, 'target'))
+    // The version's own rules may need the password too, which `access` removes.
+    return andThen(rules, rules => access({ ...context, target, rules }, () => next(context)))
   }
 }
 

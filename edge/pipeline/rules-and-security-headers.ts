@@ -64,7 +64,7 @@ export function rulesAndSecurityHeaders(
 }
 
 /** "/a//b" means "/a/b": many programs join paths carelessly, and nginx merges slashes too. */
-function withoutEmptySegments(target: Target): Target {
+export function withoutEmptySegments(target: Target): Target {
   if (!target.segments.includes('')) return target
   return { ...target, segments: target.segments.filter(segment => segment !== '') }
 }
