@@ -177,6 +177,44 @@ describe('the records of a domain, with real tools', () => {
     assert.deepEqual(again.difference, [])
   })
 
+  test('the edges publish a new key, and those of a provider to which the domain moves', async () => {
+    await lab.type('inxt zone roll --zone example.com --role zsk && inxt dns sign example.com')
+    await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 3,/s, 10_000)
+    await lab.type('inxt zone sign export.zone --zone example.com --keys other --out other.zone')
+    const words = [
+      join(projectRoot, 'cli', 'inxt.mjs'),
+      'serve',
+      'dns',
+      'example.com=other.zone',
+      '--dns',
+      `${spare}:53`,
+    ]
+    await lab.namespace.start('other', process.execPath, words)
+    await lab.answered(spare, 'example.com DNSKEY', /ANSWER: 1,/)
+    await lab.type(`inxt dns sign example.com --with ${spare}`)
+    await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 4,/s, 10_000)
+    await lab.answered(resolverAddress, 'example.com MX', / ad;/, 10_000)
+  })
+
+  test('a private network signs by default', async () => {
+    const create =
+      'network create --domain cdn.test --address 127.0.2.2 --data own --foreground --authority none'
+    const words = [join(projectRoot, 'cli', 'inxt.mjs'), ...create.split(' '), '--set', 'admin.port=0']
+    await lab.namespace.start('own', 'env', [
+      `XDG_CONFIG_HOME=${lab.namespace.folder}/own-settings`,
+      process.execPath,
+      ...words,
+    ])
+    await lab.answered('127.0.2.2', 'cdn.test SOA', /flags: qr aa/)
+    const type = (line: string) => lab.type(`inxt ${line} --data own`, 'own-settings')
+    await until('the network', 60_000, () => type('publish blog blog --yes').catch(() => undefined))
+    await type('domain claim other.com blog --yes')
+    await lab.namespace.file('few', '@ 60 TXT private\n')
+    const imported = await type('domain import other.com few')
+    await lab.setParent(`${delegation}_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`)
+    await lab.answered('127.0.2.2', '+dnssec other.com TXT', /"private".*RRSIG/s)
+  })
+
   test('Knot transfers the signed zone, and follows a change after NOTIFY', async () => {
     await lab.type('inxt dns key add example.com knot --read-only')
     await lab.type(`inxt dns secondary add example.com ${knot} --key-name knot`)

@@ -65,6 +65,24 @@ async function open(
   return { domains, meter, names, changed: () => changed(), close: () => stack.disposeAsync() }
 }
 
+test('each host shows the site that the zone names for it or for a wildcard above it', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-domains-'))
+  await writeFile(join(folder, 'domains.json'), confirmedText([kept(claims[2]!)]))
+  const { domains, close } = await open(folder)
+  t.after(() => close().then(() => rm(folder, { recursive: true })))
+  const sites = [
+    ['api', 'api'],
+    ['*.apps', 'app'],
+  ] as const
+  domains.setSites(
+    'shop.example',
+    new Map(sites.map(([host, site]) => [parseName(`${host}.shop.example`), site])),
+  )
+  const hosts = ['api', '*.apps', 'a.b.apps', 'other'].map(host => `${host}.shop.example`)
+  assert.deepEqual(hosts.map(domains.labelOf), ['api', 'app', 'app', 'shop'])
+  assert.deepEqual(hosts.map(domains.announces), [true, true, false, false])
+})
+
 test('saved domains are served at once and saved again', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-domains-'))
   t.after(() => rm(folder, { recursive: true }))

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { Wallet } from 'ethers'
+import { silentLog } from '../../base/io/log.ts'
+import { createMeter } from '../../base/meter.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
+import type { Author } from '../../resolver/changes/change-key.ts'
+import { adding, changeOf, dataAt } from '../../resolver/changes/testing-changes.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+import { ChangeLogs } from './change-logs.ts'
+import { LogExchange } from './log-exchange.ts'
+
+const wallet = new Wallet(`0x${'11'.repeat(32)}`)
+const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
+const claimant = { domain: 'example.com', owner: wallet.address.toLowerCase() }
+
+/** Starts two edges, which see each other while `members` lists them. */
+async function start(t: TestContext) {
+  const stack = new AsyncDisposableStack()
+  t.after(() => stack.disposeAsync())
+  const edges = stack.use(new TestEdges())
+  const members = [await edges.add(), await edges.add()]
+  const open = async (overlay: TestEdge) => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
+    stack.defer(() => rm(folder, { recursive: true }))
+    const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), stack }
+    const reopen = () => ChangeLogs.open({ ...context, network: 'test', standingOf: () => 'served' })
+    const logs = await reopen()
+    const registry = { claims: () => [claimant], edges: () => [{ address: 'other' }] }
+    const network = { overlay, follower: { registry }, members: () => members, self: () => ({}) }
+    const exchange = new LogExchange(context as EdgeContext, network as unknown as Network, logs, () => {})
+    const add = async (line: string, log = logs.get(claimant)) =>
+      exchange.propose(claimant, [], (await changeOf(log, adding(line), owner)).signed)
+    return { logs, exchange, add, reopen, texts: () => dataAt(logs.get(claimant), 'a', 'TXT') }
+  }
+  const [one, two] = [await open(members[0]!), await open(members[1]!)]
+  const soa = { ttlS: 60, data: 'example.com. hostmaster.example.com. 0 60 60 60 60' }
+  const first = await changeOf(one.logs.get(claimant), draft => draft.add('@', 'SOA', soa), owner)
+  await one.exchange.propose(claimant, [], first.signed)
+  return { one, two, members }
+}
+
+test('a change is on the disk of every edge when its sender is answered', async t => {
+  const { one, two } = await start(t)
+  await one.add('a TXT new')
+  assert.deepEqual(dataAt((await two.reopen()).get(claimant), 'a', 'TXT'), ['"new"'])
+})
+
+test('a change whose author was behind is refused', async t => {
+  const { one, two } = await start(t)
+  const old = one.logs.get(claimant)
+  await one.add('a TXT first')
+  await assert.rejects(two.add('a TXT second', old), { code: 'dns/conflict' })
+})
+
+test('edges have the changes of both sides after a partition', async t => {
+  const { one, two, members } = await start(t)
+  const cut = members.splice(0)
+  await one.add('a TXT left')
+  await two.add('a TXT right')
+  assert.deepEqual([one.texts(), two.texts()], [['"left"'], ['"right"']])
+  members.push(...cut)
+  for (const { exchange, texts } of [one, two]) {
+    await exchange.round()
+    assert.deepEqual([texts(), exchange.hasCaughtUp], [['"left"', '"right"'], true])
+  }
+})
