@@ -14,6 +14,8 @@ process.env['PATH'] = searchPath
 
 const [knot, bind, server, spare] = ['51.1.1.1', '52.1.1.1', '53.1.1.1', '53.1.1.2']
 const authority = 'https://127.0.0.1:14000/dir'
+/** Tools ask for a challenge before it exists, so the authority must not share their cache. */
+const authorityResolver = '10.0.0.2'
 const certificateMsMax = 15_000
 
 describe('the records of a domain, with real tools', () => {
@@ -31,6 +33,7 @@ describe('the records of a domain, with real tools', () => {
   }
 
   async function startPebble(): Promise<void> {
+    await lab.startResolver(authorityResolver)
     const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout pebble.key'
     await lab.type(
       `openssl req -x509 ${key} -subj /CN=pebble -addext subjectAltName=IP:127.0.0.1 -out pebble.pem`,
@@ -45,7 +48,7 @@ describe('the records of a domain, with real tools', () => {
     }
     await lab.namespace.file('pebble.json', JSON.stringify({ pebble }))
     const settings = ['PEBBLE_VA_NOSLEEP=1', 'PEBBLE_WFE_NONCEREJECT=0', 'PEBBLE_AUTHZREUSE=0']
-    const words = ['pebble', '-config', 'pebble.json', '-dnsserver', `${resolverAddress}:53`]
+    const words = ['pebble', '-config', 'pebble.json', '-dnsserver', `${authorityResolver}:53`]
     await lab.namespace.start('pebble', 'env', [...settings, ...words])
     const root = 'curl -sSk -o root.pem https://127.0.0.1:15000/roots/0'
     await until('the authority', 60_000, async () => (await lab.try(root)).code === 0 || undefined)
@@ -57,6 +60,7 @@ describe('the records of a domain, with real tools', () => {
       bind,
       server,
       spare,
+      authorityResolver,
     ])
     edge = lab.network.edges[0]!.address
     await lab.startResolver(resolverAddress)

@@ -123,6 +123,7 @@ describe('certificates of a network', { skip }, () => {
     }
     await Promise.all(edges.map(restart))
     await meeting(edges)
+    await domainServed()
   })
   after(() => stack.disposeAsync())
 
@@ -134,6 +135,11 @@ describe('certificates of a network', { skip }, () => {
     const glue = named.map(({ host, addresses }) => `shop NS ${host}.\n${host}. A ${addresses[0]}\n`)
     await namespace.file('lab', lab(2, glue.join('')))
     await namespace.run('kill', ['-HUP', (await readFile(join(namespace.folder, 'lab.pid'), 'utf8')).trim()])
+    await domainServed()
+  }
+
+  /** After a start, an edge answers SERVFAIL until it has asked the others whether the domain has records. */
+  async function domainServed(): Promise<void> {
     await until('every edge serves the domain', 120_000, async () => {
       const requests = network.edges.map(({ address }) =>
         namespace.run('dig', [`@${address}`, '+tries=1', '+time=1', '+short', www, 'A']),
