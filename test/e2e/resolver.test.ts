@@ -91,6 +91,8 @@ describe('a laptop', { skip: namespaceMissing() || toolsMissing('dig', 'curl') }
     await resolvesNewName(t)
     await says(t, /from the root servers/)
     for (const name of ['printer.lan', 'nas.fritz.box']) await resolves(t, name, '192.168.1.9')
+    const { stdout } = await namespace.run('dig', ['@127.0.0.1', '-b', router, '+time=10', 'unknown.lan'])
+    assert.match(stdout, /NXDOMAIN/, 'a question of the router does not go back to it')
   })
 
   test('in a hotel, the log-in page opens, and no other name is believed', async t => {

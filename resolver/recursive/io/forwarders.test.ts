@@ -16,7 +16,7 @@ import { createForwarderQueries } from '../query-forwarders.ts'
 import { createLocalResponder } from '../responder.ts'
 import { createTestClock, testRecursor } from '../testing-recursor.ts'
 import { createSignedWorld, rootServer, worldAt } from '../testing-signed-internet.ts'
-import { serversIn } from './following-forwarders.ts'
+import { hostFinder, serversIn } from './following-forwarders.ts'
 import { openForwarder } from './forwarders.ts'
 
 const address = '127.0.0.1'
@@ -118,6 +118,13 @@ describe('forwarders', () => {
       '# DHCP\nsearch lan\nnameserver 127.0.0.53\n nameserver 192.168.1.1 \nnameserver\tfe80::1%2\n'
     assert.deepEqual(serversIn(text), ['192.168.1.1', 'fe80::1%2'])
     assert.deepEqual(serversIn('# before: nameserver 192.168.1.1\nnameserver 127.0.0.1\n'), ['192.168.1.1'])
+  })
+  test('the servers of the network find the host of a forwarder where recursion is blocked', async () => {
+    const router = openForwarder(`udp://${address}:${port}`)
+    const network = createForwarderQueries([router], new ServerTimes(), createTestClock(0))
+    const blocked = () => new Promise<string>(() => {})
+    assert.equal(await hostFinder(blocked, network, () => true)('alias.plain.test'), '192.0.2.80')
+    router.close()
   })
   test('a silent forwarder gives no answer', async () => {
     const forwarder = openForwarder(`tcp://${address}:1`)

@@ -364,17 +364,16 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     const { portalHosts, router } = this.#findings
     const isStopped = this.#route.kind === 'none' || this.#route.kind === 'unvalidated'
     const isFree = async (name: Name): Promise<boolean> => {
-      if (isStopped) return true
-      const { security, rcode } = await this.#usual.resolve(name, types.A)
-      return security !== 'secure' || rcode !== rcodes.NOERROR
+      const found = isStopped ? undefined : await this.#usual.resolve(name, types.A)
+      // Many companies delegate their domain to servers that the public cannot reach.
+      if (found === undefined || found.reason?.code === reasons.noReachableAuthority)
+        return parentOf(name) !== rootName
+      return found.security === 'insecure' || found.rcode === rcodes.NXDOMAIN
     }
     const announced = this.#network.domains.slice(0, domainsMax)
     const hosts = (portalHosts ?? []).filter(host => !isIpAddress(host)).map(parseName)
     const admitted = await Promise.all(
-      announced.map(({ domain, isVpn }) => {
-        if (isVpn || routerDomains.includes(domain)) return true
-        return isStopped ? parentOf(domain) !== rootName : isFree(domain)
-      }),
+      announced.map(({ domain, isVpn }) => isVpn || routerDomains.includes(domain) || isFree(domain)),
     )
     const free = await Promise.all(hosts.map(isFree))
     if (round !== this.#round) return
