@@ -74,6 +74,15 @@ export const chainSettings = {
     description: 'Interval at which endpoints are queried for a new block.',
     advice: 'The default is a sixth of the block time of Ethereum (12 s). Raise it to save requests.',
   },
+  'chain.turnMs': {
+    default: 20_000,
+    unit: 'ms',
+    min: 0,
+    max: 600_000,
+    description:
+      'On a known public chain, edges take turns at reading it, and one of them does so at this interval.',
+    advice: 'With a node of your own, set 0: the edge then polls by itself, and sees changes sooner.',
+  },
   'chain.finalBlocks': {
     default: 96,
     unit: 'blocks',

@@ -166,6 +166,7 @@ async function joinNetwork(context: ServiceContext) {
   await refuseTwin(context, chain.follower.registry)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
   const network = createNetwork(events, chain.follower, overlay)
+  chain.turns?.connect(network)
   const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
   const health = await Health.open(context, { network, chain, content })

@@ -7,6 +7,7 @@ const host = '127.0.0.1:5390'
 const now = Date.UTC(2026, 0, 1)
 const wallet = new Wallet(`0x${'17'.repeat(32)}`)
 const request = { address: wallet.address, host, chainId: 31_337, suffix: 'inxt', now }
+const withoutCode = async (): Promise<string> => '0x'
 
 test('a signed text gives a token that names its account until it expires', async () => {
   const signIn = new SignIn()
@@ -19,10 +20,14 @@ test('a signed text gives a token that names its account until it expires', asyn
   for (const line of ['Chain ID: 31337', `Nonce: ${nonce}`, 'Expiration Time: 2026-01-01T00:10:00.000Z'])
     assert.ok(text.includes(`\n${line}`), line)
   const answer = { nonce, signature: await wallet.signMessage(text), host, now }
-  const { token, expiresAt } = signIn.confirm(answer)
+  const { token, expiresAt } = await signIn.confirm(answer, withoutCode)
   assert.equal(signIn.visitorOf(`Bearer ${token}`, now).address, wallet.address.toLowerCase())
   assert.throws(() => signIn.visitorOf(`Bearer ${token}`, expiresAt + 1), { code: 'wallet/refused' })
-  assert.throws(() => signIn.confirm(answer), { code: 'wallet/refused' }, 'an answer counts once')
+  await assert.rejects(
+    signIn.confirm(answer, withoutCode),
+    { code: 'wallet/refused' },
+    'an answer counts once',
+  )
   signIn.signOut(`Bearer ${token}`)
   assert.throws(() => signIn.visitorOf(`Bearer ${token}`, now), { code: 'wallet/refused' })
 })
@@ -39,7 +44,7 @@ test('answers for another page, too late, of another account or without a signat
   for (const [change, signer] of answers) {
     const { nonce, text } = signIn.prompt(request)
     const signature = await signer.signMessage(text)
-    assert.throws(() => signIn.confirm({ nonce, signature, host, now, ...change }), {
+    await assert.rejects(signIn.confirm({ nonce, signature, host, now, ...change }, withoutCode), {
       code: 'wallet/refused',
     })
   }

@@ -5,9 +5,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
-import { verifyMessage } from 'ethers/hash'
 import { Fault } from '../../base/fault.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
 
 /** Time to confirm the request in the wallet. */
@@ -76,13 +76,13 @@ export class SignIn {
     return { nonce, text }
   }
 
-  /** A token for the account. Fault `wallet/refused` for a wrong, late or repeated answer. */
-  confirm({ nonce, signature, host, now }: SignInAnswer): Admission {
+  /** `callView` asks an account that is a contract. Fault `wallet/refused` for a wrong, late or repeated answer. */
+  async confirm({ nonce, signature, host, now }: SignInAnswer, callView: CallView): Promise<Admission> {
     const prompt = this.#prompts.get(nonce)
     this.#prompts.delete(nonce)
     if (prompt === undefined || prompt.host !== host || now > prompt.expiresAt)
       throw refused('This request to sign in is not known, or it has expired.')
-    if (signerOf(prompt.text, signature) !== prompt.address)
+    if (!(await isSignedBy(prompt.address, prompt.text, signature, callView)))
       throw refused(`The signature is not that of ${prompt.address}.`)
     return this.admit({ address: prompt.address }, now)
   }
@@ -114,15 +114,6 @@ function tokenIn(authorization = ''): string {
 function keep<Value>(entries: Map<string, Value>, key: string, value: Value): void {
   entries.set(key, value)
   if (entries.size > countMax) entries.delete(entries.keys().next().value!)
-}
-
-/** Returns undefined if `signature` is malformed. */
-function signerOf(text: string, signature: string): string | undefined {
-  try {
-    return verifyMessage(text, signature).toLowerCase()
-  } catch {
-    return undefined
-  }
 }
 
 function refused(what: string): Fault {

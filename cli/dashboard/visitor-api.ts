@@ -12,6 +12,7 @@ import { ignoreFile } from '../../content/io/excluded-files.ts'
 import { json } from '../../edge/json-response.ts'
 import { collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
+import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
@@ -59,7 +60,9 @@ export class VisitorRoutes implements AsyncDisposable {
     }
     if (method === 'POST' && pathname === '/sign-in') {
       const { nonce, signature } = await sent()
-      return json(200, this.#signIn.confirm({ nonce: `${nonce}`, signature: `${signature}`, host, now }))
+      await using chain = await openChainFor(this.#options)
+      const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now }
+      return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
     }
     if (method === 'GET' && pathname === '/local-wallet')
       return json(200, await findLocalWallet(this.#options))

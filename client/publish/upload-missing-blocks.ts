@@ -27,7 +27,7 @@ export interface UploadRequest extends CopiesRequest {
 const streamBytes = 4 * 1024 * 1024
 const uploadTimeoutMs = 600_000
 /** Time for the edge to read the block with a new registration. */
-const registrationDelayMaxMs = 15_000
+const registrationDelayMaxMs = 60_000
 
 /** Throws the Faults of `storeCopies`. */
 export function uploadMissingBlocks(
@@ -104,12 +104,12 @@ async function missingAt(
 /** Repeats a request that needs a registered name until the edge has read the block with the registration. */
 export async function whenRegistered<T>(ask: () => Promise<T>): Promise<T> {
   const endsAt = performance.now() + registrationDelayMaxMs
-  for (;;) {
+  for (let pauseMs = 50; ; pauseMs = Math.min(1.5 * pauseMs, 1000)) {
     try {
       return await ask()
     } catch (error) {
       if (!isFault(error, 'name/invalid') || performance.now() > endsAt) throw error
-      await delay(50)
+      await delay(pauseMs)
     }
   }
 }

@@ -4,15 +4,18 @@ import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
+import { knownChain, undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
 import { type ChangeBlocks, openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
 import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
+import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { BuiltIn } from './built-in-chain.ts'
+import { recordsByBlock } from './agreed-calls.ts'
+import { ChainTurns } from './take-turns.ts'
 
 export interface ChainPart {
   readonly follower: Follower
@@ -21,6 +24,9 @@ export interface ChainPart {
   readonly changeBlocks: ChangeBlocks
   /** Only a private network has it. It is the one endpoint there. */
   readonly builtIn?: BuiltIn | undefined
+  readonly records: TextRecords
+  /** It is undefined if this edge polls by itself. */
+  readonly turns: ChainTurns | undefined
 }
 
 /** Throws Fault config/unreadable or state/broken without the contracts' addresses; a silent chain is no Fault here. */
@@ -53,15 +59,22 @@ export async function openChain(
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
   const changeBlocks = openChangeBlocks(join(folder, 'changes.bin'))
-  const follower = await followChain({
+  const records = recordsByBlock(endpoints, addresses, () => follower.registry.head()?.hash)
+  const takesTurns = knownChain(addresses.chainId).name !== undefined && settings['chain.turnMs'] > 0
+  const turns = takesTurns ? new ChainTurns({ settings, log }, records) : undefined
+  const follower: Follower = await followChain({
     rpc: endpoints,
     addresses,
     checkpointFile: join(folder, 'registry.bin'),
     edges: settings['chain.snapshots'].split(',').filter(url => url !== ''),
     pollMs: settings['chain.pollMs'],
     depthMax: undoBlocksOn(addresses.chainId, settings['chain.undoBlocks']),
+    schedule: turns,
     meter,
-    onChanges,
+    onChanges(changes) {
+      if (changes.block !== undefined) turns?.changed(changes.block)
+      onChanges(changes)
+    },
     onBlock({ block, labels }) {
       if (block !== undefined) changeBlocks.add(block, labels)
     },
@@ -80,7 +93,7 @@ export async function openChain(
     await close()
     await stopped
   })
-  return { follower, endpoints, addresses, changeBlocks, builtIn }
+  return { follower, endpoints, addresses, changeBlocks, builtIn, records, turns }
 }
 
 const progressLogMs = 5_000

@@ -1,6 +1,6 @@
 // Decides what the owner and the deploy key of a name may do, by the rules on chain (signed/access-rules.ts).
 //
-// A rule is read when it is first needed. After that, one request per refresh shows whether any rule has changed. While
+// A rule is read when it is first needed. After that, one request per block shows whether any rule has changed. While
 // the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
+import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import {
   generationKey,
   parseGeneration,
@@ -20,10 +20,11 @@ import {
   type Scope,
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
-import { createVoting } from '../../registry-contract/sync/vote-on-answer.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import { agreedViews } from './agreed-calls.ts'
 import type { ChainPart } from './chain.ts'
+import { ContractOwners } from './contract-owners.ts'
 
 export interface SiteAccessOptions {
   readonly network: string
@@ -32,6 +33,7 @@ export interface SiteAccessOptions {
   readonly height?: () => number
   /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
+  readonly contractOwners?: ContractOwners
   /** An earlier run knew these rules. They apply only while the chain is unreachable. */
   readonly restored?: readonly KnownRule[]
   /** Called when `known` has changed. */
@@ -54,6 +56,8 @@ const refreshMs = 5000
 
 export class SiteAccess {
   readonly network: string
+  /** Without it, only keys can sign for a name. */
+  readonly contractOwners?: ContractOwners | undefined
   readonly #options: SiteAccessOptions
   readonly #rules = new LRUCache<string, Rule>({
     max: rulesMax,
@@ -68,6 +72,7 @@ export class SiteAccess {
 
   constructor(options: SiteAccessOptions) {
     this.network = options.network
+    this.contractOwners = options.contractOwners
     this.#options = options
     this.#restored = new Map(options.restored)
   }
@@ -156,25 +161,13 @@ export class SiteAccess {
 /** Reads the rules from the majority of the edge's endpoints. */
 export async function openSiteAccess(
   { log, stack, folder }: EdgeContext,
-  { endpoints, addresses, follower }: ChainPart,
+  { endpoints, records, addresses, follower }: ChainPart,
   network: Pick<Network, 'name'>,
 ): Promise<SiteAccess> {
   const publishersOf: SiteAccessOptions['publishersOf'] = label => {
     const name = network.name(label)
     return name && [name.owner, name.delegate]
   }
-  const { vote } = createVoting({
-    endpoints,
-    need: Math.floor(endpoints.length / 2) + 1,
-    isOneEnough: endpoints.length === 2,
-    now: realClock.now,
-    // The follower of the chain warns of the same endpoints.
-    onWarning() {},
-    pauseMsMax: refreshMs,
-  })
-  const call = (method: string, params: readonly unknown[]): Promise<unknown> =>
-    vote('a text record', endpoint => endpoint.call(method, params), String)
-  const records = textRecordsAt({ call }, addresses)
   const height = (): number => follower.status().height
   const file = await openStateFile<KnownRule>(
     join(folder, 'access-rules.json'),
@@ -189,6 +182,7 @@ export async function openSiteAccess(
     records,
     publishersOf,
     height,
+    contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
     restored: file.restored,
     onChange: file.write,
   })

@@ -12,6 +12,7 @@ import {
   commandRoot,
   decodeGrant,
   type Grant,
+  grantText,
   logsRoot,
   secretsRoot,
   signerOf,
@@ -23,7 +24,7 @@ import type { ClientLimits } from './api-rate-limits.ts'
 export interface GrantCheckOptions {
   /** Returns the owner and the deploy key in lower case, or undefined for an unregistered name. */
   readonly publishersOf: (label: string) => readonly [owner: string, ...others: string[]] | undefined
-  readonly access: Pick<SiteAccess, 'network' | 'watchScope'>
+  readonly access: Pick<SiteAccess, 'network' | 'watchScope' | 'contractOwners'>
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
 }
@@ -59,13 +60,15 @@ export function createGrantCheck(
     let signer = signers.get(authorization!)
     if (signer === undefined) {
       countSignature(client)
-      signers.set(authorization!, (signer = signerOf(grant)))
+      signers.set(authorization!, (signer = signerOf(grant) ?? 'nobody'))
     }
+    const [owner] = publishers
+    const isOfContract = (): Promise<boolean> | undefined =>
+      access.contractOwners?.hasSigned(owner, grantText(grant), grant.signature, client)
+    if (!publishers.includes(signer) && (await isOfContract())) signer = owner
+    if (signer === 'nobody') throw new Fault('access/denied', 'the grant has no valid signature')
     if (!publishers.includes(signer))
-      throw new Fault(
-        'access/denied',
-        `${grant.name} belongs to ${publishers[0]}, the grant is signed by ${signer}`,
-      )
+      throw new Fault('access/denied', `${grant.name} belongs to ${owner}, the grant is signed by ${signer}`)
     const root = await requiredRoot(route.grant, request, grant)
     if (grant.name !== (params['name'] ?? grant.name) || root === undefined)
       throw new Fault('access/denied', 'the grant is for another name or purpose')

@@ -1,6 +1,10 @@
 // What differs between the chains that contracts are deployed to. Chain ids follow EIP-155.
 
 export interface KnownChain {
+  /** The option `--chain` takes this name. Only public chains have one. */
+  readonly name?: string
+  /** Anybody may use this endpoint without a key, within its rate limit. */
+  readonly publicRpc?: string
   readonly blockMs: number
   /** The tag `finalized` names a block that Ethereum's validators cannot revert. */
   readonly hasFinality: boolean
@@ -16,15 +20,15 @@ const arbitrum: KnownChain = { blockMs: 250, hasFinality: true, hasLayer1Fee: fa
 const unknown: KnownChain = { ...ethereum, hasFinality: false }
 
 const chains: ReadonlyMap<number, KnownChain> = new Map([
-  [1, ethereum],
-  [11_155_111, ethereum], // Sepolia
-  [560_048, ethereum], // Hoodi
-  [10, optimism],
-  [11_155_420, optimism], // OP Sepolia
-  [8453, optimism], // Base
-  [84_532, optimism], // Base Sepolia
-  [42_161, arbitrum],
-  [421_614, arbitrum], // Arbitrum Sepolia
+  [1, { ...ethereum, name: 'mainnet', publicRpc: 'https://ethereum-rpc.publicnode.com' }],
+  [11_155_111, { ...ethereum, name: 'sepolia', publicRpc: 'https://ethereum-sepolia-rpc.publicnode.com' }],
+  [560_048, { ...ethereum, name: 'hoodi', publicRpc: 'https://ethereum-hoodi-rpc.publicnode.com' }],
+  [10, { ...optimism, name: 'optimism', publicRpc: 'https://mainnet.optimism.io' }],
+  [11_155_420, { ...optimism, name: 'optimism-sepolia', publicRpc: 'https://sepolia.optimism.io' }],
+  [8453, { ...optimism, name: 'base', publicRpc: 'https://mainnet.base.org' }],
+  [84_532, { ...optimism, name: 'base-sepolia', publicRpc: 'https://sepolia.base.org' }],
+  [42_161, { ...arbitrum, name: 'arbitrum', publicRpc: 'https://arb1.arbitrum.io/rpc' }],
+  [421_614, { ...arbitrum, name: 'arbitrum-sepolia', publicRpc: 'https://sepolia-rollup.arbitrum.io/rpc' }],
 ])
 
 /** Another chain is treated like Ethereum without the tag `finalized`. */

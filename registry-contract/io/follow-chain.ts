@@ -24,6 +24,13 @@ import { createChain } from './chain-endpoint.ts'
 import type { Rpc } from './json-rpc.ts'
 import { openSavedRegistry, type SavedRegistry } from './saved-registry.ts'
 
+/** Decides when the chain is read again, in place of `pollMs`. */
+export interface PollSchedule {
+  readonly pauseMsMax: number
+  /** It is called when the registry has the newest block, whose number is `height`. It never rejects with a Fault. */
+  wait(height: number, signal: AbortSignal): Promise<void>
+}
+
 export interface FollowOptions {
   /** Several endpoints must agree. */
   readonly rpc: Rpc | readonly Rpc[]
@@ -34,6 +41,7 @@ export interface FollowOptions {
   /** A first start may take over the registry of the edges at these URLs. */
   readonly edges?: readonly string[]
   readonly pollMs?: number
+  readonly schedule?: PollSchedule | undefined
   /** The pause between two tries after failures grows up to this. */
   readonly backoffMaxMs?: number
   /** Two writes of the checkpoint are at least this far apart. It is also written at the end. */
@@ -264,7 +272,9 @@ export class Follower {
       this.#woken = new AbortController()
       this.#pauseMs = await this.#round()
       await this.#saved.save(this.#sync.draft(), true)
-      await delay(this.#pauseMs, this.#woken.signal)
+      const schedule = this.#fault === undefined && this.#moves === 0 ? this.#options.schedule : undefined
+      this.#pauseMs = schedule?.pauseMsMax ?? this.#pauseMs
+      await (schedule?.wait(this.status().height, signal) ?? delay(this.#pauseMs, this.#woken.signal))
     }
     await this.#saved.save(this.#sync.draft(), false)
   }

@@ -6,10 +6,14 @@ import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { toHex } from '../../base/bytes.ts'
 
+export function hashOfText(signedText: string): Uint8Array {
+  const text = Buffer.from(signedText)
+  return keccak_256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${text.length}`), text]))
+}
+
 /** `signature` is 65 bytes as 0x… hexadecimal. Returns the address as 0x… in lower case; undefined if it is invalid. */
 export function signerOfText(signedText: string, signature: string): string | undefined {
-  const text = Buffer.from(signedText)
-  const hash = keccak_256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${text.length}`), text]))
+  const hash = hashOfText(signedText)
   const bytes = Buffer.from(signature.slice(2), 'hex')
   if (bytes.length !== 65) return undefined
   try {

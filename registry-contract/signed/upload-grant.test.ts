@@ -18,14 +18,13 @@ describe('grant', () => {
     const address = wallet.address.toLowerCase()
     assert.equal(signerOf(grant), address)
     const { r, s, v, yParity } = Signature.from(grant.signature)
-    const spelled = (s: bigint, last: number): string =>
+    const spelled = (s: bigint, last: number): string | undefined =>
       signerOf({ ...grant, signature: concat([r, toBeHex(s, 32), toBeHex(last)]) })
     assert.equal(spelled(BigInt(s), yParity), address)
     assert.notEqual(signerOf({ ...grant, root: root.replace('b', 'c') }), address)
-    const refused = (e: unknown): boolean => isFault(e, 'access/denied')
-    assert.throws(() => signerOf({ ...grant, signature }), refused)
-    assert.throws(() => spelled(BigInt(s), 29), refused)
-    assert.throws(() => spelled(N - BigInt(s), 55 - v), refused)
+    assert.equal(signerOf({ ...grant, signature }), undefined)
+    assert.equal(spelled(BigInt(s), 29), undefined)
+    assert.equal(spelled(N - BigInt(s), 55 - v), undefined)
   })
 
   test('an expired, too long or malformed grant is rejected', () => {
@@ -36,7 +35,7 @@ describe('grant', () => {
       'INXT ***',
       `INXT ${'a'.repeat(2000)}`,
       `INXT ${Buffer.from('null').toString('base64url')}`,
-      encodeGrant({ ...terms, signature: '0x' }),
+      encodeGrant({ ...terms, signature: '0x1' }),
       encodeGrant({ ...terms, signature, name: 'UPPER' }),
       encodeGrant({ ...terms, signature, root: '../etc' }),
       encodeGrant({ ...terms, signature, untilAt: now }),

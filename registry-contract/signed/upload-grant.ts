@@ -4,6 +4,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { isLabel } from '../names/label.ts'
+import { signaturePattern } from './contract-signature.ts'
 import { signerOfText } from './signed-text.ts'
 
 /** Binds a grant to one run of a command. Nobody who sees the grant can use it, because nobody else has the key. */
@@ -22,7 +23,7 @@ export interface Grant {
   readonly untilAt: number
   /** Grants for uploads have no holder, because edges pass them on. Those of release 42b76520 have none either. */
   readonly holder?: GrantHolder | undefined
-  /** Its 65 bytes are written as 0x and hexadecimal digits. */
+  /** It is 0x and hexadecimal digits: 65 bytes of a key, or what an owner that is a contract accepts (ERC-1271). */
   readonly signature: string
 }
 
@@ -37,7 +38,7 @@ export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
 /** An hour, so that a stolen grant soon expires. */
 export const grantLifeMsMax = 60 * 60 * 1000
-const headerLengthMax = 1000
+const headerLengthMax = 4500
 
 export function grantText(grant: Omit<Grant, 'signature'>): string {
   const { holder } = grant
@@ -54,6 +55,10 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
+}
+
+export function isGrantText(text: string): boolean {
+  return /^INXT (upload|statistics|logs|secret names|command)\n/.test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -78,7 +83,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   const { name, root, untilAt, holder, signature } = grant
   if (typeof name !== 'string' || !isLabel(name)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,100}$/.test(root)) return refuse('has no valid root')
-  if (typeof signature !== 'string' || !/^0x[0-9a-fA-F]{130}$/.test(signature))
+  if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')
   if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?')
@@ -92,9 +97,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
 
 const isLine = (value: unknown): value is string => typeof value === 'string' && /^[ -~]{1,100}$/.test(value)
 
-/** The address that signed, 0x… in lower case. Fault access/denied for an invalid signature. */
-export function signerOf(grant: Grant): string {
-  const signer = signerOfText(grantText(grant), grant.signature)
-  if (signer !== undefined) return signer
-  throw new Fault('access/denied', 'the grant has no valid signature')
+/** Returns the address of the key that signed, in lower case, or undefined for any other signature. */
+export function signerOf(grant: Grant): string | undefined {
+  return signerOfText(grantText(grant), grant.signature)
 }

@@ -6,8 +6,10 @@ import { Transaction } from 'ethers/transaction'
 import { toHex, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { isSignedBy } from '../../signed/contract-signature.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { quantity } from '../chain-endpoint.ts'
+import { viewsAt } from '../contract-signatures.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type Call, createReader } from './contract-reader.ts'
 import { estimateGas, readGasPrice } from './fees.ts'
@@ -118,6 +120,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     nonce: nextNonce,
     async sign(text) {
       const answer = await request('personal_sign', [`0x${toHex(utf8(text))}`, address])
+      if (await isSignedBy(reader.address, text, `${answer}`, viewsAt(rpc))) return `${answer}`
       const signature = parseData(answer, 'signature', { bytes: 65 })
       return requireOwn(signature, verifyMessage(text, signature))
     },

@@ -1,0 +1,90 @@
+// Connects the turns at reading a public chain (sync/poll-turns.ts) to the follower and to the other edges.
+
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
+import { realRandom } from '../../base/io/secure-random.ts'
+import { PeerRequests } from '../../overlay/io/peer-requests.ts'
+import type { PollSchedule } from '../../registry-contract/io/follow-chain.ts'
+import type { TextRecords } from '../../registry-contract/io/text-records.ts'
+import { PollTurns, type TurnReport, turnsMax } from '../../registry-contract/sync/poll-turns.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { Network } from '../live-network.ts'
+
+/** Reports go to this many edges on each side in the order of the registry. They pass on what they find. */
+const neighboursPerSide = 8
+/** A report can move the next read, so the time is checked at this interval. */
+const checkMs = 200
+const reportBytes = 17
+
+export class ChainTurns implements PollSchedule {
+  readonly pauseMsMax: number
+  readonly #turns: PollTurns
+  readonly #records: Pick<TextRecords, 'version'>
+  readonly #log: EdgeContext['log']
+  #send = (_: TurnReport): void => {}
+  #changedBlock = 0
+  #recordChanges = 0
+
+  constructor(
+    { settings, log }: Pick<EdgeContext, 'settings' | 'log'>,
+    records: Pick<TextRecords, 'version'>,
+  ) {
+    const [turnMs, pollMs] = [settings['chain.turnMs'], settings['chain.pollMs']]
+    this.pauseMsMax = turnsMax * turnMs
+    this.#turns = new PollTurns({ turnMs, pollMs, random: realRandom, send: report => this.#send(report) })
+    this.#records = records
+    this.#log = log
+  }
+
+  /** Call it for each block that changed the registry. */
+  changed(block: number): void {
+    this.#changedBlock = block
+  }
+
+  async wait(height: number, signal: AbortSignal): Promise<void> {
+    const version = await this.#records.version().catch(withoutFault)
+    this.#recordChanges = Number(version) || this.#recordChanges
+    this.#turns.end(height, { block: this.#changedBlock, records: this.#recordChanges }, realClock.now())
+    const leftMs = (): number => this.#turns.dueAt() - realClock.now()
+    while (leftMs() > 0 && !signal.aborted) await delay(Math.min(leftMs(), checkMs), signal)
+    if (!signal.aborted) this.#turns.begin(realClock.now())
+  }
+
+  /** Until this is called, the edge takes every turn itself. */
+  connect({ overlay, members }: Pick<Network, 'overlay' | 'members'>): void {
+    const onBug = (err: unknown): void =>
+      this.#log.error({ err }, 'a report on the chain failed because of a bug')
+    const requests = new PeerRequests(overlay.channel, {
+      name: 'chain-turns',
+      bytesMax: reportBytes,
+      timeoutMs: 5000,
+      answer: (bytes, from) => {
+        this.#turns.receive(decodeReport(bytes), from, realClock.now())
+        return new Uint8Array()
+      },
+      onBug,
+    })
+    this.#send = report => {
+      const edges = members()
+      const own = edges.findIndex(({ peer }) => peer === overlay.peer)
+      for (const [i, { peer }] of own < 0 ? [] : edges.entries()) {
+        const distance = Math.min(Math.abs(i - own), edges.length - Math.abs(i - own))
+        if (distance > 0 && distance <= neighboursPerSide)
+          requests.ask(peer, encodeReport(report)).catch(withoutFault).catch(onBug)
+      }
+    }
+  }
+}
+
+function encodeReport({ isTurn, block, records }: TurnReport): Uint8Array {
+  const bytes = Buffer.alloc(reportBytes, isTurn ? 1 : 0)
+  bytes.writeDoubleBE(block, 1)
+  bytes.writeDoubleBE(records, 9)
+  return bytes
+}
+
+function decodeReport(request: Uint8Array): TurnReport {
+  if (request.length !== reportBytes) throw new Fault('bytes/malformed', 'the report has a wrong length')
+  const bytes = Buffer.from(request)
+  return { isTurn: bytes[0] === 1, block: bytes.readDoubleBE(1), records: bytes.readDoubleBE(9) }
+}

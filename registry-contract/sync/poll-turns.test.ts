@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { seededRandom } from '../../base/random.ts'
+import { PollTurns, type TurnReport, turnsMax } from './poll-turns.ts'
+
+const [turnMs, stepMs, readMs, hourMs] = [20_000, 100, 500, 3_600_000]
+const changeEveryMs = 864_000
+
+interface Run {
+  readonly edges: number
+  /** Another edge sends this report every second. */
+  readonly lie?: (height: number) => TurnReport
+  /** From the second hour on, only this many edges are alive. */
+  readonly survivors?: number
+}
+
+/** Runs four hours of a chain with ten blocks a second and 100 changes a day. A report takes 100 ms. */
+function run({ edges: count, lie, survivors = count }: Run): { readsPerDay: number; delayMsMax: number } {
+  let reports: { from: number; report: TurnReport }[] = []
+  const edges = Array.from({ length: count }, (_, from) => ({
+    turns: new PollTurns({
+      turnMs,
+      pollMs: 2000,
+      random: seededRandom(from + 1),
+      send: report => void reports.push({ from, report }),
+    }),
+    beganAt: 0 as number | undefined,
+    knownAt: 0,
+  }))
+  let [reads, delayMsMax] = [0, 0]
+  for (let now = 0; now < 4 * hourMs; now += stepMs) {
+    const arrived = reports
+    reports = []
+    if (lie && now % 1000 === 0) arrived.push({ from: -1, report: lie(now / stepMs) })
+    for (const [i, edge] of edges.slice(0, now < hourMs ? count : survivors).entries()) {
+      for (const { from, report } of arrived) if (from !== i) edge.turns.receive(report, `${from}`, now)
+      if (edge.beganAt === undefined && edge.turns.dueAt() <= now) {
+        edge.turns.begin(now)
+        edge.beganAt = now
+      }
+      if (edge.beganAt === undefined || now < edge.beganAt + readMs) continue
+      const changedAt = edge.beganAt - (edge.beganAt % changeEveryMs)
+      if (changedAt > edge.knownAt) delayMsMax = Math.max(delayMsMax, now - changedAt)
+      edge.turns.end(edge.beganAt / stepMs, { block: changedAt / stepMs, records: 0 }, now)
+      edge.knownAt = changedAt
+      edge.beganAt = undefined
+      reads++
+    }
+  }
+  return { readsPerDay: 6 * reads, delayMsMax }
+}
+
+/** Infura's free plan has 3 million credits a day. A read takes two blocks and a call at 80 each, and logs at 255. */
+const readsPerDayMax = 3_000_000 / (3 * 80 + 255)
+
+for (const given of [{ edges: 1 }, { edges: 3 }, { edges: 10 }, { edges: 10, survivors: 2 }])
+  test(`${JSON.stringify(given)}: all edges fit in one free plan, and see a change within 30 s`, t => {
+    const { readsPerDay, delayMsMax } = run(given)
+    t.diagnostic(`${readsPerDay} reads a day, ${delayMsMax} ms`)
+    assert.ok(readsPerDay < 0.9 * readsPerDayMax, `${readsPerDay} reads`)
+    assert.ok(delayMsMax < 30_000, `${delayMsMax} ms`)
+  })
+
+test('an edge that invents changes costs few requests', () => {
+  for (const ahead of [0, 1e9]) {
+    const { readsPerDay } = run({
+      edges: 10,
+      lie: height => ({ block: height + ahead, records: 0, isTurn: false }),
+    })
+    assert.ok(readsPerDay < readsPerDayMax, `${readsPerDay} reads`)
+  }
+})
+
+test('an edge that claims every turn delays a change for a limited time', () => {
+  const { delayMsMax } = run({ edges: 3, lie: () => ({ block: 0, records: 0, isTurn: true }) })
+  assert.ok(delayMsMax > turnMs && delayMsMax < (turnsMax + 1) * turnMs, `${delayMsMax} ms`)
+})
