@@ -90,11 +90,13 @@ export async function confirmExpenses(
 
 /** The wallet then spends no more on gas than the payer was shown. Faults as above. */
 export async function confirmSpending(
-  wallet: Pick<Wallet, 'limitGasCost'>,
+  wallet: Pick<Wallet, 'limitGasCost' | 'print'>,
   cost: CostSummary,
   terminal: Terminal,
   yes: boolean,
 ): Promise<void> {
+  // Whoever sends a printed transaction pays its gas, and sees the cost then.
+  if (wallet.print !== undefined) return
   await confirmCost(cost, terminal, yes)
   limitToShown(wallet, cost)
 }

@@ -15,6 +15,7 @@ import { readAddresses } from '../registry-contract/io/deployment/read-contract-
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
 import { defaultWalletFile } from '../registry-contract/io/wallet/wallet-file.ts'
 import { readPassphrase } from './passphrase-prompt.ts'
+import { type PrintOptions, printingWallet } from './print-transactions.ts'
 import { readProject } from './project.ts'
 
 export interface NetworkOptions {
@@ -30,7 +31,7 @@ export interface NetworkOptions {
   readonly knownEdges?: readonly NetworkEdge[]
 }
 
-export interface AccountOptions extends NetworkOptions {
+export interface AccountOptions extends NetworkOptions, PrintOptions {
   readonly wallet?: string
   readonly passphraseFile?: string
 }
@@ -103,7 +104,7 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
     edges: network.edges,
     walletFile: walletFileOf(options, network),
     passphrase: promptFor(options),
-    openWallet,
+    openWallet: openWallet ?? printingWallet(options, walletFileOf(options, network), promptFor(options)),
     onEarlier: noteEarlier,
   })
 }

@@ -5,8 +5,9 @@ import { Fault } from '../base/fault.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
 import type { AccountOptions } from './open-chain.ts'
+import type { PrintOptions } from './print-transactions.ts'
 
-export interface EdgeOptions {
+export interface EdgeOptions extends PrintOptions {
   data?: string
   config?: string
   preset: string
@@ -35,8 +36,14 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
 }
 
 /** Chain and wallet as the running edge uses them. */
-export function edgeAccount(data: string, settings: Settings): AccountOptions & { wallet: string } {
+export function edgeAccount(
+  data: string,
+  settings: Settings,
+  { print, account }: PrintOptions = {},
+): AccountOptions & { wallet: string } {
   return {
+    print,
+    account,
     data,
     rpc: settings['chain.rpc'],
     addresses: settings['chain.addresses'],

@@ -1,6 +1,8 @@
 // Turns the error that ends a command into text, JSON and an exit code (docs/reference/errors.md).
 
 import { type FaultCode, isFault } from '../base/fault.ts'
+import { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
+import { printTransactions } from './print-transactions.ts'
 import { faultLines, printFault, printJson } from './terminal.ts'
 
 /** Every other error has the exit code 1: the same command would fail again. */
@@ -17,6 +19,10 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
 
 /** Prints the error, and returns the exit code. `words` are the arguments of the program. */
 export function reportError(error: unknown, words: readonly string[]): number {
+  if (error instanceof UnsentTransactions) {
+    printTransactions(error)
+    return 0
+  }
   if (wantsJson(words)) {
     const [message, meaning, hint] = faultLines(error)
     printJson({ error: { code: isFault(error) ? error.code : 'bug', message, meaning, hint } })

@@ -196,6 +196,7 @@ async function carryOut(
   const expenses = await Promise.all(
     steps.map(async ({ what, call }) => ({ what, gas: await wallet.estimate(call), inxt: 0n })),
   )
+  wallet.print?.(steps.map(({ call }) => call))
   await confirmExpenses(wallet, expenses, options)
   const terminal = options.json ? quiet : createTerminal()
   let block = 0

@@ -26,7 +26,7 @@ const totalOf = ({ voucher }: Claim): bigint => voucher.bills.reduce((sum, { amo
 async function openEdge(options: EarningsOptions): Promise<{ chain: OpenChain; unpaid: Unpaid }> {
   const { data, settings } = await edgeSettings(options)
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
-  const chain = await openChainFor(edgeAccount(data, settings))
+  const chain = await openChainFor(edgeAccount(data, settings, options))
   const now = Math.max(await chain.reader.now(), Math.floor(realClock.now() / 1000))
   return { chain, unpaid: await unpaidEarnings(chain, peerKey, now, options.bonus) }
 }
@@ -122,6 +122,7 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
     const what = `collect ${amountText(claim.payable, 'down')} INXT`
     return { what, gas: gas[i]!, bytes: calls[i]!.data.length / 2, inxt: 0n }
   })
+  wallet.print?.(calls)
   await confirmExpenses(wallet, expenses, options)
   const paid: object[] = []
   for (const [i, call] of calls.entries()) {

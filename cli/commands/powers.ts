@@ -14,8 +14,6 @@ import { requireAddress } from './wallet/parse-address.ts'
 interface ChangeOptions extends AccountOptions {
   yes: boolean
   json: boolean
-  /** The transaction is printed instead of sent, for a wallet with several signers. */
-  print: boolean
 }
 
 const dayText = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)

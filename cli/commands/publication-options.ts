@@ -7,6 +7,7 @@ import { bestUrl } from '../../client/publish/site-urls.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
+import { printingWallet } from '../print-transactions.ts'
 import { createTerminal, type Terminal } from '../terminal.ts'
 
 export interface PublishingOptions extends AccountOptions {
@@ -29,6 +30,7 @@ export function sessionOptions(
     copies: options.copies,
     onProgress: terminal.onProgress,
     passphrase: promptFor(options),
+    openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
     confirm: cost =>

@@ -112,6 +112,6 @@ async function revoke(chain: OpenChain, name: string, options: RedisOptions): Pr
   await sendConfirmed(wallet, `revoke all Redis passwords of ${name}`, call, options)
   if (options.json) return printJson({ name, generation })
   const terminal = createTerminal()
-  terminal.line(`\n  Within ten seconds, edges refuse every password of ${name} that was made until now.`)
+  terminal.line(`\n  Within a minute, edges refuse every password of ${name} that was made until now.`)
   terminal.line('  Edges of an earlier version accept them until they expire.\n')
 }

@@ -1,11 +1,11 @@
 // `inxt logs`, `inxt secret` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
-import { example, onChain, spending, wholeNumber, withWallet } from './options.ts'
+import { example, granting, onChain, spending, wholeNumber, withWallet } from './options.ts'
 import { siteWords } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
-  example(withWallet(onChain(program.command('logs'))), 'inxt logs mysite --follow')
+  example(granting(program.command('logs')), 'inxt logs mysite --follow')
     .description('show what the functions of your site printed, or follow its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
@@ -51,7 +51,7 @@ function addSecrets(program: Command): void {
     .option(...preview)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
-  example(withWallet(onChain(secret.command('list'))), 'inxt secret list mysite')
+  example(granting(secret.command('list')), 'inxt secret list mysite')
     .description('list the names of the secrets of a site')
     .argument(...siteWords)
     .action(async (name, options) => (await load()).secretList(name, options))

@@ -4,9 +4,6 @@ import type { Command } from 'commander'
 import { example, onChain, spending } from './options.ts'
 
 export function addGoverning(program: Command): void {
-  const printed = (command: Command): Command =>
-    spending(command).option('--print', 'print the transaction, for a wallet with several signers', false)
-
   const powers = program.command('powers').description('show and change who may govern the contracts')
   example(onChain(powers.command('show')), 'inxt powers show')
     .description('show the holders of all powers, and announced changes')
@@ -15,7 +12,7 @@ export function addGoverning(program: Command): void {
     ['grant', 'announce a holder of a power; it takes effect after the notice period'],
     ['revoke', 'announce the end of a grant, or withdraw one that has not started'],
   ] as const)
-    example(printed(powers.command(change)), `inxt powers ${change} spender 0x…`)
+    example(spending(powers.command(change)), `inxt powers ${change} spender 0x…`)
       .description(description)
       .argument('<power>', 'registrar, slasher, collector, spender or governor')
       .argument('<address>', 'Ethereum address of the holder')
@@ -23,7 +20,7 @@ export function addGoverning(program: Command): void {
       .action(async (power, address, options) =>
         (await import('../commands/powers.ts')).powersChange(change, power, address, options),
       )
-  example(printed(powers.command('lock')), 'inxt powers lock registrar')
+  example(spending(powers.command('lock')), 'inxt powers lock registrar')
     .description('make the holders of a power final; nobody can undo it')
     .argument('<power>', 'registrar, slasher, collector, spender or governor')
     .option('--contract <name>', 'contract, for the power governor')
@@ -35,7 +32,7 @@ export function addGoverning(program: Command): void {
   example(onChain(treasury.command('show')), 'inxt treasury show')
     .description('show what the treasury has')
     .action(async options => (await import('../commands/powers.ts')).treasuryShow(options))
-  example(printed(treasury.command('pay')), 'inxt treasury pay 0x… 100')
+  example(spending(treasury.command('pay')), 'inxt treasury pay 0x… 100')
     .description('pay INXT from the treasury, as a holder of the power spender')
     .argument('<address>', 'Ethereum address')
     .argument('<amount>', 'amount in INXT, such as 12.5')

@@ -6,13 +6,12 @@ import {
   collect,
   copiesOption,
   example,
+  granting,
   makePublicOption,
-  onChain,
   onNetwork,
   spending,
   wholeNumber,
   withJson,
-  withWallet,
 } from './options.ts'
 
 const nameWords = ['<name>', 'name of the application, without suffix'] as const
@@ -67,13 +66,13 @@ export function addHosting(program: Command): void {
     .argument(...nameWords)
     .action(async (name, options) => (await load()).appStatus(name, options))
 
-  example(withWallet(onChain(app.command('logs'))), 'inxt app logs myapp --follow')
+  example(granting(app.command('logs')), 'inxt app logs myapp --follow')
     .description('show what your application printed; its deploy key is enough')
     .argument(...nameWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 
-  example(withWallet(onChain(app.command('exec'))), 'inxt app exec myapp --service db -- redis-cli info')
+  example(granting(app.command('exec')), 'inxt app exec myapp --service db -- redis-cli info')
     .description('run a command in a container of your application; its deploy key is enough')
     .argument(...nameWords)
     .argument('<command...>', 'the command, after --')

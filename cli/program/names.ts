@@ -4,7 +4,6 @@ import type { Command } from 'commander'
 import { example, makePublicOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
 
 const nameWords = ['<name>', 'the name, without suffix'] as const
-const printOption = ['--print', 'print the transactions, for an owner with several signers', false] as const
 
 export function addNames(program: Command): void {
   const name = program.command('name').description('register, renew, update, transfer and show names')
@@ -21,7 +20,11 @@ export function addNames(program: Command): void {
     .description('extend the registration of a name; anyone can pay for it')
     .argument(...nameWords)
     .option('--years <count>', 'additional period in years', wholeNumber, 1)
-    .option(...printOption)
+    .option(
+      '--within <days>',
+      'renew only if the name expires within this time, for a daily timer',
+      wholeNumber,
+    )
     .action(async (name, options) => (await import('../commands/name/name.ts')).nameRenew(name, options))
 
   example(
@@ -31,7 +34,6 @@ export function addNames(program: Command): void {
     .description('transfer a name to another account, with its content and zone but without its data')
     .argument(...nameWords)
     .argument('<address>', 'Ethereum address of the new owner')
-    .option(...printOption)
     .action(async (name, to, options) =>
       (await import('../commands/name/name.ts')).nameTransfer(name, to, options),
     )
@@ -60,7 +62,6 @@ export function addNames(program: Command): void {
       'account that may set the content, such as a build server; `none` removes it',
     )
     .option('--zone-delegate <address>', 'account that may set the zone; `none` removes it')
-    .option(...printOption)
     .action(async (name, options) => (await import('../commands/name/name.ts')).nameSet(name, options))
 
   example(onChain(name.command('show')), 'inxt name show mysite')

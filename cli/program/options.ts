@@ -73,9 +73,29 @@ export const makePublicOption = [
   'let a version that everybody can read replace an encrypted site',
 ] as const
 
+const accountOption = (): Option =>
+  new Option(
+    '--account <address>',
+    'act for this account, such as a Safe; its transactions are printed',
+  ).helpGroup(walletGroup)
+
+/** Adds the options of commands that show a grant of the owner to edges. */
+export function granting(command: Command): Command {
+  return withWallet(onChain(command)).addOption(accountOption())
+}
+
+export function printing(command: Command): Command {
+  const print = new Option('--print', 'print the transactions as JSON, and send nothing').helpGroup(
+    walletGroup,
+  )
+  return command
+    .addOption(print.default(false).implies({ json: true }))
+    .addOption(accountOption().implies({ print: true, json: true }))
+}
+
 /** Adds the options of commands that send transactions. */
 export function spending(command: Command): Command {
-  return withWallet(onChain(command)).option('--yes', 'accept the cost without a prompt', false)
+  return printing(withWallet(onChain(command))).option('--yes', 'accept the cost without a prompt', false)
 }
 
 export const dropMxOption = ['--drop-mx', 'continue although a name loses its MX records', false] as const

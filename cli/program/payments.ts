@@ -1,7 +1,7 @@
 // `inxt account` and `inxt earnings`: owners pay, edges are paid.
 
 import type { Command } from 'commander'
-import { collect, example, onChain, spending, withJson } from './options.ts'
+import { collect, example, onChain, printing, spending, withJson } from './options.ts'
 
 const amountWords = 'amount in INXT, such as 12.5'
 
@@ -56,7 +56,7 @@ export function addPayments(program: Command): void {
     .description('show what the edge earned and was not paid yet, by site and service')
     .action(async options => (await import('../commands/earnings.ts')).earningsShow(options))
 
-  example(onEdge(earnings.command('claim')), `inxt earnings claim ${edge}`)
+  example(printing(onEdge(earnings.command('claim'))), `inxt earnings claim ${edge}`)
     .description('have the earnings approved by other edges, and collect them on chain')
     .option('--yes', 'accept the cost without a prompt', false)
     .option('--no-bonus', 'leave the bonus out, while other edges run a version that refuses it')

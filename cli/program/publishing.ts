@@ -5,12 +5,12 @@ import {
   collect,
   copiesOption,
   example,
+  granting,
   makePublicOption,
   onChain,
   spending,
   wholeNumber,
   withJson,
-  withWallet,
 } from './options.ts'
 
 export const siteWords = [
@@ -81,7 +81,7 @@ export function addPublishing(program: Command): void {
     .option('--no-build', 'do not run the build command of inxt.json')
     .action(async (folder, options) => (await import('../commands/dev.ts')).dev(folder, options))
 
-  example(withWallet(onChain(program.command('stats'))), 'inxt stats mysite --days 7')
+  example(granting(program.command('stats')), 'inxt stats mysite --days 7')
     .description('show requests, bytes and errors of your site by day; its deploy key is enough')
     .argument(...siteWords)
     .option('--days <count>', 'number of days until today', wholeNumber, 30)

@@ -5,7 +5,7 @@
 import { type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
 import type { StandaloneOptions } from '../../daemon/standalone/name-server.ts'
-import { collect, example, onNetwork, spending, wholeNumber, withJson } from './options.ts'
+import { collect, example, onNetwork, printing, spending, wholeNumber, withJson } from './options.ts'
 import { addEdgeJoin } from './private-networks.ts'
 
 type ServeOptions = Omit<StandaloneHttpOptions, 'car'>
@@ -144,7 +144,10 @@ export function addEdge(program: Command): void {
       (await import('../commands/edge/init.ts')).edgeInit({ ...options, folder }),
     )
 
-  example(withJson(onEdge(edge.command('leave'))), 'inxt edge leave --data /var/lib/inxt --config edge.json')
+  example(
+    printing(withJson(onEdge(edge.command('leave')))),
+    'inxt edge leave --data /var/lib/inxt --config edge.json',
+  )
     .description('remove the edge from the registry; run again after the unbonding period to get the stake')
     .option('--undo', 'return an edge that has left to the registry', false)
     .option('--yes', 'accept the cost without a prompt', false)

@@ -103,7 +103,7 @@ export async function ownName(
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
-  if ((isFree || isClearedFirst || next !== undefined) && costsMoney) {
+  if ((isFree || isClearedFirst || next !== undefined) && costsMoney && wallet.print === undefined) {
     const expenses = await expensesOf(account, name, {
       price: isFree ? rent + premium : undefined,
       isClearedFirst,

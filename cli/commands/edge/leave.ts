@@ -42,7 +42,7 @@ const titles = {
 export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const { data, settings } = await edgeSettings(withUsualPaths(options))
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
-  await using chain = await openChainFor(edgeAccount(data, settings))
+  await using chain = await openChainFor(edgeAccount(data, settings, options))
   const { addresses } = chain
   await confirmContracts(chain.rpc, addresses, ['EdgeRegistry'])
   const wallet = await chain.openWallet()
@@ -118,6 +118,6 @@ async function ownState(chain: OpenChain, operator: EdgeTransactions, peerKey: s
     })
   }
   throw new Fault('input/invalid', `The edge belongs to ${owner}, and the wallet is ${operator.address}.`, {
-    hint: "Name the owner's wallet with --set chain.wallet=FILE.",
+    hint: "Name the owner's wallet with --set chain.wallet=FILE, or its address with --account.",
   })
 }

@@ -50,6 +50,7 @@ export async function edgeReport(file: string, options: ReportOptions): Promise<
     { what: `report the edge ${evidence.statement.peerKey}`, gas: await wallet.estimate(report), inxt: 0n },
     { what: 'collect the reward', gas, isGuess: true, inxt: 0n },
   ]
+  wallet.print?.([report, collect])
   await confirmExpenses(wallet, expenses, options)
   const terminal = options.json ? quiet : createTerminal()
   const { transaction } = await terminal.step('the edge has lost its stake', () => wallet.send(report))

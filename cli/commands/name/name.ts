@@ -13,8 +13,7 @@ import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { type Call, revertOf, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
-import { createExternalWallet } from '../../../registry-contract/io/wallet/external-wallet.ts'
-import { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
+import type { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
 import type { Attempt, Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { confirmExpenses, requireConsent } from '../../cost-confirmation.ts'
@@ -27,8 +26,6 @@ import { hashOf } from './parse-contenthash.ts'
 export interface NameOptions extends AccountOptions {
   yes: boolean
   json: boolean
-  /** The command prints the transactions that the owner has to send, and opens no wallet. */
-  print?: boolean
 }
 
 interface NameSession {
@@ -38,47 +35,38 @@ interface NameSession {
   readonly name: NormalizedLabel
   /** It prints nothing with --json. */
   readonly terminal: Terminal
-  readonly isPrinted: boolean
   agree(expenses: readonly Expense[]): Promise<void>
 }
 
-/** A command ends with the receipt of its last transaction, or with the transactions that it prints. */
-type Outcome = Receipt | readonly Call[]
+/** It is the receipt of the last transaction, or undefined if none was necessary. */
+type Outcome = Receipt | undefined
 
-/** Returns a wallet without a key, which reads and estimates as the owner of the name. */
-async function openAsOwner(
-  { rpc, reader, addresses }: OpenChain,
-  label: string,
-): Promise<Pick<NameSession, 'wallet' | 'registrar'>> {
-  const wallet = createExternalWallet({
-    rpc,
-    chainId: addresses.chainId,
-    address: (await readName(reader, addresses, label)).owner,
-    chain: { name: addresses.suffix, url: '' },
-    request: () => Promise.reject(new Fault('wallet/refused', 'Nothing is signed with --print.')),
-  })
-  return { wallet, registrar: new NameTransactions({ wallet, addresses }) }
+/** With --print alone, a command acts for the owner of the name, if there is one. */
+async function ownerToPrintFor(options: NameOptions, label: string): Promise<string | undefined> {
+  if (!options.print || options.account !== undefined) return options.account
+  await using chain = await openChainFor(options)
+  const { owner, expiresAt } = await readName(chain.reader, chain.addresses, label)
+  return expiresAt === 0 ? undefined : owner
 }
 
 /** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
-  options: NameOptions & { readonly changesAccess?: boolean },
+  options: NameOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
   action: (session: NameSession) => Promise<Outcome>,
 ): Promise<void> {
   const name = await normalizeLabel(typed)
-  await using chain = await openChainFor(options)
-  const { print: isPrinted = false } = options
-  const terminal = options.json || isPrinted ? quiet : createTerminal()
+  const account = options.isNew ? options.account : await ownerToPrintFor(options, name.label)
+  await using chain = await openChainFor({ ...options, account })
+  const terminal = options.json ? quiet : createTerminal()
   if (name.shown !== name.label) terminal.line(`\n  ${name.shown} is ${name.label} in the DNS`)
-  const { wallet, registrar } = await (isPrinted ? openAsOwner(chain, name.label) : chain.openRegistrar())
+  const { wallet, registrar } = await chain.openRegistrar()
   const agree: NameSession['agree'] = async expenses => {
     const { inxt } = await chain.balancesOf(wallet.address)
     await confirmExpenses(wallet, expenses, options, inxt)
   }
-  const outcome = await action({ chain, wallet, registrar, name, terminal, isPrinted, agree })
-  if (!('transaction' in outcome)) return printJson(outcome)
-  const { transaction, blockNumber } = outcome
+  const outcome = await action({ chain, wallet, registrar, name, terminal, agree })
+  const { transaction = null, blockNumber = 0 } = outcome ?? {}
   const unconfirmedEdges = options.changesAccess
     ? await confirmAccessChange(chain, blockNumber, options)
     : undefined
@@ -95,7 +83,7 @@ async function withSession(
   terminal.line(
     `\n  ${name.label}: ${owner}${neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`}, change ${sequence}`,
   )
-  terminal.line(`  transaction ${transaction}\n`)
+  terminal.line(transaction === null ? '  No change was necessary.\n' : `  transaction ${transaction}\n`)
 }
 
 /** ECMA-262 section 21.4.1.1: the largest Date. An unknown contract may return any number. */
@@ -115,7 +103,8 @@ export async function nameRegister(
 ): Promise<void> {
   const { years } = options
   const contenthash = options.content === undefined ? '0x' : hashOf(options.content, '--content')
-  await withSession(typed, options, async ({ chain, registrar, name, terminal, agree }) => {
+  const forNew = { ...options, isNew: true }
+  await withSession(typed, forNew, async ({ chain, registrar, name, terminal, agree }) => {
     requireNotReserved(name.label)
     await registrar.requireFree(name.label)
     if (!options.force) await warnIfUnserved(chain, contenthash)
@@ -164,16 +153,19 @@ async function carryOut(session: NameSession, transactions: readonly Transaction
     return { what: todo, gas: await wallet.estimate(call), inxt }
   })
   const estimated = await Promise.all(expenses)
-  if (session.isPrinted) return transactions.map(({ call }) => call)
+  wallet.print?.(transactions.map(({ call }) => call))
   await agree(estimated)
   let last: Receipt | undefined
   for (const { done, call, attempt } of transactions)
     last = await terminal.step(done, () => wallet.send(call, attempt))
-  return last!
+  return last
 }
 
-export async function nameRenew(typed: string, options: NameOptions & { years: number }): Promise<void> {
-  const { years } = options
+export async function nameRenew(
+  typed: string,
+  options: NameOptions & { years: number; within?: number },
+): Promise<void> {
+  const { years, within } = options
   await withSession(typed, options, async session => {
     const { registrar, name } = session
     if (session.chain.addresses.builtIn !== undefined)
@@ -181,7 +173,8 @@ export async function nameRenew(typed: string, options: NameOptions & { years: n
         hint: 'Nothing to do.',
       })
     const owner = await requireHolder(session)
-    if (session.isPrinted) return registrar.calls.approveAndRenew(name.label, years)
+    if (within !== undefined && !(await expiresWithin(session, within))) return undefined
+    session.wallet.print?.(await registrar.calls.approveAndRenew(name.label, years))
     const { rent } = await registrar.price(name.label, years)
     const call = await registrar.calls.renew(name.label, years)
     const term = yearsText(years)
@@ -193,6 +186,11 @@ export async function nameRenew(typed: string, options: NameOptions & { years: n
       throw termOr(error, name.label)
     })
   })
+}
+
+async function expiresWithin({ chain, registrar, name }: NameSession, days: number): Promise<boolean> {
+  const [{ expiresAt }, nowS] = await Promise.all([registrar.record(name.label), chain.reader.now()])
+  return expiresAt - Math.max(1000 * nowS, Date.now()) <= days * 86_400_000
 }
 
 function termOr(error: unknown, label: string): unknown {
@@ -219,7 +217,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
         `\n  deleted later, unless you have run: inxt name hand-over ${label} ${to}`,
     )
     // A private network has no cost to confirm.
-    if (session.chain.addresses.builtIn !== undefined && !session.isPrinted) await requireConsent(options.yes)
+    if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)
     const transfer = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }
     return carryOut(session, [transfer]).catch(error => {
       throw receiverOr(error, to)

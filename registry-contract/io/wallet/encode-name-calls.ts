@@ -1,6 +1,5 @@
 // Changes of a name that are one transaction each, encoded for the contracts of either deployment.
 
-import { Interface } from 'ethers/abi'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
@@ -8,7 +7,7 @@ import { childNode, requireLabel } from '../../names/label.ts'
 import { createViewCaller } from '../contract-call.ts'
 import { readName, registryInterface } from '../read-name.ts'
 import type { Call } from './contract-reader.ts'
-import type { Payment, Spender } from './pay-with-permit.ts'
+import { approvalCall, type Payment, type Spender } from './pay-with-permit.ts'
 import type { Attempt, Wallet } from './wallet.ts'
 
 /** Ready to be estimated and sent. Faults: name/invalid, input/invalid. */
@@ -79,10 +78,8 @@ export function createNameCalls(
     },
     async approveAndRenew(label, years) {
       const { data, rent } = await renewal(label, years)
-      const token = new Interface(['function approve(address spender, uint256 value)'])
-      const approval = token.encodeFunctionData('approve', [registrar.address, rent])
       return [
-        { to: addresses.contracts.InxtToken.address, data: approval },
+        approvalCall(addresses.contracts.InxtToken.address, registrar.address, rent),
         { to: registrar.address, data },
       ]
     },

@@ -11,7 +11,7 @@ import { delay, realClock } from '../../../base/io/clock.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { tokenCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../contract-call.ts'
-import { type Reader, revertOf } from './contract-reader.ts'
+import { type Call, type Reader, revertOf } from './contract-reader.ts'
 import type { Receipt, Wallet } from './wallet.ts'
 
 export interface PaymentOptions {
@@ -68,6 +68,12 @@ export async function tokenName(reader: Reader, token: string): Promise<string> 
   return String(name)
 }
 
+/** An account that is a contract cannot sign a permit, so it sends this first. */
+export function approvalCall(token: string, spender: string, value: bigint): Call {
+  const approve = new Interface(['function approve(address spender, uint256 value)'])
+  return { to: token, data: approve.encodeFunctionData('approve', [spender, value]) }
+}
+
 export function createPayment({ wallet, token }: PaymentOptions): Payment {
   const callView = createViewCaller(wallet)
   const read = async (name: string, ...values: unknown[]): Promise<bigint> => {
@@ -118,8 +124,11 @@ export function createPayment({ wallet, token }: PaymentOptions): Payment {
     await requireFunds(cost)
     const encode = (name: string, values: unknown[]): string => spender.calls.encodeFunctionData(name, values)
     const isAllowed = cost === 0n || (await read('allowance', wallet.address, spender.address)) >= cost
-    const all = isAllowed ? calls : [encode('permit', await permit(spender.address, cost)), ...calls]
-    return all.length === 1 ? all[0]! : encode('multicall', [all])
+    const joined = (all: readonly string[]): string =>
+      all.length === 1 ? all[0]! : encode('multicall', [all])
+    if (isAllowed) return joined(calls)
+    wallet.print?.([approvalCall(token, spender.address, cost), { to: spender.address, data: joined(calls) }])
+    return joined([encode('permit', await permit(spender.address, cost)), ...calls])
   }
 
   return {

@@ -74,6 +74,8 @@ export interface Wallet extends Reader {
    * the price in wei that they may offer even beyond that.
    */
   limitGasCost(wei: bigint, priceMax?: bigint): void
+  /** Only a wallet that sends nothing has this. It ends the command with transactions that belong together. */
+  readonly print?: (calls: readonly Call[]) => never
   /** Returns the gas that `send` would use now. */
   estimate(call: Call): Promise<number>
   gasPrice(): Promise<GasPrice>
