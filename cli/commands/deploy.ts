@@ -3,6 +3,7 @@
 // An interrupted deployment is continued. A finished one is shown and never changed, whatever the options; `--replace`
 // creates other contracts, and keeps the file of the old ones.
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readJson } from '../../base/io/file.ts'
@@ -63,17 +64,43 @@ interface DeployCommand extends Roles {
   json: boolean
 }
 
+interface Deployment {
+  readonly addresses: Addresses
+  readonly file: string
+  readonly profile: string
+  /** It is undefined if an earlier run has finished the deployment. */
+  readonly created?: { readonly token: TokenSource; readonly sharedRpc: string }
+}
+
 export async function deploy(options: DeployCommand): Promise<void> {
+  const { addresses, file, profile, created } = await deployNetwork(options)
+  if (options.json) return printJson({ file, ...(created && { profile }), ...addresses })
+  if (created === undefined) return
+  const { line, paint } = createTerminal()
+  line(`\n  addresses of the contracts  ${paint('cyan', file)}`)
+  line(`  profile for others          ${paint('cyan', profile)}`)
+  const add = `inxt network add FILE${created.sharedRpc === '' ? ' --rpc URL' : ''}`
+  line(`\n  Everybody who has the profile can use the network: ${add}`)
+  line(`  ${inxtSource(created.token, addresses)}\n`)
+}
+
+export async function deployNetwork(options: DeployCommand): Promise<Deployment> {
   const [rpc] = openEndpoints(options.rpc)
   await using _ = { [Symbol.asyncDispose]: () => rpc!.close() }
   const chainId = await createChain(rpc!).chainId()
   const file = join(options.out, `${chainId}.json`)
+  const profile = join(options.out, `${chainId}-network.json`)
+  const { faucet } = options
   const terminal = createTerminal(options.json ? process.stderr : process.stdout)
   const finished = options.replace ? undefined : await finishedDeployment(rpc!, file, chainId)
   if (finished !== undefined) {
     showFinished(finished, file, terminal)
-    if (options.json) printJson({ file, ...finished })
-    return
+    // The earlier run may have ended before it wrote the profile.
+    if (!existsSync(profile)) {
+      const shared = endpointsForOthers(options.rpc, options.publicRpc)
+      await writeProfile(profile, { rpc: shared, addresses: finished, edges: [], ...(faucet && { faucet }) })
+    }
+    return { addresses: finished, file, profile }
   }
   const preset = presetOf(options, chainId)
   const parameters = await parametersOf(options, preset)
@@ -117,15 +144,8 @@ export async function deploy(options: DeployCommand): Promise<void> {
       fundAccounts(wallet, token, [wallet.address], inxtOfDeployer),
     )
   }
-  const profile = join(options.out, `${chainId}-network.json`)
-  const { faucet } = options
   await writeProfile(profile, { rpc: sharedRpc, addresses, edges: [], ...(faucet && { faucet }) })
-  if (options.json) return printJson({ file, profile, ...addresses })
-  terminal.line(`\n  addresses of the contracts  ${terminal.paint('cyan', file)}`)
-  terminal.line(`  profile for others          ${terminal.paint('cyan', profile)}`)
-  const add = `inxt network add FILE${sharedRpc === '' ? ' --rpc URL' : ''}`
-  terminal.line(`\n  Everybody who has the profile can use the network: ${add}`)
-  terminal.line(`  ${inxtSource(parameters.token, addresses)}\n`)
+  return { addresses, file, profile, created: { token: parameters.token, sharedRpc } }
 }
 
 /** Tells the founder who can obtain INXT, and how. */

@@ -1,8 +1,8 @@
 // Commands that found, join and govern a private network.
 
-import { Argument, type Command } from 'commander'
+import { Argument, type Command, Option } from 'commander'
 import { usualInvitation } from '../commands/network/usual-invitation.ts'
-import { collect, example, onNetwork, wholeNumber, withJson } from './options.ts'
+import { collect, example, onNetwork, wholeNumber, withJson, withWallet } from './options.ts'
 
 /** Adds the options of the commands that set up a server. */
 function settingUp(command: Command): Command {
@@ -42,15 +42,36 @@ export function addEdgeJoin(edge: Command): void {
     .action(async (typed, options) => (await import('../commands/edge/join.ts')).edgeJoin(typed, options))
 }
 
+/** Adds the options for an open network. The options that `command` has already set up a server, so they conflict. */
+function onOpenChain(command: Command): Command {
+  const ofServer = command.options
+    .map(option => option.attributeName())
+    .filter(name => !/^(domain|json)$/.test(name))
+  const chains = 'base, optimism, arbitrum, mainnet, or a test network such as base-sepolia'
+  return withWallet(command)
+    .addOption(
+      new Option('--chain <name>', `found an open network on this chain: ${chains}`).conflicts(ofServer),
+    )
+    .option('--rpc <url>', 'with --chain: your Ethereum endpoint (default: a public one)')
+    .option('--yes', 'with --chain: accept the cost without a prompt', false)
+}
+
 export function addPrivateNetworks(network: Command): void {
   const create = network
     .command('create')
     .requiredOption('--domain <domain>', 'domain below which all sites are, such as cdn.example.org')
     .option('--email <address>', 'contact for the certificate authority')
     .option('--authority <url>', "ACME directory, local or none (default: Let's Encrypt)")
-  example(settingUp(create), 'sudo inxt network create --domain cdn.example.org --email ops@example.org')
-    .description('found a private network with this server as its first edge, and start that as a service')
-    .action(async options => (await import('../commands/network/create.ts')).networkCreate(options))
+  example(
+    onOpenChain(settingUp(create)),
+    'sudo inxt network create --domain cdn.example.org --email ops@example.org',
+  )
+    .description('found a private network with this server as its first edge, or with --chain an open one')
+    .action(async options => {
+      if ((options.chain ?? options.rpc ?? options.wallet) === undefined)
+        return (await import('../commands/network/create.ts')).networkCreate(options)
+      return (await import('../commands/network/create-open.ts')).createOpenNetwork(options)
+    })
 
   example(withJson(network.command('join')), 'inxt network join inxt1_AQAE…')
     .description('join a private network as a publisher, and use it for all commands')

@@ -31,6 +31,8 @@ const chains: ReadonlyMap<number, KnownChain> = new Map([
   [421_614, { ...arbitrum, name: 'arbitrum-sepolia', publicRpc: 'https://sepolia-rollup.arbitrum.io/rpc' }],
 ])
 
+export const publicChains: readonly (readonly [chainId: number, chain: KnownChain])[] = [...chains]
+
 /** Another chain is treated like Ethereum without the tag `finalized`. */
 export function knownChain(chainId: number): KnownChain {
   return chains.get(chainId) ?? unknown

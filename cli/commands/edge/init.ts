@@ -21,6 +21,7 @@ import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { knownChain } from '../../../registry-contract/deployment/known-chains.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
@@ -109,6 +110,7 @@ async function changesFor(
       ['http.tlsPort', tlsPort],
       ['overlay.port', options.overlayPort, 4001],
       ['chain.rpc', options.rpc, network?.rpc],
+      ['chain.publicRpc', undefined, knownChain(network?.addresses?.chainId ?? 0).publicRpc],
       ['chain.addresses', old['chain.addresses'] || join(folder, 'contracts.json')],
       ['chain.snapshots', undefined, network && snapshotsFrom(network, address)],
       ['chain.wallet', wallet],
