@@ -1,0 +1,14 @@
+// Where main.ts puts what the checks need from npm's registry, which they cannot reach themselves.
+
+import { join } from 'node:path'
+import packageJson from '../../package.json' with { type: 'json' }
+
+export const downloads = join(import.meta.dirname, '../../node_modules/.cache/inxt/platforms')
+
+export function releaseName(arch: string): string {
+  return `inxt-${packageJson.version}-linux-${arch}`
+}
+
+export function archiveFor(arch: string): string {
+  return join(downloads, `${releaseName(arch)}.tar.gz`)
+}

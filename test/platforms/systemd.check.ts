@@ -1,0 +1,146 @@
+// The shipped units under a real systemd, with the release archive and the commands of the manual. It needs Debian's
+// systemd-container and bubblewrap.
+
+import assert from 'node:assert/strict'
+import { copyFile, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { isIPv4 } from 'node:net'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
+import { projectRoot, ran, until } from '../e2e/devnet.ts'
+import { digShort } from '../e2e/tools.ts'
+import { enterPrivateNetwork } from '../private-network.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { bootMachine, type Machine } from './container.ts'
+import { archiveFor, releaseName } from './downloads.ts'
+
+enterPrivateNetwork()
+
+describe('under systemd', () => {
+  const stack = new AsyncDisposableStack()
+  let folder: string
+  let machine: Machine
+  let machines = 0
+  const shared = (path = ''): string => join(folder, 'shared', path)
+
+  /** Runs the commands of a section of the manual, except those that `skipped` matches. */
+  async function follow(page: string, section: string, address = '127.0.0.2', skipped = /^$/): Promise<void> {
+    const text = await readFile(join(projectRoot, 'docs', page), 'utf8')
+    const part = text.split(/^#+ /m).find(one => one.startsWith(`${section}\n`))!
+    const lines = [...part.matchAll(/^```sh\n(.*?)^```/gms)].flatMap(([, block]) => block!.trim().split('\n'))
+    for (const line of lines.filter(one => !skipped.test(one))) {
+      const command = line
+        .replaceAll('sudo ', '')
+        .replaceAll('inxt-0.1.0-linux-x64', releaseName(process.arch))
+        .replace('$(npm root -g)', '/opt/inxt/current/node_modules')
+        .replace('https://inxt.example.org/network.json', '31337-network.json')
+        .replace('203.0.113.7', address)
+      // The wallet of a new edge is empty.
+      await (command.startsWith('inxt edge init') ? machine.attempt(command) : machine.run(command))
+    }
+  }
+
+  /** Replaces the machine by an empty one with the program. */
+  async function replaceMachine(): Promise<void> {
+    await machine?.[Symbol.asyncDispose]()
+    machine = await bootMachine(join(folder, `machine${++machines}`), shared())
+    await follow('operating.md', 'Install', '', /\bnft\b/)
+  }
+
+  const functionAt = (address: string, host: string): Promise<string> =>
+    until(`the function answers at ${address}`, 60_000, async () => {
+      const { stdout } = await ran('curl', ['-sS', '-H', `Host: ${host}`, `http://${address}/hello`])
+      assert.equal(stdout, 'the function ran')
+      return stdout
+    })
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'inxt-systemd-'))
+    stack.defer(() => removeFolder(folder))
+    await mkdir(shared('site/functions'), { recursive: true })
+    await copyFile(archiveFor(process.arch), shared(basename(archiveFor(process.arch))))
+    await writeFile(shared('site/index.html'), 'a site')
+    await writeFile(shared('site/_functions.json'), '{}')
+    await writeFile(
+      shared('site/functions/hello.js'),
+      "export default { fetch: () => new Response('the function ran') }",
+    )
+    await writeFile(shared('renewal-wallet.json'), JSON.stringify({ mnemonic: devnetMnemonic, account: 0 }))
+    await writeFile(shared('renewal-passphrase.txt'), 'unused')
+    const chain = await startAnvil({ port: 8545 })
+    stack.defer(() => chain.stop())
+    stack.defer(() => machine?.[Symbol.asyncDispose]())
+    await replaceMachine()
+    await machine.run(`inxt deploy --rpc ${chain.url} --wallet renewal-wallet.json --out . --yes`)
+  })
+  after(() => stack.disposeAsync())
+
+  test('the edge runs functions at the ports of the Internet', async () => {
+    await follow('operating.md', 'Configure', '127.0.0.2', /wallet fund|doctor/)
+    const { address } = JSON.parse(await machine.run('cat /var/lib/inxt/operator.json'))
+    await machine.run('inxt network use example')
+    for (const currency of ['inxt', 'eth'])
+      await machine.run(
+        `inxt wallet send 0x${address} 1000 --currency ${currency} --wallet renewal-wallet.json --yes`,
+      )
+    await follow('operating.md', 'Start', '', /inxt doctor/)
+    await machine.run('inxt publish site mysite --wallet renewal-wallet.json --yes')
+    await functionAt('127.0.0.2', 'mysite.inxt')
+    assert.match(await machine.run('inxt doctor'), /✔ add-ons/)
+    await machine.run('systemctl reload inxt-edge')
+    await functionAt('127.0.0.2', 'mysite.inxt')
+  })
+
+  test('the resolver knows the network', async () => {
+    await machine.run(
+      'inxt network show > network.json; install -D -m 644 network.json /etc/inxt-resolver/network.json',
+    )
+    await machine.run(
+      'cp /opt/inxt/current/node_modules/inxt/deploy/systemd/inxt-resolver.service /etc/systemd/system/',
+    )
+    await machine.run('systemctl enable --now inxt-resolver')
+    const found = await until('the resolver answers', 60_000, async () =>
+      (await digShort('127.0.0.1', 53, 'mysite.inxt')).find(isIPv4),
+    ).catch(() => machine.run('false'))
+    assert.match(found, /^127\./)
+  })
+
+  test('the timer renews a name only near its end', async () => {
+    await follow('publishing/names.md', 'Renew automatically')
+    const expiry = async (): Promise<number> =>
+      JSON.parse(await machine.run('inxt name show mysite --json')).expiresAt
+    const first = await expiry()
+    await machine.run('systemctl start inxt-renew@mysite')
+    assert.equal(await expiry(), first)
+    await machine.run(
+      'sed -i "s/--within 60/--within 400/" /etc/systemd/system/inxt-renew@.service; systemctl daemon-reload',
+    )
+    await machine.run('systemctl start inxt-renew@mysite; systemctl start inxt-renew@mysite')
+    assert.equal(Math.round(((await expiry()) - first) / 86_400_000), 365)
+  })
+
+  test('the only edge returns with its site on an empty machine at another address', async () => {
+    await follow('operating.md', 'Back up')
+    await replaceMachine()
+    await follow('operating.md', 'Restore', '127.0.0.3')
+    await functionAt('127.0.0.3', 'mysite.inxt')
+    await until('DNS names the new address', 60_000, async () =>
+      (await digShort('127.0.0.3', 53, 'mysite.inxt')).find(address => address === '127.0.0.3'),
+    )
+  })
+
+  test('a private network of one edge returns with its chain, and accepts the next publication', async () => {
+    await replaceMachine()
+    const create = 'inxt network create --domain cdn.example.org --address 127.0.0.4 --authority none --json'
+    const { invitations } = JSON.parse(await machine.run(create))
+    const laptop = 'XDG_CONFIG_HOME=/shared/laptop inxt'
+    await machine.run(`${laptop} network join ${invitations.publisher}; ${laptop} publish site first`)
+    await machine.run('inxt edge backup private.tar.gz')
+    await replaceMachine()
+    await machine.run('inxt edge restore private.tar.gz')
+    await functionAt('127.0.0.4', 'first.cdn.example.org')
+    await machine.run(`${laptop} publish site second`)
+    assert.match(await machine.run('inxt doctor'), /✔ endpoint/)
+  })
+})
