@@ -59,6 +59,7 @@ function refusal(command: Command, words: readonly string[], isWhole: boolean): 
   const given = { positionals: 0, options: new Set<string>() }
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
+    if (word === '>' || word === '&&') break
     if (word === '…' || word === '|') continue
     if (word === '--') {
       given.positionals += words.length - i - 1

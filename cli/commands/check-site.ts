@@ -10,7 +10,7 @@ import { cidOf } from '../../client/publish/point-name.ts'
 import { collectReceipts } from '../../client/publish/receipts.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { CheckResult } from './edge/check-machine.ts'
+import type { CheckResult } from './edge/check-result.ts'
 import { listed } from './publication-options.ts'
 
 const dayMs = 86_400_000

@@ -11,7 +11,8 @@ import { siteLabel } from '../project.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { checkSite, checkSiteWithoutChain } from './check-site.ts'
-import { type CheckResult, checkEdge } from './edge/check-machine.ts'
+import { checkEdge } from './edge/check-machine.ts'
+import type { CheckResult } from './edge/check-result.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
@@ -88,7 +89,8 @@ export function printChecks(terminal: Terminal, results: readonly CheckResult[])
   for (const { name, state, what, hint } of results) {
     const [colour, mark] = marks[state]
     terminal.line(`  ${terminal.paint(colour, mark)} ${name.padEnd(13)} ${what}`)
-    if (hint !== '') terminal.line(`    ${' '.repeat(13)} ${terminal.paint('dim', hint)}`)
+    for (const line of hint === '' ? [] : hint.split('\n'))
+      terminal.line(`    ${' '.repeat(13)} ${terminal.paint('dim', line)}`)
   }
   terminal.line()
 }

@@ -7,15 +7,19 @@ import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
+import { delegationOf } from './edge/check-delegation.ts'
+import { printDelegation } from './network/delegation.ts'
 import { counted } from './publication-options.ts'
 
 interface StatusOptions extends NetworkOptions {
   json: boolean
   /** Number or address of the edge whose view of the members is printed; by default the first that answers. */
   edge?: string
+  roots?: string
 }
 
 /** Fault config/invalid for an unknown edge. */
@@ -62,6 +66,9 @@ export async function status(options: StatusOptions): Promise<void> {
     certificates.problems.map(({ host, what }) => `${host}: ${what}`),
   )
   printSharedKeys(terminal, reports)
+  const roots = options.roots ?? settingDefinitions['domains.roots'].default
+  const delegation = chosen && (await delegationOf(network.suffix, chosen.edge, roots))
+  if (delegation !== undefined) printDelegation(terminal, network.suffix, delegation)
   terminal.line()
 }
 

@@ -49,6 +49,7 @@ export function addNetworks(program: Command): void {
       '--edge <number>',
       'edge whose view of the other edges is shown (default: the first that answers)',
     )
+    .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
     .action(async options => (await import('../commands/status.ts')).status(options))
 
   example(onNetwork(program.command('dashboard')), 'inxt dashboard')

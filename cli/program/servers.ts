@@ -165,7 +165,7 @@ function addBackup(edge: Command): void {
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
-    .description('unpack a backup on a machine without an edge')
+    .description('unpack a backup on a machine without an edge, and start the service')
     .argument('<file>', 'archive that `inxt edge backup` wrote')
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
     .option(
@@ -175,6 +175,7 @@ function addBackup(edge: Command): void {
     .option('--address <ip>', 'public IPv4 address, if this machine has another one')
     .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
+    .option('--no-start', 'write the files, and do not start the service')
     .action(async (file, options) => (await import('../commands/edge/restore.ts')).edgeRestore(file, options))
 }
 

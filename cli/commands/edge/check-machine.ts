@@ -36,17 +36,10 @@ import { estimateCommit, estimateGas, guessGas } from '../../../registry-contrac
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { openSandbox } from '../../../services/functions/io/sandbox.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
+import { delegationOf, delegationResult } from './check-delegation.ts'
+import type { CheckResult } from './check-result.ts'
 import { registerGas } from './register.ts'
 import { openTrialListeners } from './trial-listeners.ts'
-
-export interface CheckResult {
-  readonly name: string
-  /** With `warning`, the edge works but has a limitation. */
-  readonly state: 'ok' | 'warning' | 'failed'
-  readonly what: string
-  /** The hint says what to do. It is empty for `ok`. */
-  readonly hint: string
-}
 
 export interface CheckContext {
   readonly settings: Settings
@@ -389,12 +382,15 @@ export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
   const { settings } = context
   const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
   const status = await callEdge(own, edgeApi.status, { timeoutMs: 2000 }).catch(() => undefined)
+  const suffix = settings['edge.suffix']
+  const delegation = status && (await delegationOf(suffix, own, settings['domains.roots']))
   const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
   return [
     checkAddress(context),
     ...(status === undefined ? await checkPorts(context) : checkRunning(status)),
     ...(isReported('clock') ? [] : [await attempt('clock', () => checkClock(context))]),
     ...(isReported('disk') ? [] : [await attempt('disk', () => checkDisk(context))]),
+    ...(delegation === undefined ? [] : [delegationResult(suffix, delegation)]),
     ...(await checkChain(context)),
     checkAddOns(status),
     await checkFunctions(context),

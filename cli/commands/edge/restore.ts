@@ -18,6 +18,7 @@ import { createTerminal, printJson } from '../../terminal.ts'
 import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
 import { identityIn } from './leave.ts'
 import { service, writeSettings } from './settings-file.ts'
+import { prepareService, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
   data: string
@@ -37,19 +38,28 @@ interface Restored {
   readonly changes: Readonly<Record<string, string>>
 }
 
-export async function edgeRestore(file: string, options: RestoreOptions & { json: boolean }): Promise<void> {
+export async function edgeRestore(
+  file: string,
+  options: RestoreOptions & { start: boolean; json: boolean },
+): Promise<void> {
   const restored = await restoreBackup(file, options)
   const { data, config, createdAt, changes } = restored
-  if (data === service.data) spawnSync('chown', ['-R', `${service.user}:`, data, config])
-  if (options.json) return printJson(restored)
+  const isService = data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
+  if (isService) {
+    await prepareService(restored)
+    spawnSync('chown', ['-R', `${service.user}:`, data, config])
+  }
+  const isStarted = isService && options.start && (await startService(restored, true))
+  if (options.json) return printJson({ ...restored, isStarted })
   const { line, paint } = createTerminal()
   line(
     `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
   )
   for (const [name, value] of Object.entries(changes))
     line(`  ${name} is now ${printableText(value) || 'empty'}`)
-  line(`\n  Start the edge: ${paint('cyan', `inxt edge --data ${data} --config ${config}`)}`)
-  line(`  Then check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
+  const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
+  line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
+  line(`  Check it, and the records of the parent zone: inxt doctor --data ${data} --config ${config}\n`)
 }
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {

@@ -1,0 +1,49 @@
+// The check of the suffix's delegation for `inxt doctor` and `inxt status`. All sites of a network depend on it.
+
+import { edgeApi } from '../../../base/api/edge.ts'
+import { withoutFault } from '../../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { checkDelegation, type DelegationCheck } from '../network/delegation.ts'
+import type { CheckResult } from './check-result.ts'
+
+/**
+ * Compares the parent zone with the edges that a running edge knows, so it needs no chain. Returns undefined for a
+ * network that no parent zone can delegate to.
+ */
+export async function delegationOf(
+  suffix: string,
+  edge: EdgeEndpoint,
+  roots: string,
+): Promise<DelegationCheck | undefined> {
+  if (!suffix.includes('.')) return undefined
+  const { edges = [] } = (await callEdge(edge, edgeApi.edges).catch(withoutFault)) ?? {}
+  if (!edges.some(({ dnsPort }) => dnsPort === 53)) return undefined
+  return checkDelegation(suffix, edges, roots.split(','))
+}
+
+export function delegationResult(
+  suffix: string,
+  { missing, outdated, unclear }: DelegationCheck,
+): CheckResult {
+  const name = 'delegation'
+  if (unclear !== undefined) {
+    const what = `the zone above ${suffix} could not be read: ${unclear}`
+    return {
+      name,
+      state: 'warning',
+      what,
+      hint: 'Check that this machine can reach other name servers at port 53.',
+    }
+  }
+  if (missing.length + outdated.length === 0)
+    return { name, state: 'ok', what: `the zone above ${suffix} names the edges`, hint: '' }
+  // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
+  const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))
+  const changes = missing.map(record => `add ${record}`).concat(outdated.map(record => `remove ${record}`))
+  return {
+    name,
+    state: hasWrongGlue ? 'failed' : 'warning',
+    what: `the zone above ${suffix} ${hasWrongGlue ? 'has an outdated address' : 'differs from the edges'}`,
+    hint: changes.join('\n'),
+  }
+}
