@@ -89,14 +89,14 @@ export function addHosting(program: Command): void {
     .description('copy the data of an application to this machine, and back')
   const loadVolume = () => import('../commands/app/volume.ts')
 
-  example(withWallet(onChain(volume.command('export'))), 'inxt app volume export myapp data data.tar')
+  example(granting(volume.command('export')), 'inxt app volume export myapp data data.tar')
     .description('write a volume to a tar archive; the application pauses while its machine packs it')
     .argument(...nameWords)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive to write')
     .action(async (name, one, file, options) => (await loadVolume()).exportVolume(name, one, file, options))
 
-  example(withWallet(onChain(volume.command('import'))), 'inxt app volume import myapp data data.tar --yes')
+  example(granting(volume.command('import')), 'inxt app volume import myapp data data.tar --yes')
     .description('replace a volume by a tar archive, and restart the application')
     .argument(...nameWords)
     .argument('<volume>', 'name of the volume')

@@ -11,6 +11,7 @@ import {
   spending,
   wholeNumber,
   withJson,
+  withWallet,
 } from './options.ts'
 
 export const siteWords = [
