@@ -71,12 +71,17 @@ function chainNamed(name: string | undefined): (typeof publicChains)[number] {
 }
 
 async function founderOf(file: string): Promise<string> {
-  const address = existsSync(file) ? await readWalletAddress(file) : undefined
+  const isThere = existsSync(file)
+  const address = isThere ? await readWalletAddress(file) : undefined
   if (address !== undefined) return address
-  throw new Fault('config/unreadable', `${file} is not an encrypted wallet`, {
-    meaning: 'A network on a public chain needs a wallet with some ETH, which pays for its contracts.',
-    hint: 'Create one with `inxt wallet new`, and run this command again to see the cost.',
-  })
+  throw new Fault(
+    'config/unreadable',
+    isThere ? `${file} is not an encrypted wallet` : `there is no wallet in ${file}`,
+    {
+      meaning: 'A network on a public chain needs a wallet with some ETH, which pays for its contracts.',
+      hint: 'Create one with `inxt wallet new`, and run this command again to see the cost.',
+    },
+  )
 }
 
 async function requireChain(urls: string, chainId: number, name: string): Promise<void> {
