@@ -13,8 +13,8 @@ import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { BuiltIn } from './built-in-chain.ts'
 import { recordsByBlock } from './agreed-calls.ts'
+import type { BuiltIn } from './built-in-chain.ts'
 import { ChainTurns } from './take-turns.ts'
 
 export interface ChainPart {
