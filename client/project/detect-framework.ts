@@ -52,10 +52,13 @@ export async function detectFramework(root: string): Promise<Framework> {
   const project = new Project(files, root, root).setReportFn(() => {})
   await project.detectPackageManager()
   const packages = new Set(Object.keys({ ...own.dependencies, ...own.devDependencies }))
-  // The library takes every config.json for that of Hugo, and every vite.config.js for that of Hydrogen.
-  const isSure = (id: string): boolean =>
-    id !== 'hugo' && (id !== 'hydrogen' || packages.has('@shopify/hydrogen'))
-  const found = ((await project.detectFrameworksInPath(root)) ?? []).find(({ id }) => isSure(id))
+  // The library takes every config.json for that of Hugo, and every vite.config.js for that of several frameworks.
+  const found = ((await project.detectFrameworksInPath(root)) ?? []).find(
+    ({ id, configFiles, npmDependencies }) => {
+      const usesVite = configFiles.some(file => file.startsWith('vite.config.'))
+      return id !== 'hugo' && (!usesVite || npmDependencies.some(name => packages.has(name)))
+    },
+  )
   const framework = found ?? byFiles.find(({ files }) => firstExisting(root, files) !== undefined)
   const script = project.getNpmScriptCommand('build')
   // A library for servers, such as Hono, has no build of its own.

@@ -9,6 +9,7 @@ import { refusePrivateValues } from '../publish/private-values.ts'
 import { prepareFolder } from './folder-request.ts'
 import { Project } from './project.ts'
 import { parseProject } from './project-file.ts'
+import { ProjectSources } from './project-sources.ts'
 
 type Files = Readonly<Record<string, string | object>>
 
@@ -34,6 +35,7 @@ test('the usual frameworks are recognised', async t => {
     [using('vite'), 'Vite, dist, npm run build'],
     [{ ...using('vite', '@sveltejs/kit'), 'pnpm-lock.yaml': '' }, 'SvelteKit, , pnpm run build'],
     [{ 'vite.config.js': '' }, 'Vite, dist, vite build'],
+    [{ ...using('vite', 'react'), 'vite.config.ts': '' }, 'Vite, dist, npm run build'],
     [using('next'), 'Next.js, out, npm run build'],
     [using('astro'), 'Astro, dist, npm run build'],
     [using('nuxt'), 'Nuxt, , npm run build'],
@@ -112,4 +114,32 @@ test('a project file is read, and each error is reported', () => {
       error => isFault(error, 'config/invalid') && says.test(error.message),
       text,
     )
+})
+
+test('a change of the sources counts, and what the build writes does not', async t => {
+  const { root } = await projectOf(t, { 'src/a.js': '1', 'dist/old.js': '' })
+  let builds = 0
+  const build = async (): Promise<void> => {
+    await writeFile(join(root, 'dist', `${++builds}.js`), '')
+    await writeFile(join(root, 'src', 'types.d.ts'), 'x'.repeat(builds))
+  }
+  const sources = await ProjectSources.open(root, build)
+  sources.leaveOut(join(root, 'dist'))
+  const before = await sources.version()
+  await build()
+  assert.equal(await sources.version(), before)
+  await writeFile(join(root, 'src', 'a.js'), '22')
+  assert.notEqual(await sources.version(), before)
+})
+
+test('the configuration of a host is read in any encoding that an editor writes', async t => {
+  const text = 'name = "café"\r\npages_build_output_dir = "public"\r\n'
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const { root } = await projectOf(t, {})
+    await writeFile(join(root, 'wrangler.toml'), `\ufeff${text}`, encoding)
+    assert.equal((await Project.open(root)).name, 'café')
+    await writeFile(join(root, '.dev.vars'), '\ufeffKEY=pay-4f9a1c7e2b\r\n', encoding)
+    await writeFile(join(root, 'a.js'), 'pay-4f9a1c7e2b')
+    await assert.rejects(refusePrivateValues(await scanFolder(root), { secretFolders: [root] }), /of KEY/)
+  }
 })

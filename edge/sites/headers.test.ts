@@ -117,3 +117,10 @@ test('values beyond ASCII are sent as UTF-8', () => {
   const { headers } = parseHeaders('/*\n  X-A: ü')
   assert.deepEqual(headers.find({ segments: [] })?.set, [['X-A', Buffer.from('ü').toString('latin1')]])
 })
+
+test('a placeholder may be a part of a segment, and is encoded in a value', () => {
+  const { headers } = parseHeaders('/movies/top-:name.html\n  X-Movie: :name at https://a.example:8080')
+  const valueFor = (segment: string) => headers.find({ segments: ['movies', segment] })?.set[0]?.[1]
+  assert.equal(valueFor('top-a\r\nb.html'), 'a%0D%0Ab at https://a.example:8080')
+  assert.equal(valueFor('top-.html'), undefined)
+})
