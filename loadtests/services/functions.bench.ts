@@ -12,12 +12,12 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { Agent, get } from 'node:http'
-import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { findProgram } from '../../base/io/optional-packages.ts'
 import { isInstalled } from '../server-process.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -121,7 +121,7 @@ try {
 
   await writeFile(join(folder, 'hello.js'), code)
   await writeFile(join(folder, 'alone.capnp'), config(0))
-  const binary: string = createRequire(import.meta.url)('workerd').default
+  const binary = findProgram('workerd')!
   const alone = spawn(binary, ['serve', '--control-fd=3', join(folder, 'alone.capnp')], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   })
