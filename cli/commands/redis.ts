@@ -92,7 +92,7 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
 async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): Promise<RedisEdge[]> {
   await using channel = await PrivateEdges.open(chain)
   const ask = async (edge: NetworkEdge): Promise<RedisEdge | undefined> => {
-    const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 3000 })
+    const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 10_000 })
     return port ? { ...(await channel.prove(edge)), address: edge.address, port } : undefined
   }
   const edges = (await Promise.all(admitted.map(edge => ask(edge).catch(withoutFault)))).flatMap(
