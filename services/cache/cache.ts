@@ -64,6 +64,8 @@ export async function replicateValues(
     async question => {
       const local = toLocal(host, question)
       if (!hasMoved(local.site)) return values.answer(local)
+      // A new home that copies the earlier keys finds none, and so stops asking.
+      if (question.kind === 'list') return { keys: [] }
       throw new Fault(
         'net/unreachable',
         `the keys of ${question.site} have a leader now: upgrade the asking edge`,
