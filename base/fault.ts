@@ -141,8 +141,8 @@ export const faultCodes = {
     'Read the reason above. Use the wallet that owns the name, or a deploy key that may do this.',
   ],
   'payment/refused': [
-    'The edges did not accept the usage report or the voucher.',
-    'Read the reason above. `inxt earnings show` lists what the reports prove.',
+    'An edge or the payment contract refused the request.',
+    'Read the reason above. `inxt earnings show` and `inxt account show` list the present state.',
   ],
   'secret/refused': [
     'The edge did not store the secret.',

@@ -30,6 +30,8 @@ export const usageUnits = {
     requests: 'requests that were forwarded to the program',
     'cpu-ms': 'CPU time',
     'byte-hours': 'memory and disk, times hours',
+    'reserved-cpu-ms': 'CPU cores that the application reserves, times ms',
+    'reserved-byte-hours': 'memory that the application reserves, times hours',
   },
 } as const satisfies Record<string, Record<string, string>>
 

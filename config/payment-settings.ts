@@ -19,8 +19,17 @@ export const paymentSettings = {
     pattern: /^$|^\d{1,9}(\.\d{1,18})?$/,
     expected: 'an amount in INXT such as 0.01, or empty',
     description:
-      'How much an owner without funds may owe before the edge refuses their sites. Empty means no limit.',
+      'Use that an owner may leave unpaid in a week before the edge refuses their sites. Empty means no limit.',
     advice:
-      'Set it only if all edges of the network have prices, because DNS continues to name this edge for the site.',
+      'Set it only if owners allow this edge to bill them, because DNS continues to name it for a refused site.',
+  },
+  'payments.inxtPerEth': {
+    default: 300,
+    unit: 'INXT',
+    min: 0,
+    max: 1_000_000_000,
+    description:
+      'Value of one ETH, by which the edge decides whether its earnings are worth the gas to collect them.',
+    advice: 'Keep it near the market price. With 0, only `inxt earnings claim` collects.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -101,7 +101,7 @@ function createSites(suffix: string, parts: HostParts): HostedSites {
     labelOf: host => parts.labelOf(host) ?? labelBelow(suffix, host) ?? siteOfVersionHost(host, suffix),
     isUnpaid(label) {
       const name = network.name(label)
-      return name !== undefined && payments.isRefused(name.owner)
+      return name !== undefined && payments.isRefused(name)
     },
     edgesOf,
     registeredEdgesOf: label => admit(label, network.registered()),

@@ -32,7 +32,7 @@ test('an operator is warned before an edge loses money, and not otherwise', () =
     [withReport({ content: { bytes: 95, bytesMax: 100 } }), /nearly full/],
     [withReport({ version: '1.8.0' }), /run version 1.9.0/],
     [{ edge: { ...well.edge, report: undefined } }, /does not answer/],
-    [{ now: 31 * day }, /Collect the earnings now/],
+    [{ now: 36 * day }, /has not collected for a month/],
   ] as const) {
     const found = alerts(changes)
     assert.equal(found.length, 1, found.join())

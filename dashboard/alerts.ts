@@ -2,21 +2,22 @@
 
 import type { WhyResponse } from '../base/api/edge.ts'
 import type { EdgeOverview } from '../client/dashboard/edge-summaries.ts'
-import type { EarningsOverview } from '../client/dashboard/payment-sums.ts'
+import type { EarningsDetails } from '../client/dashboard/payment-sums.ts'
 
 export type Reputation = WhyResponse['candidates'][number]['reputation']
 
 export interface AlertSources {
   readonly edge: EdgeOverview | undefined
   readonly others: readonly EdgeOverview[]
-  readonly earnings: EarningsOverview
+  /** Only the operator of the edge can read these. */
+  readonly earnings: EarningsDetails | undefined
   readonly reputation: Reputation | undefined
   readonly now: number
 }
 
 const dayMs = 86_400_000
-/** Accounts keep an allowance for 30 days. */
-const collectDays = 25
+/** An edge collects by itself after 28 days. */
+const collectDays = 30
 const fullShare = 0.9
 /** The score of an edge that nobody knows. Edges with a lower score get fewer requests. */
 const neutralScore = 0.6
@@ -40,8 +41,10 @@ export function alertsOf({ edge, others, earnings, reputation, now }: AlertSourc
     )
   if (report !== undefined && !report.chain.healthy)
     alerts.push('The edge cannot follow the chain. New sites and payments wait until an endpoint answers.')
-  if (earnings.dueSince !== null && now - earnings.dueSince > collectDays * dayMs)
-    alerts.push('Collect the earnings now: accounts pay for the last 30 days only.')
+  if (earnings?.dueSince && now - earnings.dueSince > collectDays * dayMs)
+    alerts.push(
+      'The edge has not collected for a month. Check the ETH of its wallet: earnings expire after 90 days.',
+    )
   if (report !== undefined && report.content.bytes > fullShare * report.content.bytesMax)
     alerts.push('The store is nearly full. Raise store.bytesMax, or the edge cannot store more sites.')
   if (reputation !== undefined && !reputation.excluded && reputation.score < neutralScore)

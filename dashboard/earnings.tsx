@@ -1,10 +1,10 @@
 // What one edge earned: collected and due, by day, site and service, what others say of it, and what its operator
 // should look at.
 
-import { useMemo, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { WhyResponse } from '../base/api/edge.ts'
-import type { EdgeOverview } from '../client/dashboard/edge-summaries.ts'
-import type { EarningsOverview } from '../client/dashboard/payment-sums.ts'
+import type { EdgeOverview, NetworkOverview } from '../client/dashboard/edge-summaries.ts'
+import type { EarningsDetails, EarningsOverview } from '../client/dashboard/payment-sums.ts'
 import { alertsOf, type Reputation } from './alerts.ts'
 import { Figures } from './figure-row.tsx'
 import { inxtText } from './format-amounts.ts'
@@ -14,18 +14,23 @@ import { useAnswer } from './use-polling.tsx'
 import { ActionSteps, useAction } from './wallet/action.tsx'
 import { useVisitor } from './wallet/visitor.tsx'
 
-export function Earnings({ edges }: { readonly edges: readonly EdgeOverview[] }) {
+export function Earnings({ edges, suffix }: NetworkOverview) {
   const { visitor } = useVisitor()
   const [chosen, choose] = useState<string>()
   const [round, setRound] = useState(0)
+  const [read, setRead] = useState<EarningsDetails>()
   const own = visitor?.edges ?? []
   const address = chosen ?? own[0] ?? edges[0]?.address
   const query = address && `edge=${address}`
   const { answer, problem } = useAnswer<EarningsOverview>('/earnings', query, round)
   const earnings = answer?.address === address ? answer : undefined
-  // Edges explain answers for sites, and say there what they know of each other.
-  const site = earnings?.days.at(-1)?.site
-  const why = useAnswer<WhyResponse>('/why', site && `name=${site}`).answer
+  const details = read?.address === address ? read : undefined
+  const onRead = (next: EarningsDetails): void => {
+    setRead(next)
+    setRound(round + 1)
+  }
+  // The explanation of an answer says what an edge knows of the edges near a client. The suffix always has one.
+  const why = useAnswer<WhyResponse>('/why', address && `name=${suffix}.&client=${address}`).answer
   const reputation = why?.candidates.find(one => one.address === address)?.reputation
   const edge = edges.find(one => one.address === address)
   return (
@@ -49,26 +54,26 @@ export function Earnings({ edges }: { readonly edges: readonly EdgeOverview[] })
             {problem}
           </p>
         )}
-        {earnings && <Alerts edge={edge} edges={edges} earnings={earnings} reputation={reputation} />}
-        {earnings && <Summary earnings={earnings} />}
-        {earnings && address && own.includes(address) && (
-          <Claim edge={address} dueWei={earnings.dueWei} onClaim={() => setRound(round + 1)} />
-        )}
-        {!earnings && !problem && <p class="none">Reading the reports of the edges…</p>}
+        {earnings && <Alerts edge={edge} edges={edges} earnings={details} reputation={reputation} />}
+        {earnings && <Summary paidWei={earnings.paidWei} details={details} />}
+        {earnings && address && own.includes(address) && <Claim edge={address} onRead={onRead} />}
+        {!earnings && !problem && <p class="none">Reading the bills of the edge…</p>}
       </section>
       {earnings && (
         <>
-          <section class="wide">
-            <h2>Earned by day, site and service</h2>
-            <Days earnings={earnings} />
-          </section>
+          {details && (
+            <section class="wide">
+              <h2>Earned by day, site and service</h2>
+              <Days days={details.days} />
+            </section>
+          )}
           <section>
             <h2>Payments</h2>
             <Payments earnings={earnings} />
           </section>
           <section>
             <h2>Reputation</h2>
-            <Evidence earnings={earnings} reputation={reputation} />
+            <Evidence reputation={reputation} />
             {edge?.report && <Machine report={edge.report} />}
           </section>
         </>
@@ -80,7 +85,7 @@ export function Earnings({ edges }: { readonly edges: readonly EdgeOverview[] })
 interface AlertsProps {
   readonly edge: EdgeOverview | undefined
   readonly edges: readonly EdgeOverview[]
-  readonly earnings: EarningsOverview
+  readonly earnings: EarningsDetails | undefined
   readonly reputation: Reputation | undefined
 }
 
@@ -99,56 +104,67 @@ function Alerts({ edge, edges, earnings, reputation }: AlertsProps) {
 
 interface ClaimProps {
   readonly edge: string
-  readonly dueWei: string
-  readonly onClaim: () => void
+  readonly onRead: (details: EarningsDetails) => void
 }
 
-function Claim({ edge, dueWei, onClaim }: ClaimProps) {
+function Claim({ edge, onRead }: ClaimProps) {
   const action = useAction()
-  const [claimed, setClaimed] = useState<number>()
-  const claim = async (): Promise<void> => {
-    const result = await action.run<{ claims: number }>('claim-earnings', { edge })
-    setClaimed(result?.claims)
-    if (result !== undefined) onClaim()
+  const [isEmpty, setEmpty] = useState(false)
+  const run = async (name: string): Promise<void> => {
+    const result = await action.run<EarningsDetails & { claims: number }>(name, { edge })
+    setEmpty(name === 'claim-earnings' && result?.claims === 0)
+    if (result !== undefined) onRead(result)
   }
   return (
     <>
       <p class="buttons">
-        <button type="button" class="main" disabled={action.isRunning || dueWei === '0'} onClick={claim}>
+        <button type="button" class="main" disabled={action.isRunning} onClick={() => run('show-earnings')}>
+          Show what is due
+        </button>
+        <button type="button" disabled={action.isRunning} onClick={() => run('claim-earnings')}>
           Collect earnings
         </button>
-        <span class="soft">The network fee is for about 90,000 gas.</span>
+        <span class="soft">The edge also collects by itself, when that is worth the gas.</span>
       </p>
       <ActionSteps action={action} />
-      {claimed === 0 && (
-        <p role="status">Nothing can be collected yet: earnings are due one period after the visits.</p>
+      {isEmpty && (
+        <p role="status">Nothing can be collected now. A period can be billed shortly after its end.</p>
       )}
     </>
   )
 }
 
-function Summary({ earnings }: { readonly earnings: EarningsOverview }) {
-  const { dueWei, lostWei, paidWei, monthWei } = earnings
+function Summary({
+  paidWei,
+  details,
+}: {
+  readonly paidWei: string
+  readonly details: EarningsDetails | undefined
+}) {
+  const shown = (wei: string | undefined): string => (wei === undefined ? 'private' : `${inxtText(wei)} INXT`)
   return (
     <>
       <Figures
         rows={[
-          ['To collect', `${inxtText(dueWei)} INXT`, 'by the owner of the edge'],
-          ['Collected', `${inxtText(paidWei)} INXT`, 'after the burned share'],
-          ['Forecast for 30 days', `${inxtText(monthWei)} INXT`, 'if use stays as it is'],
+          ['To collect', shown(details?.dueWei), 'by the operator of the edge'],
+          ['Collected', shown(paidWei), 'after the burned share'],
+          [
+            'Forecast for 30 days',
+            shown(details?.monthWei),
+            'before the burned share, if use stays as it is',
+          ],
         ]}
       />
-      {lostWei !== '0' && (
-        <p class="soft">Owners without an account used {inxtText(lostWei)} INXT more, which nobody pays.</p>
+      {details && details.lostWei !== '0' && (
+        <p class="soft">No terms of an owner cover further use worth {inxtText(details.lostWei)} INXT.</p>
       )}
     </>
   )
 }
 
-function Days({ earnings: { address, days } }: { readonly earnings: EarningsOverview }) {
-  const whose = useMemo(() => ({ edge: address }), [address])
+function Days({ days }: Pick<EarningsDetails, 'days'>) {
   if (days.length === 0) return <p class="none">This edge has earned nothing in the last 30 days.</p>
-  return <UseByDay rows={days} label="INXT earned on each of the last 30 days" whose={whose} />
+  return <UseByDay rows={days} label="INXT earned on each of the last 30 days" />
 }
 
 function Payments({ earnings: { payments } }: { readonly earnings: EarningsOverview }) {
@@ -164,7 +180,7 @@ function Payments({ earnings: { payments } }: { readonly earnings: EarningsOverv
       </thead>
       <tbody>
         {payments.map(({ start, end, wei }) => (
-          <tr key={start}>
+          <tr key={`${start} ${end} ${wei}`}>
             <td>{timeText(start)}</td>
             <td>{timeText(end)}</td>
             <td class="number">{inxtText(wei)}</td>
@@ -184,9 +200,7 @@ const evidenceTexts: Readonly<Record<string, string>> = {
   'reported-no-answer': 'other edges report missing answers',
 }
 
-type EvidenceProps = Pick<AlertsProps, 'earnings' | 'reputation'>
-
-function Evidence({ earnings: { seen, verified }, reputation }: EvidenceProps) {
+function Evidence({ reputation }: Pick<AlertsProps, 'reputation'>) {
   return (
     <>
       <Figures
@@ -196,12 +210,6 @@ function Evidence({ earnings: { seen, verified }, reputation }: EvidenceProps) {
             reputation === undefined ? 'unknown' : reputation.score.toFixed(2),
             'of 1, by other edges',
           ],
-          [
-            'Availability',
-            seen.of === 0 ? 'unknown' : `${Math.floor((100 * seen.periods) / seen.of)} %`,
-            'of the last week, by other edges',
-          ],
-          ['Data verified by', `${verified.by} of ${verified.of}`, 'other edges, in the last period'],
         ]}
       />
       {reputation && reputation.evidence.length > 0 && (

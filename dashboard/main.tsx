@@ -96,7 +96,7 @@ function Dashboard() {
         {page === '#network' && <Network sample={sample} />}
         {page === '#sites' && <Sites edges={edges} />}
         {page === '#spending' && <Spending />}
-        {page === '#earnings' && <Earnings edges={edges} />}
+        {page === '#earnings' && sample && <Earnings {...sample.overview} />}
       </main>
     </VisitorContext>
   )

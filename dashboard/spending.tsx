@@ -1,13 +1,19 @@
 // The account of an owner: balance, until when it lasts, and what each site and service cost.
 
-import { useMemo, useState } from 'preact/hooks'
-import { type AccountOverview, spendingCsv } from '../client/dashboard/payment-sums.ts'
+import { useState } from 'preact/hooks'
+import {
+  type AccountDetails,
+  type AccountOverview,
+  spendingCsv,
+  type UseOfDay,
+} from '../client/dashboard/payment-sums.ts'
 import { AccountForms } from './account-forms.tsx'
 import { Figures } from './figure-row.tsx'
 import { inxtText, sumOf } from './format-amounts.ts'
-import { dayText, durationText } from './format-text.ts'
+import { dayText } from './format-text.ts'
 import { UseByDay } from './use-by-day.tsx'
 import { useAnswer } from './use-polling.tsx'
+import { ActionSteps, useAction } from './wallet/action.tsx'
 import { useVisitor } from './wallet/visitor.tsx'
 
 export function Spending() {
@@ -44,7 +50,11 @@ export function Spending() {
       {answer && (
         <section class="wide">
           <h2>Spending by day</h2>
-          <SpendingTable account={answer} />
+          {answer.address === visitor?.address ? (
+            <OwnSpending key={answer.address} account={answer} />
+          ) : (
+            <SpendingTable address={answer.address} spending={answer.spending} />
+          )}
         </section>
       )}
     </div>
@@ -52,8 +62,7 @@ export function Spending() {
 }
 
 function Account({ account }: { readonly account: AccountOverview }) {
-  const { balanceWei, dailyMaxWei, fundedUntil, warnsFrom, withdrawal, spending, address } = account
-  const isLow = warnsFrom !== null && Date.now() > warnsFrom
+  const { balanceWei, dailyMaxWei, fundedUntil, isLow, withdrawal, spending, address } = account
   const today = new Date().toISOString().slice(0, 10)
   return (
     <>
@@ -68,10 +77,14 @@ function Account({ account }: { readonly account: AccountOverview }) {
           [
             'Funded until',
             fundedUntil === null ? 'not funded' : dayText(fundedUntil),
-            fundedUntil !== null && `${durationText(fundedUntil - Date.now())} at least`,
+            fundedUntil !== null && 'even if edges take all they may',
           ],
-          ['Today', `${inxtText(sumOf(spending.filter(({ day }) => day === today)))} INXT`],
-          ['Last 30 days', `${inxtText(sumOf(spending))} INXT`, `at most ${inxtText(dailyMaxWei)} a day`],
+          ['Billed for today', `${inxtText(sumOf(spending.filter(({ day }) => day === today)))} INXT`],
+          [
+            'Billed for 30 days',
+            `${inxtText(sumOf(spending))} INXT`,
+            `at most ${inxtText(dailyMaxWei)} a day`,
+          ],
         ]}
       />
       {(fundedUntil === null || isLow) && (
@@ -84,13 +97,61 @@ function Account({ account }: { readonly account: AccountOverview }) {
   )
 }
 
-function SpendingTable({ account: { address, spending } }: { readonly account: AccountOverview }) {
-  const whose = useMemo(() => ({ address }), [address])
-  if (spending.length === 0)
-    return <p class="none">The sites of this account have cost nothing in the last 30 days.</p>
+/** The statements of the edges need a signature, so the page reads them only when the owner asks. */
+function OwnSpending({ account: { address, spending } }: { readonly account: AccountOverview }) {
+  const action = useAction()
+  const [details, setDetails] = useState<AccountDetails>()
+  const review = async (): Promise<void> => setDetails((await action.run('review-account', {})) ?? details)
+  const button = (label: string, name: string, fields: object) => (
+    <button
+      type="button"
+      disabled={action.isRunning}
+      onClick={async () => (await action.run(name, fields)) && review()}
+    >
+      {label}
+    </button>
+  )
   return (
     <>
-      <UseByDay rows={spending} label="INXT spent on each of the last 30 days" whose={whose} />
+      <p class="buttons">
+        <button type="button" class="main" disabled={action.isRunning} onClick={review}>
+          Show sites and edges
+        </button>
+        {details && button('Choose edges anew', 'allow-edges', {})}
+        {details?.unaccepted.map(name => button(`Pay for ${name}`, 'accept-name', { name }))}
+      </p>
+      <ActionSteps action={action} />
+      {details?.expectedUntil && (
+        <p>If this use continues, the balance lasts until {dayText(details.expectedUntil)}.</p>
+      )}
+      <SpendingTable address={address} spending={details?.spending ?? spending} />
+      {details && (
+        <ul class="files" aria-label="Edges that may bill">
+          {details.edges.map(({ entry, address: edge, capWei, weekWei, remarks }) => (
+            <li key={entry}>
+              {edge || `Entry ${entry}`}: {inxtText(weekWei)} INXT in the last week,{' '}
+              {capWei === '0' ? 'dropped' : `at most ${inxtText(capWei)} a period`}.{' '}
+              <b>{remarks.join('; ')}</b>{' '}
+              {capWei !== '0' && button('Drop', 'drop-edge', { edge: `${entry}` })}
+            </li>
+          ))}
+        </ul>
+      )}
+    </>
+  )
+}
+
+function SpendingTable({
+  address,
+  spending,
+}: {
+  readonly address: string
+  readonly spending: readonly UseOfDay[]
+}) {
+  if (spending.length === 0) return <p class="none">There are no costs to show for the last 30 days.</p>
+  return (
+    <>
+      <UseByDay rows={spending} label="INXT spent on each of the last 30 days" />
       <p>
         <a
           href={`data:text/csv;charset=utf-8,${encodeURIComponent(spendingCsv(spending))}`}

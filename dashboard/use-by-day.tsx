@@ -1,23 +1,20 @@
 // What sites used in the last 30 days, in INXT: a bar for each day, the sums of each site and service, and a row for
 // each day, site and service, which opens to the receipts behind it.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { Receipt, UseOfDay } from '../client/dashboard/payment-sums.ts'
-import { ask } from './api.ts'
 import { DayChart } from './day-chart.tsx'
 import { inxtText, sumsByCause } from './format-amounts.ts'
 
 interface UseByDayProps {
   readonly rows: readonly UseOfDay[]
   readonly label: string
-  /** It has the `address` that pays, or the `edge` that is paid. */
-  readonly whose: Readonly<Record<string, string>>
 }
 
 const rowsShown = 12
 const keyOf = ({ day, site, service }: UseOfDay): string => `${day} ${site} ${service}`
 
-export function UseByDay({ rows, label, whose }: UseByDayProps) {
+export function UseByDay({ rows, label }: UseByDayProps) {
   const [opened, open] = useState<string>()
   const [isWhole, showAll] = useState(false)
   const shown = isWhole ? rows : rows.slice(0, rowsShown)
@@ -46,16 +43,20 @@ export function UseByDay({ rows, label, whose }: UseByDayProps) {
                 <td>{row.site}</td>
                 <td>{row.service}</td>
                 <td class="number">
-                  <button type="button" class="opens" aria-expanded={isOpen} onClick={toggle}>
-                    {inxtText(row.wei)}
-                    <span class="hidden"> INXT, receipts</span>
-                  </button>
+                  {row.receipts === undefined ? (
+                    inxtText(row.wei)
+                  ) : (
+                    <button type="button" class="opens" aria-expanded={isOpen} onClick={toggle}>
+                      {inxtText(row.wei)}
+                      <span class="hidden"> INXT, receipts</span>
+                    </button>
+                  )}
                 </td>
               </tr>,
               isOpen && (
                 <tr key={`${keyOf(row)} receipts`} class="receipts">
                   <td colspan={4}>
-                    <Receipts row={row} whose={whose} />
+                    <Receipts receipts={row.receipts ?? []} />
                   </td>
                 </tr>
               ),
@@ -93,43 +94,14 @@ function Causes({ rows }: { readonly rows: readonly UseOfDay[] }) {
   )
 }
 
-function Receipts({ row, whose }: { readonly row: UseOfDay } & Pick<UseByDayProps, 'whose'>) {
-  const [receipts, setReceipts] = useState<readonly Receipt[]>()
-  const [problem, setProblem] = useState('')
-  const { day, site, service } = row
-  useEffect(() => {
-    ask<Receipt[]>('/receipts', { day, site, service, ...whose }).then(setReceipts, (error: Error) =>
-      setProblem(error.message),
-    )
-  }, [day, site, service, whose])
-  if (problem)
-    return (
-      <p class="problem" role="alert">
-        {problem}
-      </p>
-    )
-  if (receipts === undefined) return <p class="none">Reading the reports of the edges…</p>
+function Receipts({ receipts }: { readonly receipts: readonly Receipt[] }) {
   return (
-    <>
-      <ul class="files">
-        {receipts.map(({ edge, payer, unit, amount, wei, isConfirmed, url }) => (
-          <li key={`${edge} ${payer} ${unit}`}>
-            {inxtText(wei)} INXT for {amount.toLocaleString('en')} {unit} at {edge},{' '}
-            {isConfirmed || service.endsWith(' bonus')
-              ? 'confirmed by other edges'
-              : 'a small amount, as the edge reported it'}
-            {url && (
-              <>
-                {' '}
-                (<a href={url}>signed reports</a>)
-              </>
-            )}
-          </li>
-        ))}
-      </ul>
-      <p class="soft">
-        <code>inxt earnings verify</code> computes every payment again from these reports.
-      </p>
-    </>
+    <ul class="files">
+      {receipts.map(({ edge, unit, amount, wei }) => (
+        <li key={`${edge} ${unit}`}>
+          {inxtText(wei)} INXT for {amount.toLocaleString('en')} {unit}, as {edge} counted it
+        </li>
+      ))}
+    </ul>
   )
 }

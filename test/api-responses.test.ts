@@ -9,7 +9,7 @@ import { hostingApi } from '../base/api/hosting.ts'
 import { paymentApi } from '../base/api/payments.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { type JsonRoute, readResponse } from '../base/api/response.ts'
-import { checkReport } from '../registry-contract/payments/check-usage-report.ts'
+import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { apiTables } from './manual/api-tables.ts'
 import released from './released-responses.json' with { type: 'json' }
 

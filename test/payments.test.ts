@@ -1,444 +1,574 @@
-// The whole path of a payment on a real chain: owners deposit, sites are used, edges report it to each other, approve
-// each other's vouchers and are paid. Each edge here is only its payment part, behind a server for its routes.
+// What docs/payments.md promises, with the production figures and the real contracts. The tests share one chain, and
+// each has owners of its own.
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
-import { promisify } from 'node:util'
+import { gunzipSync } from 'node:zlib'
 import { Interface } from 'ethers/abi'
-import { edgeApi } from '../base/api/edge.ts'
+import { getCreateAddress } from 'ethers/address'
 import { paymentApi } from '../base/api/payments.ts'
-import { toHex } from '../base/bytes.ts'
+import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
-import { eventually } from '../base/io/eventually.ts'
-import { silentLog } from '../base/io/log.ts'
-import { createMeter } from '../base/meter.ts'
-import type { Usage } from '../base/usage.ts'
+import { seededRandom } from '../base/random.ts'
 import { createDashboard } from '../cli/dashboard/dashboard-api.ts'
-import { openPaymentOverviews } from '../client/dashboard/open-payment-overviews.ts'
-import { type AccountOverview, type EarningsOverview, spendingCsv } from '../client/dashboard/payment-sums.ts'
+import { openChainFor } from '../cli/open-chain.ts'
+import type { AccountDetails, AccountOverview, EarningsDetails } from '../client/dashboard/payment-sums.ts'
 import { PublicNetwork } from '../client/dashboard/public-network.ts'
 import type { Network } from '../client/network-profile.ts'
-import { chooseApprovers } from '../client/payments/choose-approvers.ts'
-import { approvedClaim, type Claim, type Unpaid, unpaidEarnings } from '../client/payments/claim-earnings.ts'
-import { verifyPayments } from '../client/payments/verify-payments.ts'
-import { type OpenChain, openChain } from '../client/wallet/chain-access.ts'
-import { readSettings } from '../config/io/read-settings.ts'
-import { openPayments } from '../daemon/payments/payments.ts'
-import { type Identity, openIdentity } from '../overlay/io/identity.ts'
-import { tokenCalls } from '../registry-contract/deployment/contract-functions.ts'
-import { devnetMnemonic } from '../registry-contract/io/deployment/anvil.ts'
-import { type Devchain, startDevchain } from '../registry-contract/io/deployment/testing-chain.ts'
-import { createPayment } from '../registry-contract/io/wallet/pay-with-permit.ts'
+import { paidEdges } from '../client/payments/paid-edges.ts'
+import { Statements } from '../client/payments/statements.ts'
+import { ledgerFile } from '../daemon/payments/io/ledger.ts'
+import type { CopyParts } from '../daemon/payments/io/ledger-copies.ts'
+import type { PeerId } from '../overlay/peer-id.ts'
+import { createChain } from '../registry-contract/io/chain-endpoint.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../registry-contract/io/wallet/powers.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import { withoutBonus } from '../registry-contract/payments/calculate-earnings.ts'
-import { accountInterface, paymentContracts } from '../registry-contract/payments/io/payment-contract.ts'
-import { reportBytes } from '../registry-contract/payments/usage-report.ts'
-import { requestText } from '../registry-contract/payments/voucher.ts'
+import { total } from '../registry-contract/payments/bills.ts'
+import { fundedUntil } from '../registry-contract/payments/funds.ts'
+import { billsOn, termsCall } from '../registry-contract/payments/io/payment-contract.ts'
+import { pricesToJson } from '../registry-contract/payments/prices.ts'
+import { checkReport } from '../registry-contract/payments/usage-report.ts'
+import { Economy, styles, timings } from '../sim/economy/attacks.ts'
 import { createDashboardClient } from './dashboard-client.ts'
-import { serveRoutes } from './serve-routes.ts'
+import { startCommandProcess } from './e2e/command-process.ts'
+import { type BillingEdge, httpPort, PaymentNetwork, periodS, prices } from './payment-network.ts'
 
-const execute = promisify(execFile)
-const edgeCount = 4
-const httpPort = 39_380
-const addressOf = (edge: number): string => `127.0.46.${edge + 1}`
 const one = 10n ** 18n
-/** The owner of the sites. Accounts 0 to 3 are those of the edges. */
-const ownerAccount = 5
-/** It governs the contracts. */
+const inxtOf = (wei: bigint | string): number => Number(wei) / 1e18
+const near = (actual: number, expected: number): void =>
+  assert.ok(Math.abs(actual - expected) <= 1e-9, `${actual} is not ${expected}`)
 const deployerAccount = 9
 
-interface TestEdge {
-  readonly identity: Identity
-  readonly peerKey: string
-  readonly wallet: Wallet
-  /** Counts traffic of `mysite`. */
-  use(bytes: number): void
-}
-
 describe('payments', () => {
-  const stack = new AsyncDisposableStack()
-  let chain: Devchain
-  let edges: TestEdge[]
-  let opened: OpenChain
-  let owner: Wallet
-
-  const start = async (edge: number): Promise<TestEdge & { uses: Usage }> => {
-    const folder = join(chain.folder, `edge-${edge}`)
-    await mkdir(folder)
-    await writeFile(
-      join(folder, 'operator.json'),
-      JSON.stringify({ mnemonic: devnetMnemonic, account: edge }),
-    )
-    const identity = await openIdentity(join(folder, 'identity.pem'))
-    const peerKey = `0x${toHex(identity.publicKey)}`
-    const ports = { dnsPort: 53, httpPort, httpsPort: 0, overlayPort: 4001 }
-    const operator = await chain.operator(edge)
-    await operator.registerEdge({ peerKey, address: addressOf(edge), ...ports }, identity.sign)
-    const uses: Usage = { service: 'traffic', site: 'mysite', unit: 'bytes', amount: 0 }
-    const wallet = await chain.wallet(edge)
-    return {
-      identity,
-      peerKey,
-      wallet,
-      use: bytes => Object.assign(uses, { amount: uses.amount + bytes }),
-      uses,
-    }
-  }
-  /** What `openPayments` needs of the parts of an edge. */
-  const open = async (edge: TestEdge & { uses?: Usage }, i: number): Promise<void> => {
-    const { settings } = await readSettings({ preset: 'devnet', set: ['payments.prices=gb=10'] })
-    const registered = edges.map((one, k) => ({
-      peerKey: one.peerKey,
-      owner: one.wallet.address,
-      address: addressOf(k),
-      ipv6: '',
-      httpPort,
-      peer: one.identity.id,
-    }))
-    const usage = { add() {}, onCollect() {}, days: () => ['2026-12-23'], read: () => [edge.uses!] }
-    const folder = join(chain.folder, `edge-${i}`)
-    const context = { settings, folder, log: silentLog, meter: createMeter(), usage, stack }
-    const registry = { edges: () => registered }
-    const { id: peer, publicKey, sign } = edge.identity
-    const network = {
-      members: () => registered,
-      name: (label: string) => (label === 'mysite' ? { owner: owner.address } : undefined),
-      overlay: { peer, publicKey, sign, rttMs: () => 1 },
-    }
-    const parts = [
-      { addresses: chain.addresses, endpoints: [chain.rpc], follower: { registry } },
-      network,
-      { of: () => ({ evidence: [{ kind: 'verified-data', count: 1, at: 0 }] }) },
-    ] as unknown as Parameters<typeof openPayments> extends [unknown, ...infer Rest] ? Rest : never
-    const { routes } = await openPayments(context as unknown as Parameters<typeof openPayments>[0], ...parts)
-    await serveRoutes(routes, addressOf(i), httpPort, stack)
-  }
+  const network = new PaymentNetwork()
+  const commands = startCommandProcess()
+  let edges: [BillingEdge, BillingEdge, BillingEdge, BillingEdge]
+  let accounts = 10
 
   before(async () => {
-    chain = await startDevchain({}, { commitmentAgeMinS: 0 }, { periodS: 1, withdrawalS: 1 })
-    stack.defer(() => chain.stop())
-    owner = await chain.wallet(ownerAccount)
-    edges = []
-    for (let i = 0; i < edgeCount; i++) edges.push(await start(i))
-    const walletFile = join(chain.folder, 'owner.json')
-    await writeFile(walletFile, JSON.stringify({ mnemonic: devnetMnemonic, account: ownerAccount }))
-    const passphrase = async (): Promise<string> => ''
-    opened = await openChain({ rpc: chain.anvil.url, addresses: chain.addresses, walletFile, passphrase })
-    stack.defer(() => opened[Symbol.asyncDispose]())
-    await Promise.all(edges.map(open))
+    await network.start(4)
+    edges = network.edges as typeof edges
   })
-  after(() => stack.disposeAsync())
+  after(async () => {
+    commands.stop()
+    await network[Symbol.asyncDispose]()
+  })
 
-  const now = (): number => Math.floor(Date.now() / 1000)
-  /** The price of what the edge served. The bonus grows with each period in which the others saw it. */
-  const servedWei = ({ earnings }: Claim): bigint =>
-    earnings.reduce((sum, earning) => sum + withoutBonus(earning).amount, 0n)
-  /**
-   * Edges report at the end of a period, and late on a busy machine: what is used meanwhile counts for the period
-   * before. After this, it counts for one that begins after now.
-   */
-  const awaitReports = async (): Promise<void> => {
-    const from = Math.max(await opened.reader.now(), now())
-    const query = { from, until: from + 3600 }
-    await eventually('all edges report', async () => {
-      const { reports } = await callEdge({ address: addressOf(0), httpPort }, paymentApi.reports, { query })
-      return new Set(reports.map(report => (report as { peerKey: string }).peerKey)).size === edgeCount
+  type Owner = Wallet & { readonly account: number }
+  async function newOwner(...names: string[]): Promise<Owner> {
+    const account = accounts++
+    const wallet = await network.chain.wallet(account)
+    await network.chain.rpc.call('anvil_setBalance', [wallet.address, `0x${(100n * one).toString(16)}`])
+    await network.send(await network.chain.wallet(8), 'InxtToken', 'transfer', wallet.address, 2000n * one)
+    for (const name of names) await network.registerName(name, wallet)
+    return { ...wallet, account }
+  }
+  const accept = (owner: Wallet, name: string) =>
+    network.send(owner, 'EdgePayments', 'acceptName', 0, network.nodeOf(name))
+  const allow = (owner: Wallet, cap: bigint, ...allowed: BillingEdge[]) => {
+    const caps = new Map(allowed.map(({ entry }) => [entry, cap]))
+    return owner.send({
+      to: network.contracts.payments,
+      data: termsCall({ from: 0, pricesMax: prices, caps }),
     })
   }
-  /** What the edge can collect, when all periods with its use have ended. */
-  const awaitDue = async (edge: TestEdge, wei: bigint): Promise<Unpaid> => {
-    let found: Unpaid | undefined
-    await eventually(`${wei} wei are due`, async () => {
-      found = await unpaidEarnings(opened, edge.peerKey, now())
-      return found.claims[0] !== undefined && servedWei(found.claims[0]) === wei
-    })
-    return found!
+  async function deposit(owner: Wallet, amount: bigint): Promise<void> {
+    await network.send(owner, 'InxtToken', 'approve', network.contracts.accounts, amount)
+    await network.send(owner, 'PaymentAccounts', 'deposit', owner.address, amount)
   }
+  /** The owner allows edge 0 to bill 2 INXT a period for one name. */
+  async function customer(name: string, amount = 300n * one): Promise<Owner> {
+    const owner = await newOwner(name)
+    await deposit(owner, amount)
+    await network.send(owner, 'PaymentAccounts', 'setDailyMax', 10n * one)
+    await allow(owner, 2n * one, edges[0])
+    await accept(owner, name)
+    return owner
+  }
+  const billsOf = (filter: { entry?: number; payer?: string }) =>
+    billsOn(network.chain, network.contracts.billFilter(filter))
+  const paidBy = async ({ address }: Wallet): Promise<number> =>
+    inxtOf(total(await billsOf({ payer: address }), ({ received }) => received)) / 0.95
+  /** Edge 0 has prices, and the others only hold its copies. */
+  async function freshEdges(changes: Parameters<BillingEdge['start']>[0] = {}): Promise<void> {
+    for (const edge of edges) {
+      await edge.loseDisk()
+      await edge.start(edge === edges[0] ? changes : { isFree: true })
+    }
+  }
+  async function inxt(...words: string[]) {
+    const { code, stdout, stderr } = await commands.run([...words, '--json'])
+    assert.equal(code, 0, `${words.join(' ')}: ${stdout}${stderr}`)
+    return JSON.parse(stdout)
+  }
+  const as = async (account: number): Promise<string[]> =>
+    Object.entries(await network.optionsOf(account)).flatMap(([name, value]) => [`--${name}`, value])
+  const onEdge = (folder: string, addresses = join(network.chain.folder, 'addresses.json')): string[] =>
+    `--data ${folder} --set chain.rpc=${network.chain.anvil.url} --set chain.addresses=${addresses}`.split(
+      ' ',
+    )
 
-  test('an owner deposits, sites are used, edges are paid, and everybody can check it', async () => {
-    const { accounts } = paymentContracts(chain.addresses)
-    const { needed, keys } = await chooseApprovers(opened)
-    assert.deepEqual([needed, keys.length], [2, 3])
-    const payment = createPayment({ wallet: owner, token: chain.addresses.contracts.InxtToken.address })
-    const calls = [
-      accountInterface.encodeFunctionData('deposit', [owner.address, 100n * one]),
-      accountInterface.encodeFunctionData('setDailyMax', [10n * one]),
-      accountInterface.encodeFunctionData('setApprovers', [[needed, keys]]),
+  test('an owner pays at most the caps, to allowed edges, for accepted names from then on', async () => {
+    await freshEdges()
+    const [edge, ...ring] = edges
+    const [owner, stranger] = [await customer('capped'), await newOwner('unwanted')]
+    await network.transferName('unwanted', stranger, owner)
+    const steps: [site: string, gb: number, then?: () => Promise<unknown>][] = [
+      ['capped', 100], // The terms begin with the next period.
+      ['capped', 100_000],
+      ['unwanted', 100, () => accept(owner, 'unwanted')],
+      ['unwanted', 100, () => allow(owner, 0n)],
+      ['capped', 100],
     ]
-    await payment.pay({ address: accounts, calls: accountInterface }, calls, async () => 100n * one)
-    await awaitReports()
-
-    const bytes = [1_000_000, 2_500_000, 7, 0]
-    for (const [i, edge] of edges.entries()) edge.use(bytes[i]!)
-    const served = bytes.map(amount => BigInt(amount) * 10n * 10n ** 9n)
-    const expected: bigint[] = []
-    let paid = 0n
-    for (const [i, edge] of edges.entries()) {
-      const before = (await opened.balancesOf(edge.wallet.address)).inxt
-      if (served[i] === 0n) continue
-      const unpaid = await awaitDue(edge, served[i]!)
-      expected[i] = unpaid.claims[0]!.payable
-      const [least, most] = [served[i]!, (served[i]! * 11n) / 10n]
-      assert.ok(expected[i]! >= least && expected[i]! <= most, `${expected[i]} for ${least}`)
-      await edge.wallet.send(await approvedClaim(opened, unpaid, unpaid.claims[0]!, edge.wallet))
-      const received = (await opened.balancesOf(edge.wallet.address)).inxt - before
-      assert.equal(received, expected[i]! - (expected[i]! * 500n) / 10_000n)
-      paid += expected[i]!
-      assert.deepEqual((await unpaidEarnings(opened, edge.peerKey, now())).claims, [], 'nothing is due twice')
+    for (const [site, gb, then] of steps) {
+      edge.serve(site, gb)
+      await then?.()
+      await network.endPeriod([edge])
     }
-    const verified = await verifyPayments(opened)
+    const span = {
+      payer: owner.address,
+      start: network.now - 3600 - 4 * periodS,
+      end: network.now - 3600 - periodS,
+    }
+    const bill = ({ peerKey, wallet }: BillingEdge, amount: bigint) =>
+      network.contracts.claimCall({ peerKey, owner: wallet.address }, [{ ...span, amount }])
+    for (const other of ring) await assert.rejects(other.wallet.send(bill(other, 1n)), /BillAboveCap/)
+    await assert.rejects(edge.wallet.send(bill(edge, 6n * one + 1n)), /BillAboveCap/)
+    await assert.rejects(owner.send(bill(edge, 0n)), /EdgeWriterMismatch/, 'only the payee closes a period')
+    const [claim] = await inxt('earnings', 'claim', ...onEdge(edge.folder), '--yes', '--no-bonus')
+    near(await paidBy(owner), 2 + 1)
+    assert.deepEqual([claim.epoch, claim.payableWei], [{ start: span.start, end: span.end }, `${3n * one}`])
     assert.deepEqual(
-      verified.map(({ peerKey, claimed, recomputed }) => [peerKey, claimed, recomputed]),
-      edges.slice(0, 3).map(({ peerKey }, i) => [peerKey, expected[i], expected[i]]),
+      await inxt('earnings', 'claim', ...onEdge(edge.folder), '--yes'),
+      [],
+      'nothing is due twice',
     )
-    const account = await openPaymentOverviews(opened).account(owner.address, now())
-    assert.equal(account.balanceWei, `${100n * one - paid}`)
-    assert.equal(
-      account.spending.reduce((sum, { wei }) => sum + BigInt(wei), 0n),
-      paid,
-    )
-    const [head, traffic] = spendingCsv(account.spending).split('\r\n')
-    assert.equal(head, 'day,site,service,INXT')
-    assert.match(traffic!, /^[\d-]+,mysite,traffic,0\.03500007\d+$/)
-    const earned = await openPaymentOverviews(opened).earnings(addressOf(1), now())
-    assert.deepEqual([earned.dueWei, earned.verified], ['0', { by: 3, of: 3 }])
   })
 
-  test('the dashboard shows account and earnings, and the spending as a table', async () => {
-    const options = {
-      rpc: chain.anvil.url,
-      addresses: join(chain.folder, 'addresses.json'),
-      wallet: join(chain.folder, 'owner.json'),
-    }
-    await using dashboard = createDashboard(async () => assert.fail(), options, new Map())
-    const { get } = createDashboardClient(dashboard)
-    const account = JSON.parse(await get('/account')) as AccountOverview
-    assert.equal(account.address, owner.address)
-    assert.equal(await get(`/spending.csv?address=${owner.address}`), spendingCsv(account.spending))
-    const earnings = JSON.parse(await get(`/earnings?edge=${addressOf(0)}`)) as EarningsOverview
-    assert.equal(earnings.payments.length, 1)
-  })
-
-  test('a page without a server reads the same from edges and chain', async () => {
-    const edge = { address: addressOf(0), httpPort }
-    const network = new PublicNetwork({
-      suffix: 'inxt',
-      addresses: chain.addresses,
-      rpc: chain.rpc,
-      async askAny(target) {
-        if (target !== edgeApi.edges.path) {
-          const response = await fetch(`http://${edge.address}:${httpPort}${target}`)
-          return { status: response.status, text: await response.text() }
-        }
-        const ports = { httpPort, httpsPort: 0, dnsPort: 0, overlayPort: 0 }
-        const entries = edges.map(({ peerKey, wallet }, i) => ({
-          peerKey,
-          owner: wallet.address,
-          addresses: [addressOf(i)],
-          ...ports,
-        }))
-        return { status: 200, text: JSON.stringify({ edges: entries }) }
+  test('the only priced edge of 1,000 gets 99 % of a month with accidents, at the cost of its customers', async t => {
+    const [edge, ...holders] = edges
+    const { rpc } = network.chain
+    const members = Array.from({ length: 999 }, (_, i) => ({ peer: `edge-${i}` as PeerId }))
+    for (let i = 0; i < 100_000; i++)
+      network.owners.set(`other-${i}`, `0x${i.toString(16).padStart(40, '0')}`)
+    // The first two edges that it asks are real.
+    const asked: PeerId[] = []
+    const channel: CopyParts['overlay']['channel'] = {
+      listen() {},
+      async connect(peer, service) {
+        if (!asked.includes(peer)) asked.push(peer)
+        const holder = holders.slice(0, 2)[asked.indexOf(peer)]
+        if (holder === undefined) throw new Fault('net/unreachable', 'the edge is down')
+        return edge.node.channel.connect(holder.node.peer, service)
       },
-    })
-    const at = now()
-    const spent = await network.payments.account(owner.address, at)
-    assert.deepEqual(spent, await openPaymentOverviews(opened).account(owner.address, at))
-    const earned = await network.payments.earnings(addressOf(1), at)
-    assert.deepEqual(earned, await openPaymentOverviews(opened).earnings(addressOf(1), at))
-    assert.equal(earned.payments.length, 1)
+    }
+    let calls = 0
+    const call = (method: string, params: readonly unknown[]) => {
+      calls++
+      return rpc.call(method, params)
+    }
+    const changes = { members: () => members, channel, rpc: { call } }
+    await freshEdges(changes)
+    const [host, leaver, seller] = [
+      await customer('all-five'),
+      await customer('leaving'),
+      await customer('sold'),
+    ]
+    const buyer = await newOwner()
+    await network.endPeriod([edge])
+    const ether = await edge.wallet.balance()
 
-    const row = { ...spent.spending[0]!, payer: owner.address, edge: undefined }
-    const receipts = await network.payments.receipts(row, at)
-    assert.deepEqual(receipts, await openPaymentOverviews(opened).receipts(row, at))
-    const sum = receipts.reduce((all, { wei }) => all + BigInt(wei), 0n)
-    assert.equal(`${sum}`, row.wei, 'receipts have the sum of their row')
-    await assert.rejects(network.payments.earnings('192.0.2.1', at), { code: 'input/invalid' })
+    const others = [
+      { service: 'storage', unit: 'byte-hours', amount: 730e9 },
+      { service: 'functions', unit: 'cpu-ms', amount: 3_600_000 },
+      { service: 'cache', unit: 'requests', amount: 100_000 },
+      { service: 'hosting', unit: 'reserved-cpu-ms', amount: 6 * 3_600_000 },
+    ] as const
+    const served = { host: 0, leaver: 0, seller: 0 }
+    let isReorganised = false
+    for (let period = 0; period < 120; period++) {
+      // The edge has been available since the period before the first: a tenth more after a week.
+      const availability = 0.1 * Math.min(1, (period + 2) / 28)
+      edge.serve('all-five', 20)
+      for (const use of others) edge.usage.add({ ...use, site: 'all-five' })
+      served.host += (0.2 + 0.02 + 0.05 + 0.03 + 0.3) * (1 + availability + 4 * 0.025)
+      edge.serve('sold', 1)
+      if (period < 30) served.seller += 0.01 * (1 + availability)
+      if (period < 110) edge.serve('leaving', 10)
+      if (period < 110) served.leaver += 0.1 * (1 + availability)
+      if (period === 30) await network.transferName('sold', seller, buyer)
+      if (period === 82) await network.send(leaver, 'PaymentAccounts', 'announceWithdrawal', 300n * one)
+      if (period === 111) await network.send(leaver, 'PaymentAccounts', 'withdraw')
+      if (period === 119) await network.send(edge.wallet, 'EdgeRegistry', 'unbond', edge.peerKey)
+      if (period === 10 || period === 50) {
+        // The edge is killed just before the end of the period, and the second time its disk is lost.
+        edge.billing.count(network.now + periodS - 3602)
+        if (period === 10) edge.serve('all-five', 20)
+        if (period === 10) served.host += 0.2 * (1 + availability + 4 * 0.025)
+        await (period === 10 ? edge.stop() : edge.loseDisk())
+        await network.advance(1)
+        await edge.start(changes)
+        await edge.billing.settle(network.now)
+      } else if (period > 60 && !isReorganised) {
+        const [snapshot, nonce] = [await rpc.call('evm_snapshot', []), await edge.wallet.nonce()]
+        await network.endPeriod([edge])
+        isReorganised = (await edge.wallet.nonce()) > nonce
+        if (isReorganised) await rpc.call('evm_revert', [snapshot])
+      } else await network.endPeriod([edge])
+    }
+    edge.hasLeft = true
+    await network.endPeriod([edge])
+    assert.ok(isReorganised)
+    const shares = [(await paidBy(host)) / served.host, (await paidBy(leaver)) / served.leaver]
+    for (const share of shares) assert.ok(share >= 0.99 && share <= 1, `${shares}`)
+    near(await paidBy(seller), served.seller)
+    assert.equal(await paidBy(buyer), 0)
+
+    const gasShare = (300 * inxtOf(ether - (await edge.wallet.balance()))) / served.host
+    const bytes = await Promise.all(
+      edges.slice(0, 2).map(async one => {
+        one.stop()
+        return (await stat(join(one.folder, ledgerFile))).size
+      }),
+    )
+    t.diagnostic(JSON.stringify({ shares, gasShare, calls, bytes, asked: asked.length }))
+    assert.ok(gasShare < 0.02, `gas took ${gasShare}`)
+    assert.ok(calls <= 122 * (2 + 4), `${calls} calls for four accounts`)
+    assert.ok(asked.length <= 8 && Math.max(...bytes) < 250_000, `${asked.length} edges, ${bytes} bytes`)
+    await network.send(edge.wallet, 'EdgeRegistry', 'rebond', edge.peerKey)
+    edge.hasLeft = false
   })
 
-  test('the wallet file of the machine signs in, and pays', async () => {
-    const network = { version: 1, suffix: 'inxt', rpc: chain.anvil.url, edges: [] } as unknown as Network
-    const options = {
-      rpc: chain.anvil.url,
-      addresses: join(chain.folder, 'addresses.json'),
-      wallet: join(chain.folder, 'owner.json'),
-    }
-    await using dashboard = createDashboard(async () => network, options, new Map())
-    const client = createDashboardClient(dashboard)
-    assert.deepEqual(JSON.parse(await client.get('/local-wallet')), {
-      address: owner.address,
-      isEncrypted: false,
+  test('an edge waits until it is worth the gas, and no empty or failing account blocks others', async () => {
+    const [edge] = edges
+    const [small, empty] = [await customer('small'), await customer('empty', 0n)]
+    const [failing, paying] = [await customer('failing'), await customer('paying')]
+    await freshEdges({
+      wrapSender: sender => ({
+        ...sender,
+        async send(call, worth) {
+          if (call.data.includes(failing.address.slice(2))) throw new Fault('chain/reverted', 'rejected')
+          await sender.send(call, worth)
+        },
+      }),
     })
+    await network.endPeriod([edge])
+    for (let period = 0; period < 4; period++) {
+      for (const site of ['empty', 'failing', 'paying']) edge.serve(site, 1000)
+      edge.serve('small', 10)
+      await network.endPeriod([edge])
+    }
+    assert.deepEqual(await Promise.all([small, empty, failing].map(paidBy)), [0, 0, 0])
+    near(await paidBy(paying), 8)
+    await deposit(empty, 4n * one)
+    await network.endPeriod([edge])
+    near(await paidBy(empty), 4)
+    await deposit(empty, 100n * one)
+    await network.advance(112)
+    await network.endPeriod([edge])
+    near(await paidBy(empty), 8)
+    assert.ok((await paidBy(small)) >= 0.4, 'small amounts are collected after 28 days')
+
+    const { balance, available, ...funds } = await network.contracts.funds(small.address)
+    const until = fundedUntil({ balance, available, ...funds }, network.now)!
+    near(Math.round((until - network.now) / 86_400), Math.round(inxtOf(balance - available) / 10))
+    assert.ok(until < network.now + 86_400, 'the allowance of 29 days can be taken at once')
+  })
+
+  test('an edge gives credit by what an account can pay, and no lease is paid while audits fail', async () => {
+    await freshEdges()
+    const [edge] = edges
+    const [dust, funded, stranger] = [
+      await customer('dust', 10n ** 9n),
+      await customer('funded'),
+      await newOwner('gift'),
+    ]
+    await network.transferName('gift', stranger, funded)
+    await network.endPeriod([edge])
+    const sites = [
+      ['dust', dust],
+      ['funded', funded],
+      ['gift', funded],
+    ] as const
+    const refused = async (): Promise<string[]> => {
+      for (const [site] of sites) edge.serve(site, 10)
+      edge.billing.count(network.now)
+      await edge.billing.checkCredit(network.now, one / 100n)
+      return sites.flatMap(([site, { address }]) => (edge.billing.isRefused(site, address) ? site : []))
+    }
+    assert.deepEqual(await refused(), ['dust', 'gift'])
+    await edge.start()
+    assert.deepEqual(await refused(), ['dust', 'gift'], 'a restart gives no new credit')
+    await deposit(dust, 10n * one)
+    await accept(funded, 'gift')
+    assert.deepEqual(await refused(), [])
+    await allow(funded, 0n)
+    assert.deepEqual(await refused(), ['funded', 'gift'])
+
+    edge.isExcluded = true
+    edge.usage.add({ service: 'storage', site: 'dust', unit: 'byte-hours', amount: 1e12 })
+    edge.billing.count(network.now)
+    edge.isExcluded = false
+    const services = [...edge.ledger.periodsOf(dust.address, 0)].flatMap(({ uses }) =>
+      uses.map(use => use.service),
+    )
+    assert.deepEqual(services, ['traffic'])
+  })
+
+  test('commands and the dashboard choose edges, show the use to its owner alone, and drop an outlier', async () => {
+    for (const edge of edges) {
+      await edge.loseDisk()
+      await edge.start()
+    }
+    const owner = await newOwner('shop')
+    const words = await as(owner.account)
+    edges[3].isExcluded = true
+    const account = await inxt('account', 'deposit', '240', ...words, '--yes')
+    edges[3].isExcluded = false
+    const allowed = (shown: typeof account) => shown.terms.edges.map(({ address }: BillingEdge) => address)
+    assert.deepEqual(
+      allowed(account),
+      edges.slice(0, 3).map(({ address }) => address),
+    )
+    assert.deepEqual(account.names, [{ name: 'shop', isAccepted: true }])
+    assert.deepEqual(
+      [account.terms.pricesMaxWei, account.terms.edges[0].capWei],
+      [pricesToJson(prices), `${(2n * one) / 3n}`],
+    )
+    assert.equal(
+      allowed(await inxt('account', 'allow', edges[3].address, '--cap', '1', ...words, '--yes')).length,
+      4,
+    )
+    await network.endPeriod(edges)
+    for (const [i, edge] of edges.entries()) edge.serve('shop', [2, 3, 4, 90][i]!)
+    await network.endPeriod(edges)
+
+    const shown = await inxt('earnings', 'show', ...onEdge(edges[0].folder))
+    const costs = shown.claims[0].uses.map(({ service, wei }: Record<string, string>) => `${service} ${wei}`)
+    assert.deepEqual(costs, [`traffic ${one / 50n}`, `availability bonus ${(one * 2n) / 50n / 280n}`])
+    const review = await inxt('account', 'review', '--drop', ...words, '--yes')
+    assert.deepEqual(review.edges.at(-1).problems, ['counts 30 times the usual traffic'])
+    assert.deepEqual(review.dropped, [edges[3].entry])
+    const perPeriod = 0.99 * (1 + 2 / 280)
+    const expected = network.now + (240 / perPeriod - 1) * periodS
+    assert.ok(Math.abs(Date.parse(review.expectedUntil) / 1000 - expected) < 3600, review.expectedUntil)
+
+    const options = await network.optionsOf(owner.account)
+    const profile = { version: 1, suffix: 'inxt', rpc: options.rpc, edges: [] } as unknown as Network
+    await using dashboard = createDashboard(async () => profile, options, new Map())
+    const client = createDashboardClient(dashboard)
+    const act = async <Result>(wallet: Wallet, name: string, fields: object): Promise<Result> => {
+      const event = await client.act(wallet, name, fields)
+      assert.ok('result' in event, JSON.stringify(event))
+      return event.result as Result
+    }
+    assert.match((await client.post('/do/review-account', {})).text, /You are not signed in/)
+    await client.signIn(edges[1].wallet)
+    assert.match(
+      JSON.stringify(await client.act(edges[1].wallet, 'claim-earnings', { edge: edges[0].address })),
+      /does not belong/,
+    )
+    const earned = await act<EarningsDetails>(edges[1].wallet, 'claim-earnings', { edge: edges[1].address })
+    assert.equal(earned.dueWei, '0')
+    near(inxtOf(earned.monthWei), 120 * (await paidBy(owner)))
     const attempts = await Promise.all(
       ['', ''].map(passphrase => client.post('/sign-in/local', { passphrase })),
     )
     assert.equal(attempts.filter(({ text }) => text.includes('Another passphrase')).length, 1)
     await client.signInLocally('')
-    assert.equal(JSON.parse(await client.get('/visitor')).address, owner.address)
-    const before = JSON.parse(await client.get('/account')) as AccountOverview
-    assert.ok('result' in (await client.act(owner, 'deposit', { amount: '1' })))
-    const after = JSON.parse(await client.get('/account')) as AccountOverview
-    assert.equal(BigInt(after.balanceWei) - BigInt(before.balanceWei), one)
+    const { spending } = await act<AccountDetails>(owner, 'review-account', {})
+    assert.deepEqual(
+      [spending[0]!.site, inxtOf(spending[0]!.wei), spending[0]!.receipts!.length],
+      ['shop', 0.99, 4],
+    )
+    for (const [name, amount] of Object.entries({ deposit: '1', 'set-daily-max': '2', withdraw: '1.5' }))
+      await act(owner, name, { amount })
+    const overview = JSON.parse(await client.get('/account')) as AccountOverview
+    assert.deepEqual([overview.dailyMaxWei, overview.withdrawal?.wei], [`${2n * one}`, `${(3n * one) / 2n}`])
+    assert.doesNotMatch(await client.get('/spending.csv'), /shop/)
+    const page = new PublicNetwork({ ...network.chain, suffix: 'inxt', askAny: assert.fail })
+    assert.deepEqual((await page.payments.account(owner.address, network.now)).spending, overview.spending)
+
+    const [verified] = await inxt('earnings', 'verify', ...words)
+    assert.deepEqual([verified.address, verified.recomputed], [edges[1].address, verified.claimed])
+    const { peerKey, wallet } = edges[2]
+    const padded = { payer: owner.address, ...verified.epoch, amount: one / 2n }
+    await wallet.send(network.contracts.claimCall({ peerKey, owner: wallet.address }, [padded]))
+    assert.equal((await commands.run(['earnings', 'verify', ...words])).code, 1)
+    assert.match((await commands.run(['account', 'review', ...words])).stdout, /billed 0\.459\d+ INXT more/)
+
+    await using chain = await openChainFor(options)
+    await using statements = await Statements.open(chain, edges[1].wallet)
+    const [first] = await paidEdges(chain, network.contracts)
+    assert.deepEqual((await statements.own(first!)).periods, [])
+    await assert.rejects(statements.all(first!), /neither the owner nor the operator key/)
+    const plain = { address: edges[0].address, httpPort }
+    const body = { from: 0, hasAllPayers: false, next: null }
+    await assert.rejects(callEdge(plain, paymentApi.statement, { body }), /needs the encrypted channel/)
+    const { reports } = await callEdge(plain, paymentApi.reports, { query: { until: network.now } })
+    assert.deepEqual(
+      reports.map(report => checkReport(report).uses),
+      [[]],
+    )
   })
 
-  test('a wallet in the browser deposits, and collects the earnings of its own edge only', async () => {
-    const [{ wallet, use }] = edges as [TestEdge]
-    use(1_000_000)
-    const due = await awaitDue(edges[0]!, 10n ** 16n)
-    const network = { version: 1, suffix: 'inxt', rpc: chain.anvil.url, edges: [] } as unknown as Network
-    const options = { rpc: chain.anvil.url, addresses: join(chain.folder, 'addresses.json') }
-    await using dashboard = createDashboard(async () => network, options, new Map())
-    const client = createDashboardClient(dashboard)
-    assert.match((await client.post('/do/deposit', { amount: '5' })).text, /You are not signed in/)
-    await client.signIn(wallet)
-    assert.deepEqual(JSON.parse(await client.get('/visitor')).edges, [addressOf(0)])
-
-    const deposited = await client.act(wallet, 'deposit', { amount: '5' })
-    assert.ok('result' in deposited, JSON.stringify(deposited))
-    const account = JSON.parse(await client.get(`/account?address=${wallet.address}`)) as AccountOverview
-    assert.equal(account.balanceWei, `${5n * one}`)
-    for (const [name, amount] of Object.entries({ 'set-daily-max': '2', withdraw: '1.5' })) {
-      const changed = await client.act(wallet, name, { amount })
-      assert.ok('result' in changed, JSON.stringify(changed))
+  test('deposits, stakes and earnings of release 42b76520 survive the change of the contract', async () => {
+    const { chain } = network
+    const [edge, approver] = edges
+    const [governor, owner] = [await chain.wallet(deployerAccount), await newOwner('veteran')]
+    const fixture = new URL('../registry-contract/test/released-payments.json.gz', import.meta.url)
+    const released = JSON.parse(gunzipSync(await readFile(fixture)).toString())
+    const oldPayments = new Interface(released.EdgePayments.abi)
+    const create = async (name: string, values: unknown[]) => {
+      const data = released[name].bytecode + new Interface(released[name].abi).encodeDeploy(values).slice(2)
+      const { contract, blockNumber } = await governor.send({ data })
+      const codeHash = await createChain(chain.rpc).codeHash(contract!)
+      return { address: contract!, codeHash, creationHash: '0'.repeat(64), blockNumber }
     }
-    const after = JSON.parse(await client.get(`/account?address=${wallet.address}`)) as AccountOverview
-    assert.deepEqual([after.dailyMaxWei, after.withdrawal?.wei], [`${2n * one}`, `${(3n * one) / 2n}`])
+    const collector = getCreateAddress({ from: governor.address, nonce: (await governor.nonce()) + 1 })
+    const token = chain.addresses.contracts.InxtToken.address
+    const PaymentAccounts = await create('PaymentAccounts', [
+      token,
+      governor.address,
+      collector,
+      7 * 86_400,
+      periodS,
+    ])
+    const EdgePayments = await create('EdgePayments', [PaymentAccounts.address, 500, one / 400_000n])
+    const { paymentFormat: _, contracts, ...rest } = chain.addresses
+    const folder = join(chain.folder, 'released')
+    const file = join(folder, '31337.json')
+    await mkdir(folder)
+    await writeFile(
+      file,
+      JSON.stringify({ ...rest, contracts: { ...contracts, PaymentAccounts, EdgePayments } }),
+    )
+    const on = async (account: number) => [...(await as(account)), '--addresses', file]
 
-    const refused = await client.act(wallet, 'claim-earnings', { edge: addressOf(1) })
-    assert.match(JSON.stringify(refused), /does not belong to/)
-    assert.deepEqual(await client.act(wallet, 'claim-earnings', { edge: addressOf(0) }), {
-      result: { claims: due.claims.length },
+    const approvers = [1, [approver.wallet.address]]
+    await inxt(
+      'account',
+      'deposit',
+      '300',
+      '--approvers',
+      approver.wallet.address,
+      ...(await on(owner.account)),
+      '--yes',
+    )
+    // The edge has reported 0.5 INXT in each of three periods, and collected the first.
+    const starts = [0, 1, 2].map(i => network.now - 3600 + i * periodS) as [number, number, number]
+    await network.advance(3)
+    for (const name of ['identity.pem', 'operator.json'])
+      await copyFile(join(edge.folder, name), join(folder, name))
+    {
+      using database = new DatabaseSync(join(folder, ledgerFile))
+      database.exec(`
+        CREATE TABLE report1 (start INTEGER, peer TEXT, report TEXT, PRIMARY KEY (start, peer)) STRICT, WITHOUT ROWID;
+        CREATE TABLE counted1 (id INTEGER PRIMARY KEY, counted TEXT) STRICT`)
+      const uses = [
+        { site: 'veteran', payer: owner.address, service: 'traffic', unit: 'bytes', amount: 50e9 },
+      ]
+      for (const start of starts)
+        for (const { peerKey, wallet } of [edge, approver]) {
+          const report = { peerKey, owner: wallet.address, start, prices: pricesToJson(prices), uses }
+          database.prepare('INSERT INTO report1 VALUES (?, ?, ?)').run(start, peerKey, JSON.stringify(report))
+        }
+    }
+    const claimAsBefore = async (start: number) => {
+      const fields = (text: string) =>
+        text.split(',').map(field => ({ type: field.split(' ')[0]!, name: field.split(' ')[1]! }))
+      const bills = [{ payer: owner.address, amount: one / 2n }]
+      const message = { entry: edge.entry, payee: edge.wallet.address, start, end: start + periodS, bills }
+      const signature = await approver.wallet.signTyped({
+        domain: { name: 'INXT EdgePayments', version: '1', chainId: 31_337, verifyingContract: collector },
+        types: {
+          Voucher: fields('uint48 entry,address payee,uint40 start,uint40 end,Bill[] bills'),
+          Bill: fields('address payer,uint96 amount'),
+        },
+        message,
+      })
+      return edge.wallet.send({
+        to: collector,
+        data: oldPayments.encodeFunctionData('claim', [message, approvers, signature]),
+      })
+    }
+    const operator = await chain.operator(0)
+    const { stake } = await operator.edgeState(edge.peerKey)
+
+    const { rpc, wallet } = await network.optionsOf(deployerAccount)
+    const replace = [
+      'deploy',
+      '--replace-payments',
+      '--rpc',
+      rpc,
+      '--out',
+      folder,
+      '--wallet',
+      wallet,
+      '--yes',
+    ]
+    const successor = (await inxt(...replace)).contracts.EdgePayments.address
+    assert.match((await commands.run(replace)).stderr, /does not collect yet/)
+    await inxt('powers', 'grant', 'collector', successor, ...(await on(deployerAccount)), '--yes')
+    await inxt('powers', 'revoke', 'collector', collector, ...(await on(deployerAccount)), '--yes')
+    await claimAsBefore(starts[0])
+    const moved = await inxt('account', 'allow', edge.address, ...(await on(owner.account)), '--yes')
+    assert.deepEqual(
+      [moved.balanceWei, moved.approvers],
+      [`${(599n * one) / 2n}`, { needed: 1, keys: approvers[1] }],
+    )
+    const claim = ['earnings', 'claim', ...onEdge(folder, file), '--yes', '--no-bonus']
+    assert.match((await commands.run(claim)).stderr, /does not accept bills/)
+
+    await network.advance(121)
+    const [{ epoch, earnedWei }] = await inxt(...claim)
+    assert.deepEqual([epoch, earnedWei], [{ start: starts[1], end: starts[2] + periodS }, `${one}`])
+    await assert.rejects(claimAsBefore(starts[1]), /PowerMissing/)
+    const { balanceWei } = await inxt('account', 'show', ...(await on(owner.account)))
+    assert.deepEqual(
+      [balanceWei, (await operator.edgeState(edge.peerKey)).stake],
+      [`${(597n * one) / 2n}`, stake],
+    )
+  })
+
+  test('the simulated attacker gets the caps of allowed edges at most, and otherwise nothing', async () => {
+    const economy = await Economy.open(network.chain, seededRandom(1), {
+      deposit: 1000n * one,
+      edgesMax: 2,
+      honestMax: 6,
     })
-    const { dueWei } = JSON.parse(await client.get(`/earnings?edge=${addressOf(0)}`)) as EarningsOverview
-    assert.equal(dueWei, '0')
-  })
-
-  test('the commands show, collect and verify earnings', async () => {
-    const [, , edge] = edges
-    edge!.use(2_000_000)
-    await awaitDue(edge!, 2n * 10n ** 16n)
-    const [rpc, addresses] = [chain.anvil.url, join(chain.folder, 'addresses.json')]
-    const data = join(chain.folder, 'edge-2')
-    const own = `--data ${data} --set chain.rpc=${rpc} --set chain.addresses=${addresses}`.split(' ')
-    const program = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
-    const inxt = async (...words: string[]): Promise<string> =>
-      (await execute(process.execPath, [program, ...words])).stdout
-    assert.match(await inxt('earnings', 'show', ...own), /mysite +traffic +bytes +2,000,000 +0\.02/)
-    const [claim] = JSON.parse(await inxt('earnings', 'claim', ...own, '--yes', '--json'))
-    assert.equal(claim.payableWei, claim.earnedWei)
-    const verified = JSON.parse(
-      await inxt('earnings', 'verify', '--rpc', rpc, '--addresses', addresses, '--json'),
+    const base = { honestEdges: 6, edges: 2, networks: 2, registered: timings[0], bills: styles[2] }
+    const silent = await economy.run(base)
+    assert.ok(
+      Math.abs(silent.takenInxt - 0.95 * silent.capsInxt) < 1e-6 && silent.gainInxt > 0,
+      JSON.stringify(silent),
     )
-    const { epoch, claimed, recomputed } = verified.at(-1)
-    assert.deepEqual([epoch, claimed, recomputed], [claim.epoch, claim.earnedWei, claim.earnedWei])
-  })
-
-  test('what was used before a change of approvers is signed by the former ones', async () => {
-    const { accounts } = paymentContracts(chain.addresses)
-    const [edge] = edges
-    edge!.use(1_000_000)
-    await awaitDue(edge!, 10n ** 16n)
-    const { needed, keys } = await chooseApprovers(
-      opened,
-      edges.slice(1).map(({ wallet }) => wallet.address),
-    )
-    const data = accountInterface.encodeFunctionData('setApprovers', [[needed, keys]])
-    await owner.send({ to: accounts, data })
-    await awaitReports()
-    edge!.use(3_000_000)
-    let unpaid: Unpaid | undefined
-    await eventually('both spans are due', async () => {
-      unpaid = await unpaidEarnings(opened, edge!.peerKey, now())
-      return unpaid.claims.length === 2
-    })
-    const amounts = unpaid!.claims.map(servedWei).sort()
-    assert.deepEqual(amounts, [10n ** 16n, 3n * 10n ** 16n])
-    for (const claim of unpaid!.claims)
-      await edge!.wallet.send(await approvedClaim(opened, unpaid!, claim, edge!.wallet))
-    assert.deepEqual((await unpaidEarnings(opened, edge!.peerKey, now())).claims, [])
-  })
-
-  test('approvers sign no more than an edge earned', async () => {
-    const [edge] = edges
-    edge!.use(1_000_000)
-    const unpaid = await awaitDue(edge!, 10n ** 16n)
-    const [claim] = unpaid.claims
-    const bills = claim!.voucher.bills.map(bill => ({ ...bill, amount: bill.amount + 1n }))
-    const greedy = { ...claim!, voucher: { ...claim!.voucher, bills } }
-    await assert.rejects(
-      approvedClaim(opened, unpaid, greedy, edge!.wallet),
-      /0 of 2 approvers signed.* owes this edge/,
-    )
-    await assert.rejects(
-      approvedClaim(
-        opened,
-        unpaid,
-        { ...claim!, voucher: { ...claim!.voucher, payee: owner.address } },
-        edge!.wallet,
-      ),
-      /is not the present one of this edge/,
-    )
-  })
-
-  test('nobody else gets a voucher of 0 for an edge, even with a signature that the edge gave', async () => {
-    const [edge] = edges as [TestEdge]
-    const unpaid = await awaitDue(edge, 10n ** 16n)
-    const claim = unpaid.claims[0]!
-    const voucher = { ...claim.voucher, bills: [{ payer: owner.address, amount: 0n }] }
-    const domain = { chainId: chain.addresses.chainId, contract: paymentContracts(chain.addresses).payments }
-    const replay = { sign: () => edge.wallet.sign(requestText(domain, claim.voucher)) }
-    const refusal = /not signed by the owner or the operator key/
-    for (const requester of [owner, edges[1]!.wallet, replay])
-      await assert.rejects(approvedClaim(opened, unpaid, { ...claim, voucher }, requester), refusal)
-    const body = {
-      peerKey: edge.peerKey,
-      voucher: { ...voucher, bills: [{ payer: owner.address, amount: '0' }] },
-    }
-    await assert.rejects(callEdge({ address: addressOf(1), httpPort }, paymentApi.voucher, { body }), refusal)
-  })
-
-  test('a report of an edge whose clock is an hour ahead does not count', async () => {
-    const [{ identity, peerKey, wallet }] = edges as [TestEdge]
-    const start = now() + 3600
-    const facts = {
-      chainId: chain.addresses.chainId,
-      peerKey,
-      owner: wallet.address,
-      address: addressOf(0),
-      start,
-      prices: {},
-      near: [],
-      verified: [],
-      uses: [],
-    }
-    const report = { ...facts, signature: `0x${toHex(identity.sign(reportBytes(facts)))}` }
-    const other = { address: addressOf(1), httpPort }
-    await callEdge(other, paymentApi.sendReports, { body: { reports: [report] } })
-    const stored = await callEdge(other, paymentApi.reports, { query: { from: start, until: start + 1 } })
-    assert.deepEqual(stored, { reports: [], next: null })
+    const dropped = await economy.run({ ...base, networks: 1, bills: styles[0] })
+    assert.ok(dropped.allowedEdges === 1 && dropped.takenInxt < dropped.capsInxt / 4, JSON.stringify(dropped))
+    assert.equal((await economy.run({ ...base, registered: timings[2] })).takenInxt, 0)
   })
 
   test('governors announce changes of power, and a spender pays from the treasury', async () => {
+    const { chain } = network
     const { Treasury, InxtToken } = chain.addresses.contracts
     const [treasury, governor] = [Treasury!.address, await chain.wallet(deployerAccount)]
-    const stranger = edges[1]!.wallet.address
+    const stranger = edges[1].wallet.address
+    const now = await governor.now()
     await governor.send(powerCall(treasury, 'grant', 'spender', stranger))
     await governor.send(powerCall(treasury, 'lock', 'governor', ''))
-    const grants = (await grantsOn(chain.rpc, chain.addresses, now())).filter(
+    const grants = (await grantsOn(chain.rpc, chain.addresses, now)).filter(
       ({ contract }) => contract === 'Treasury',
     )
     const announced = grants.find(({ holder }) => holder === stranger)!
-    assert.ok(announced.power === 'spender' && announced.startsAt > now() + 29 * 86_400)
+    assert.ok(announced.power === 'spender' && announced.startsAt > now + 29 * 86_400)
     assert.ok(grants.find(({ power }) => power === 'governor')?.isLocked)
 
-    const token = InxtToken.address
-    const transfer = new Interface(tokenCalls).encodeFunctionData('transfer', [treasury, one])
-    await owner.send({ to: token, data: transfer })
+    await using opened = await openChainFor(await network.optionsOf(deployerAccount))
     const before = (await opened.balancesOf(stranger)).inxt
-    await governor.send(treasuryCall(treasury, token, stranger, one))
+    await governor.send(treasuryCall(treasury, InxtToken.address, stranger, one))
     assert.equal((await opened.balancesOf(stranger)).inxt - before, one)
     assert.throws(() => contractOf('governor'), { code: 'input/invalid' })
     assert.equal(contractOf('governor', 'treasury'), 'Treasury')

@@ -1,53 +1,81 @@
-// The routes for payments: the usage reports that edges sign, and the approval of vouchers.
+// The routes for payments: the statements behind the bills of an edge, and its prices.
 
 import * as v from 'valibot'
-import { about, hex, wholeNumber } from '../schema.ts'
-import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+import { about, hex, recordOf, wholeNumber } from '../schema.ts'
+import { defineRoutes, numberParameter } from './route.ts'
 
-/** Each report is checked alone, so that an invalid one does not spoil the list. */
-const reports = about(v.array(v.unknown()), 'Signed usage reports.')
-/** These fields identify a report, so that a known one is not checked again. */
-export const reportKey = v.object({ start: wholeNumber, peerKey: v.string() })
-
+const reports = about(v.array(v.unknown()), 'Signed reports.')
 const second = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0')
+const word = v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,63}$/))
 
-const bill = v.object({
+const periodUse = v.object({
   payer: hex(20),
-  amount: about(
-    v.pipe(
-      v.string(),
-      v.regex(/^\d{1,28}$/),
-      v.transform(text => BigInt(text)),
-    ),
-    'INXT wei in decimal digits.',
+  start: about(wholeNumber, 'The period begins at this time, in seconds since 1970.'),
+  prices: about(recordOf(word, v.pipe(v.string(), v.regex(/^\d{1,30}$/))), 'INXT wei in decimal digits.'),
+  availablePeriods: about(
+    v.pipe(wholeNumber, v.maxValue(28)),
+    'The edge served in so many of the last 28 periods.',
+  ),
+  uses: v.array(
+    v.object({
+      site: word,
+      service: word,
+      unit: word,
+      amount: wholeNumber,
+      isAccepted: about(v.boolean(), 'The edge has seen that the owner accepted the name.'),
+    }),
   ),
 })
 
+const place = v.object({ payer: hex(20), start: wholeNumber })
+
+/** An account signs this text to read statements. It is valid only on a channel that `holder` has opened. */
+export function statementText(network: string, holder: string): string {
+  return `INXT statements of use\nnetwork: ${network}\nholder: ${holder}`
+}
+
 export const paymentApi = defineRoutes({
+  statement: {
+    method: 'POST',
+    path: '/inxt/statement',
+    summary: 'Returns a page of what the sites of the account used of this edge, by period.',
+    caller: 'account',
+    refusal: 'payment/refused',
+    rate: { perS: 10, burst: 100 },
+    bytesMax: 1024,
+    body: v.object({
+      from: about(wholeNumber, 'The periods begin at this time or later, in seconds since 1970.'),
+      hasAllPayers: about(
+        v.boolean(),
+        'The owner and the operator key of the edge may ask for all accounts.',
+      ),
+      next: about(v.nullable(place), 'The `next` of the page before, or null.'),
+    }),
+    response: v.object({
+      periods: v.array(periodUse),
+      next: about(v.nullable(place), 'It is null on the last page.'),
+    }),
+  },
   reports: {
     method: 'GET',
     path: '/inxt/usage-reports',
-    summary: 'Returns a page of about 1 MiB of the usage reports of all edges, oldest period first.',
+    summary: 'Returns the prices of this edge, as a signed report of the last period that lists no use.',
     caller: 'page',
     rate: { perS: 10, burst: 100 },
     query: v.object({
-      from: about(second, 'The periods begin at this time or later, in seconds since 1970.'),
-      until: about(second, 'The periods begin before this time.'),
+      from: about(second, 'The period begins at this time or later, in seconds since 1970.'),
+      until: about(second, 'The period begins before this time.'),
       after: about(
         v.optional(v.string()),
-        'It is empty for the first page. Without it, a page has whole periods, and a period above 15 MiB is refused.',
+        'Edges of release 42b76520 return the reports of all edges in pages.',
       ),
     }),
-    response: v.object({
-      reports,
-      next: about(v.nullable(wholeNumber), 'The `from` of the next page. It is null on the last page.'),
-      after: about(v.optional(v.string()), 'The `after` of the next page.'),
-    }),
+    response: v.object({ reports, next: v.nullable(wholeNumber), after: v.optional(v.string()) }),
   },
   sendReports: {
     method: 'POST',
     path: '/inxt/usage-reports',
-    summary: 'Delivers usage reports. The edge stores those that a registered edge has signed.',
+    summary: 'Delivers reports of edges of release 42b76520. The edge keeps only their prices.',
     caller: 'anybody',
     refusal: 'payment/refused',
     rate: { perS: 20, burst: 200 },
@@ -59,27 +87,10 @@ export const paymentApi = defineRoutes({
     method: 'POST',
     path: '/inxt/vouchers',
     summary:
-      'Signs a voucher if the edge asks for it, and the usage reports show that it earned the amounts.',
+      'Tells `inxt earnings claim` of release 42b76520 that this edge approves no vouchers, and what to do.',
     caller: 'anybody',
     refusal: 'payment/refused',
-    rate: { perS: 10, burst: 50 },
     bytesMax: 64 * 1024,
-    body: v.object({
-      peerKey: about(hex(32), 'The edge that is to be paid.'),
-      voucher: v.object({
-        entry: about(wholeNumber, 'The entry of that edge in the payments contract.'),
-        payee: hex(20),
-        start: about(wholeNumber, 'Seconds since 1970.'),
-        end: wholeNumber,
-        bills: v.pipe(v.array(bill), v.minLength(1), v.maxLength(500)),
-      }),
-      signature: about(
-        v.optional(hex(65)),
-        'The owner or the operator key of the edge signs the request (EIP-191). It is refused without a signature.',
-      ),
-    }),
-    response: v.object({ signature: hex(65) }),
+    response: v.object({}),
   },
 })
-
-export type UsageReportsResponse = ResponseOf<typeof paymentApi.reports>

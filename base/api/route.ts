@@ -13,6 +13,7 @@ export const callers = {
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
   publisher: 'The owner of the name or its deploy key, with a signed grant.',
   purger: 'Whoever has a purge key of the site, as `Authorization: Bearer KEY`.',
+  account: 'An account that signs for one encrypted channel.',
   edge: 'A registered edge that proves its key.',
 } as const
 

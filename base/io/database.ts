@@ -14,11 +14,15 @@ export interface DatabaseOptions {
   readonly bytesMax: number
   /** The statements create the missing tables. A new layout uses new table names. */
   readonly schema: string
+  /** Other processes may open the file at the same time. */
+  readonly isShared?: boolean
   /** It is called when a damaged file has been moved aside. */
   readonly onBroken: (event: { what: string; movedTo: string }) => void
 }
 
 const pageBytes = 4096
+/** A process waits this long for the transaction of another one. */
+const sharedWaitMs = 2000
 /** 1 MB. A checkpoint blocks the event loop for about 1 ms and runs every few hundred writes. */
 const checkpointPages = 256
 
@@ -58,13 +62,13 @@ export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSy
   }
 }
 
-function openWhole({ path, bytesMax, schema }: DatabaseOptions): DatabaseSync {
-  const database = new DatabaseSync(path)
+function openWhole({ path, bytesMax, schema, isShared }: DatabaseOptions): DatabaseSync {
+  const database = new DatabaseSync(path, { timeout: isShared ? sharedWaitMs : 0 })
   try {
     // An exclusive lock needs no shared-memory file, and a second process fails immediately.
     database.exec(`
       PRAGMA page_size = ${pageBytes};
-      PRAGMA locking_mode = EXCLUSIVE;
+      PRAGMA locking_mode = ${isShared ? 'NORMAL' : 'EXCLUSIVE'};
       PRAGMA journal_mode = WAL;
       PRAGMA synchronous = NORMAL;
       PRAGMA wal_autocheckpoint = ${checkpointPages};

@@ -1,35 +1,27 @@
-// `inxt account`: the deposit from which the owner of sites pays edges.
-//
-// One deposit serves all edges. Its rules take the place of a signature for each payment: the most that edges may take
-// a day, and edges that must approve their bills (PaymentAccounts.sol).
+// `inxt account`: the deposit from which the owner of sites pays edges, and the terms on which they may bill it.
 
-import { Fault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
-import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { amountText } from '../../base/text/token-amount.ts'
 import {
-  type AccountRules,
-  accountCall,
-  depositCalls,
-  ruleCalls,
-  withdrawal,
-} from '../../client/payments/account-calls.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
+  type AccountChange,
+  type AccountPlan,
+  OwnerAccount,
+  requireAmount,
+  timeText,
+} from '../../client/payments/owner-account.ts'
+import { paidEdges } from '../../client/payments/paid-edges.ts'
+import type { Review } from '../../client/payments/review-edges.ts'
 import { createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { fundedUntil } from '../../registry-contract/payments/credit.ts'
-import {
-  type Account,
-  type Approvers,
-  accountInterface,
-  type PaymentContracts,
-  paymentContracts,
-  readAccount,
-  readApprovers,
-} from '../../registry-contract/payments/io/payment-contract.ts'
+import { total } from '../../registry-contract/payments/bills.ts'
+import { periodsPerDay } from '../../registry-contract/payments/choose-edges.ts'
+import { fundedUntil, isLow } from '../../registry-contract/payments/funds.ts'
+import { parsePrices, pricesText, pricesToJson } from '../../registry-contract/payments/prices.ts'
 import { confirmExpenses } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
-import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { siteLabel } from '../project.ts'
+import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
 
 interface Spending extends AccountOptions {
@@ -42,131 +34,162 @@ interface RuleOptions {
   approvers?: string
 }
 
-const newestTime = async (wallet: Pick<Wallet, 'now'>): Promise<number> =>
-  Math.max(await wallet.now(), Math.floor(realClock.now() / 1000))
+const isoText = (seconds: number | undefined): string | null =>
+  seconds === undefined ? null : new Date(seconds * 1000).toISOString()
 
-function requireAmount(text: string): bigint {
-  const amount = parseAmount(text)
-  if (amount !== undefined) return amount
-  throw new Fault('input/invalid', `${JSON.stringify(text)} is not an amount`, {
-    hint: 'Write a positive decimal number, such as 12.5.',
+/** Names and addresses come from the events of the chain, which not every endpoint lists. */
+async function overviewOf(account: OwnerAccount) {
+  const { terms, contracts } = account.state
+  const [names, all] = await Promise.all([
+    account.names().catch(withoutFault),
+    terms && paidEdges(account.chain, contracts).catch(withoutFault),
+  ])
+  const edges = [...(terms?.caps ?? [])].map(([entry, cap]) => {
+    return { entry, cap, address: all?.find(edge => edge.entry === entry)?.address ?? null }
   })
+  return { ...account.state, names, edges }
 }
 
-interface State {
-  readonly payer: string
-  readonly account: Account
-  readonly approvers: Approvers | undefined
-  readonly now: number
-}
+type Overview = Awaited<ReturnType<typeof overviewOf>>
 
-async function stateOf(chain: OpenChain, contracts: PaymentContracts, payer: string): Promise<State> {
-  const { reader } = chain
-  const [account, now] = await Promise.all([readAccount(reader, contracts, payer), newestTime(reader)])
-  const isApproved = account.approversFrom !== 0
-  const approvers = isApproved ? await readApprovers(reader, contracts, account.approversId) : undefined
-  return { payer, account, approvers, now }
-}
-
-/** The warning comes this long before the account is empty. It is the withdrawal term of most networks. */
-const warningS = 7 * 86_400
-
-const dayText = (seconds: number): string =>
-  new Date(seconds * 1000).toISOString().slice(0, 16).replace('T', ' ')
-
-function show(
-  { payer, account, approvers, now }: State,
-  options: { json: boolean },
-  transaction?: string,
-): void {
-  const { balance, available, dailyMax, leaving, withdrawableAt } = account
-  const until = fundedUntil(account, now)
-  if (options.json) {
-    printJson({
-      address: payer,
-      balanceWei: `${balance}`,
-      availableWei: `${available}`,
-      dailyMaxWei: `${dailyMax}`,
-      fundedUntil: until === undefined ? null : new Date(until * 1000).toISOString(),
-      withdrawal:
-        withdrawableAt === 0
-          ? null
-          : { wei: `${leaving}`, at: new Date(withdrawableAt * 1000).toISOString() },
-      approvers: approvers ?? null,
-      ...(transaction !== undefined && { transaction }),
-    })
-    return
+function accountJson({ payer, funds, terms, approvers, now, names, edges }: Overview): object {
+  const { balance, available, dailyMax, leaving, withdrawableAt } = funds
+  return {
+    address: payer,
+    balanceWei: `${balance}`,
+    availableWei: `${available}`,
+    dailyMaxWei: `${dailyMax}`,
+    fundedUntil: isoText(fundedUntil(funds, now)),
+    withdrawal: withdrawableAt === 0 ? null : { wei: `${leaving}`, at: isoText(withdrawableAt) },
+    approvers: approvers === undefined ? null : { needed: approvers.needed, keys: approvers.keys },
+    terms:
+      terms === undefined
+        ? null
+        : {
+            from: isoText(terms.from),
+            pricesMaxWei: pricesToJson(terms.pricesMax),
+            edges: edges.map(({ entry, address, cap }) => ({ entry, address, capWei: `${cap}` })),
+          },
+    names: names ?? null,
   }
-  const terminal = createTerminal()
+}
+
+function warningsOf({ funds, contracts, names, edges }: Overview): string[] {
+  const unaccepted = names?.flatMap(({ name, isAccepted }) => (isAccepted ? [] : name)) ?? []
+  const warnings = isLow(funds) ? ['The account is low. Add INXT with `inxt account deposit`.'] : []
+  if (!contracts.hasTerms)
+    return [
+      ...warnings,
+      'The payment contract of this network is of an earlier release. It pays only old edges, through approvers.',
+    ]
+  if (edges.length === 0)
+    warnings.push('No edge may bill the account. Choose edges with `inxt account allow`.')
+  else if (unaccepted.length > 0)
+    warnings.push(`The account does not pay for ${unaccepted.join(', ')}. Use \`inxt account accept NAME\`.`)
+  if (periodsPerDay * total(edges, ({ cap }) => cap) > funds.dailyMax)
+    warnings.push(
+      'The caps add up to more than the daily maximum, so one edge can take what others have earned.',
+    )
+  return warnings
+}
+
+async function show(account: OwnerAccount, options: { json: boolean }, transaction?: string): Promise<void> {
+  const overview = await overviewOf(account)
+  if (options.json)
+    return printJson({ ...accountJson(overview), ...(transaction !== undefined && { transaction }) })
+  const { payer, funds, terms, now, names, edges } = overview
+  const { balance, available, dailyMax, leaving, withdrawableAt } = funds
+  const until = fundedUntil(funds, now)
+  const taken = `at most ${amountText(dailyMax)} INXT a day; ${amountText(available)} INXT have accrued`
   const rows: [string, string][] = [
     ['account', payer],
     ['balance', `${amountText(balance, 'down')} INXT`],
-    ['edges take', dailyMax === 0n ? 'nothing' : `at most ${amountText(dailyMax)} INXT a day`],
+    ['edges take', dailyMax + available === 0n ? 'nothing' : taken],
   ]
-  if (until !== undefined) rows.push(['funded until', `${dayText(until)} UTC at least`])
+  if (until !== undefined)
+    rows.push(['funded until', `${timeText(until)} UTC, even if edges take all they may`])
   if (withdrawableAt !== 0)
-    rows.push(['withdrawal', `${amountText(leaving)} INXT from ${dayText(withdrawableAt)} UTC on`])
-  if (approvers !== undefined) {
-    const { needed, keys } = approvers
-    rows.push(['approvers', `${needed} of these ${keys.length} edges must sign a bill`])
-    rows.push(...keys.map((key): [string, string] => ['', key]))
+    rows.push(['withdrawal', `${amountText(leaving)} INXT from ${timeText(withdrawableAt)} UTC on`])
+  if (terms !== undefined) {
+    rows.push(['terms from', `${timeText(terms.from)} UTC`], ['prices up to', pricesText(terms.pricesMax)])
+    rows.push([
+      'pays for',
+      names?.flatMap(({ name, isAccepted }) => (isAccepted ? name : [])).join(', ') ?? 'unknown',
+    ])
   }
+  for (const { entry, address, cap } of edges)
+    rows.push([`edge ${entry}`, `${address ?? 'not registered'} may bill ${amountText(cap)} INXT a period`])
+  if (transaction !== undefined) rows.push(['transaction', transaction])
+  const terminal = createTerminal()
   terminal.line()
   for (const [what, text] of rows) terminal.line(`  ${terminal.paint('dim', what.padEnd(14))}${text}`)
-  if (until !== undefined && until - now < warningS)
-    terminal.line(
-      `  ${terminal.paint('yellow', 'The account is low.')} Add INXT with \`inxt account deposit\`.`,
-    )
-  if (transaction !== undefined)
-    terminal.line(`  ${terminal.paint('dim', 'transaction'.padEnd(14))}${transaction}`)
+  for (const warning of warningsOf(overview)) terminal.line(`  ${terminal.paint('yellow', warning)}`)
   terminal.line()
 }
 
-/** Shows the cost, sends the calls in one transaction, and shows the account. */
-async function change(
-  chain: OpenChain,
+/** Shows the cost, sends the transactions, and returns the hash of the first one. */
+async function send(
+  { chain }: OwnerAccount,
   wallet: Wallet,
-  title: string,
-  calls: readonly string[],
-  inxt: bigint,
+  changes: readonly AccountChange[],
   options: Spending,
-): Promise<void> {
-  const contracts = paymentContracts(chain.addresses)
+): Promise<string | undefined> {
+  if (changes.length === 0) return undefined
   const payment = createPayment({ wallet, token: chain.addresses.contracts.InxtToken.address })
-  const spender = { address: contracts.accounts, calls: accountInterface }
-  const data = await payment.paying(spender, calls, inxt)
-  const gas = await wallet.estimate({ to: contracts.accounts, data })
-  await confirmExpenses(wallet, [{ what: title, gas, inxt }], options, await payment.balance())
+  const expenses = await Promise.all(
+    changes.map(async ({ title, spender, calls, inxt }) => {
+      const data = await payment.paying(spender, calls, inxt)
+      return { what: title, gas: await wallet.estimate({ to: spender.address, data }), inxt }
+    }),
+  )
+  const details = changes.flatMap(change => change.details ?? [])
+  if (details.length > 0)
+    createTerminal(options.json ? process.stderr : process.stdout).line(`\n  ${details.join('\n  ')}`)
+  await confirmExpenses(wallet, expenses, options, await payment.balance())
   const terminal = options.json ? quiet : createTerminal()
-  const { transaction } = await terminal.step(title, () => payment.pay(spender, calls, async () => inxt))
-  show(await stateOf(chain, contracts, wallet.address), options, transaction)
+  const sent: string[] = []
+  for (const { title, spender, calls, inxt } of changes)
+    sent.push((await terminal.step(title, () => payment.pay(spender, calls, async () => inxt))).transaction)
+  return sent[0]
 }
 
-function rulesOf({ dailyMax, approvers }: RuleOptions): AccountRules {
-  return {
-    dailyMax: dailyMax === undefined ? undefined : requireAmount(dailyMax),
-    approvers: approvers?.split(',').map(one => requireAddress(one.trim(), 'an address (--approvers)')),
-  }
+async function change(options: Spending, plan: AccountPlan): Promise<void> {
+  await using chain = await openChainFor(options)
+  const wallet = await chain.openWallet()
+  const account = await OwnerAccount.read(chain, wallet.address)
+  const transaction = await send(account, wallet, [await plan(account)].flat(), options)
+  await show(await OwnerAccount.read(chain, wallet.address), options, transaction)
 }
+
+function approverChanges(account: OwnerAccount, { approvers }: RuleOptions): AccountChange[] {
+  const keys = approvers?.split(',').map(one => requireAddress(one.trim(), 'an address (--approvers)'))
+  if (keys === undefined) return []
+  if (!account.state.contracts.hasTerms) return [account.setApprovers(keys)]
+  printWarning(
+    '--approvers has no effect on this network. `inxt account allow` names the edges that may bill.',
+  )
+  return []
+}
+
+const amountIn = (text: string | undefined): bigint | undefined =>
+  text === undefined ? undefined : requireAmount(text)
 
 export async function accountDeposit(text: string, options: Spending & RuleOptions): Promise<void> {
-  const amount = requireAmount(text)
-  await using chain = await openChainFor(options)
-  const contracts = paymentContracts(chain.addresses)
-  const wallet = await chain.openWallet()
-  const state = await stateOf(chain, contracts, wallet.address)
-  const calls = await depositCalls(chain, wallet.address, state.account, amount, rulesOf(options))
-  await change(chain, wallet, `deposit ${amountText(amount)} INXT`, calls, amount, options)
+  const [amount, dailyMax] = [requireAmount(text), amountIn(options.dailyMax)]
+  await change(options, async account => [
+    ...(await account.deposit(amount, dailyMax)),
+    ...approverChanges(account, options),
+  ])
 }
 
 export async function accountSet(options: Spending & RuleOptions): Promise<void> {
-  if (options.dailyMax === undefined && options.approvers === undefined)
-    throw new Fault('input/invalid', 'There is nothing to set.', { hint: 'Use --daily-max or --approvers.' })
-  await using chain = await openChainFor(options)
-  const wallet = await chain.openWallet()
-  const state = await stateOf(chain, paymentContracts(chain.addresses), wallet.address)
-  const calls = await ruleCalls(chain, state.account, rulesOf(options))
-  await change(chain, wallet, 'change the rules of the account', calls, 0n, options)
+  const dailyMax = amountIn(options.dailyMax)
+  if (dailyMax === undefined && options.approvers === undefined)
+    throw new Fault('input/invalid', 'There is nothing to set.', { hint: 'Use --daily-max.' })
+  await change(options, account => [
+    ...(dailyMax === undefined ? [] : [account.setDailyMax(dailyMax)]),
+    ...approverChanges(account, options),
+  ])
 }
 
 /** Announces a withdrawal, or takes the one that is due. */
@@ -174,14 +197,38 @@ export async function accountWithdraw(
   text: string | undefined,
   options: Spending & { cancel: boolean },
 ): Promise<void> {
-  await using chain = await openChainFor(options)
-  const contracts = paymentContracts(chain.addresses)
-  const wallet = await chain.openWallet()
-  const { account, now } = await stateOf(chain, contracts, wallet.address)
-  const { title, call } = options.cancel
-    ? { title: 'cancel the withdrawal', call: accountCall('announceWithdrawal', 0) }
-    : withdrawal(account, text === undefined ? undefined : requireAmount(text), now)
-  await change(chain, wallet, title, [call], 0n, options)
+  const amount = amountIn(text)
+  await change(options, account => (options.cancel ? account.cancelWithdrawal() : account.withdraw(amount)))
+}
+
+interface AllowOptions extends Spending {
+  cap?: string
+  count: number
+  priceMax?: string
+  scoreMin: string
+  arrears: boolean
+}
+
+export async function accountAllow(named: string[], options: AllowOptions): Promise<void> {
+  const { count, arrears: hasArrears } = options
+  if (!/^(0(\.\d+)?|1(\.0+)?)$/.test(options.scoreMin))
+    throw new Fault(
+      'input/invalid',
+      `--score-min: ${JSON.stringify(options.scoreMin)} is not a number from 0 to 1`,
+    )
+  const pricesMax = parsePrices(options.priceMax ?? '', '--price-max')
+  const cap = amountIn(options.cap)
+  const scoreMin = Number(options.scoreMin)
+  await change(options, account => account.allow({ named, cap, count, pricesMax, scoreMin, hasArrears }))
+}
+
+export async function accountDrop(named: string[], options: Spending): Promise<void> {
+  await change(options, account => account.drop(named))
+}
+
+export async function accountAccept(names: string[], options: Spending): Promise<void> {
+  const labels = await Promise.all(names.map(name => siteLabel(name)))
+  await change(options, account => account.accept(labels))
 }
 
 export async function accountShow(
@@ -193,5 +240,54 @@ export async function accountShow(
     address === undefined
       ? ((await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address)
       : requireAddress(address, 'an address')
-  show(await stateOf(chain, paymentContracts(chain.addresses), payer.toLowerCase()), options)
+  await show(await OwnerAccount.read(chain, payer.toLowerCase()), options)
+}
+
+function printReview({ edges, expectedUntil }: Review): void {
+  const terminal = createTerminal()
+  terminal.line(edges.length === 0 ? '\n  No edge may bill the account.\n' : '')
+  if (edges.length === 0) return
+  terminal.table(
+    ['edge', '', 'cap, INXT', 'last week', 'of it traffic', 'not collected', ''],
+    edges.map(({ entry, address = '', cap, week, traffic, due, failure, problems }) => [
+      `${entry}`,
+      address,
+      cap === 0n ? 'dropped' : amountText(cap),
+      ...[week, traffic, due].map(wei => (failure === undefined ? amountText(wei) : '')),
+      terminal.paint(
+        'yellow',
+        [...problems, ...(failure === undefined ? [] : [`no statement: ${failure}`])].join('; '),
+      ),
+    ]),
+  )
+  if (expectedUntil !== undefined)
+    terminal.line(`\n  If this use continues, the balance lasts until ${timeText(expectedUntil)} UTC.`)
+  terminal.line()
+}
+
+export async function accountReview(options: Spending & { factor: number; drop: boolean }): Promise<void> {
+  if (options.factor < 2)
+    throw new Fault('input/invalid', `--factor ${options.factor}: it must be at least 2`)
+  // The encrypted channel takes long to load, and the other commands do not need it.
+  const { reviewEdges } = await import('../../client/payments/review-edges.ts')
+  await using chain = await openChainFor(options)
+  const wallet = await chain.openWallet()
+  const account = await OwnerAccount.read(chain, wallet.address)
+  const review = await reviewEdges(account, wallet, options.factor)
+  if (!options.json) printReview(review)
+  const dropped = review.edges.flatMap(({ entry, cap, problems }) =>
+    options.drop && cap > 0n && problems.length > 0 ? entry : [],
+  )
+  if (dropped.length > 0) await send(account, wallet, [await account.drop(dropped.map(String))], options)
+  if (!options.json) return
+  printJson({
+    edges: review.edges.map(
+      ({ entry, address = null, cap, week, traffic, due, failure = null, problems }) => {
+        const amounts = { capWei: `${cap}`, weekWei: `${week}`, trafficWei: `${traffic}`, dueWei: `${due}` }
+        return { entry, address, ...amounts, failure, problems }
+      },
+    ),
+    expectedUntil: isoText(review.expectedUntil),
+    dropped,
+  })
 }

@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
-import { readJson } from '../../base/io/file.ts'
+import { readJson, writeWhole } from '../../base/io/file.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { writeProfile } from '../../client/network-profile.ts'
+import { type PublicNetwork, writeProfile } from '../../client/network-profile.ts'
 import { openEndpoints } from '../../client/wallet/chain-access.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
@@ -26,9 +26,11 @@ import {
   type DeploymentPlan,
   type DeployOptions,
   finishedDeployment,
+  keepOldFile,
   planDeployment,
   runDeployment,
 } from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { successorCreation, withSuccessor } from '../../registry-contract/io/deployment/replace-payments.ts'
 import { fundAccounts } from '../../registry-contract/io/wallet/mint-tokens.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
@@ -37,7 +39,7 @@ import {
   readWalletKey,
 } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { requireSuffix } from '../../registry-contract/names/label.ts'
-import { confirmSpending } from '../cost-confirmation.ts'
+import { confirmSpending, sendConfirmed } from '../cost-confirmation.ts'
 import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { readPassphrase } from '../passphrase-prompt.ts'
 import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
@@ -58,6 +60,7 @@ interface DeployCommand extends Roles {
   passphraseFile?: string
   largePurchase?: number
   replace: boolean
+  replacePayments?: boolean
   faucet?: string
   publicRpc?: string
   yes: boolean
@@ -73,6 +76,7 @@ interface Deployment {
 }
 
 export async function deploy(options: DeployCommand): Promise<void> {
+  if (options.replacePayments) return replacePayments(options)
   const { addresses, file, profile, created } = await deployNetwork(options)
   if (options.json) return printJson({ file, ...(created && { profile }), ...addresses })
   if (created === undefined) return
@@ -146,6 +150,43 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
   }
   await writeProfile(profile, { rpc: sharedRpc, addresses, edges: [], ...(faucet && { faucet }) })
   return { addresses, file, profile, created: { token: parameters.token, sharedRpc } }
+}
+
+/** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
+async function replacePayments(options: DeployCommand): Promise<void> {
+  const rpc = openEndpoints(options.rpc)[0]!
+  await using _ = { [Symbol.asyncDispose]: () => rpc.close() }
+  const chainId = await createChain(rpc).chainId()
+  const file = join(options.out, `${chainId}.json`)
+  const before = options.replace ? undefined : await finishedDeployment(rpc, file, chainId)
+  if (before === undefined)
+    throw new Fault(
+      'input/invalid',
+      `--replace-payments needs the deployment in ${file}, and no --replace.`,
+      {
+        hint: 'Name the folder with the addresses of the contracts with --out.',
+      },
+    )
+  const profile = join(options.out, `${before.chainId}-network.json`)
+  const known = (await readJson(profile)) ?? {
+    rpc: endpointsForOthers(options.rpc, options.publicRpc),
+    edges: [],
+  }
+  const wallet = await openWallet(options, rpc, before.chainId)
+  const data = await successorCreation({ rpc, addresses: before }, wallet, await compileContracts())
+  const receipt = await sendConfirmed(wallet, 'create EdgePayments', { data }, options)
+  const addresses = await withSuccessor({ rpc, addresses: before }, data, receipt)
+  await keepOldFile(file)
+  await writeWhole(file, `${JSON.stringify(addresses, null, 2)}\n`)
+  await writeProfile(profile, { ...(known as PublicNetwork), addresses })
+  if (options.json) return printJson({ file, profile, ...addresses })
+  const { line } = createTerminal()
+  line(
+    '\n  The governor must now announce the change. It takes effect after the notice of 30 days or more:\n',
+  )
+  line(`    inxt powers grant collector ${addresses.contracts.EdgePayments!.address}`)
+  line(`    inxt powers revoke collector ${before.contracts.EdgePayments!.address}`)
+  line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.\n`)
 }
 
 /** Tells the founder who can obtain INXT, and how. */

@@ -83,6 +83,10 @@ function countriesText({ requests, countries }: SiteStatistics['days'][number]):
 
 /** The unit and the amount for people. */
 function amountText(unit: string, amount: number): [unit: string, amount: string] {
+  if (unit.startsWith('reserved-')) {
+    const [name, text] = amountText(unit.slice('reserved-'.length), amount)
+    return [`reserved ${name}`, text]
+  }
   if (unit === 'byte-hours') return ['size × hours', sizeText(Math.round(amount))]
   return [unit === 'cpu-ms' ? 'CPU time in ms' : unit, numberText(amount)]
 }

@@ -6,10 +6,9 @@
 //   GET /site?name=                the versions of a site, and who stores the live one
 //   GET /sites?owner=              the sites that an account may publish
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
-//   GET /account?address=          balance and spending of an owner; without an address that of the wallet
-//   GET /spending.csv?address=     the spending for a spreadsheet
-//   GET /earnings?edge=            what an edge earned
-//   GET /receipts?day=&site=&service=&address=  the reports behind a part of it; with `edge` in place of `address`
+//   GET /account?address=          balance and bills of an owner; without an address that of the wallet
+//   GET /spending.csv?address=     the bills for a spreadsheet
+//   GET /earnings?edge=            what an edge collected
 //
 // Everything else needs a sign-in (visitor-api.ts).
 
@@ -53,7 +52,6 @@ export function createDashboard(
     '/domain': query => network.domain(query.get('name') ?? '', query.get('owner') ?? ''),
     '/account': (query, now) => payments.account(query.get('address'), now),
     '/earnings': (query, now) => payments.earnings(query.get('edge') ?? '', now),
-    '/receipts': (query, now) => payments.receipts(query, now),
   }
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {

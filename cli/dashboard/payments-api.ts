@@ -1,10 +1,12 @@
 // Answers of the dashboard about accounts and earnings.
 
-import { realClock } from '../../base/io/clock.ts'
-import { openPaymentOverviews } from '../../client/dashboard/open-payment-overviews.ts'
-import type { AccountOverview, EarningsOverview, Receipt } from '../../client/dashboard/payment-sums.ts'
+import { PaymentOverviews } from '../../client/dashboard/payment-overviews.ts'
+import type { AccountOverview, EarningsOverview } from '../../client/dashboard/payment-sums.ts'
+import { newestTime } from '../../client/payments/owner-account.ts'
+import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { openChainFor } from '../open-chain.ts'
@@ -13,12 +15,11 @@ interface PaymentAnswers {
   /** The default address is that of the wallet. It throws the Faults of `PaymentOverviews`. */
   account(address: string | null, now: number): Promise<AccountOverview>
   earnings(edge: string, now: number): Promise<EarningsOverview>
-  receipts(query: URLSearchParams, now: number): Promise<Receipt[]>
   /** Call this after a payment, so that the next answer shows it. */
   forget(): void
 }
 
-/** An answer takes the reports of 30 days, so several pages share it. */
+/** An answer reads the events of the chain, so several pages share it. */
 const keptMs = 5000
 const keptMax = 20
 
@@ -33,7 +34,7 @@ export function createPaymentAnswers(options: AccountOptions): PaymentAnswers {
     if (before !== undefined && now - before.at < keptMs) return before.answer as Promise<T>
     const answer = (async () => {
       await using chain = await openChainFor(options)
-      return await read(chain, Math.max(await chain.reader.now(), Math.floor(realClock.now() / 1000)))
+      return await read(chain, await newestTime(chain))
     })()
     kept.delete(key)
     kept.set(key, { at: now, answer })
@@ -44,20 +45,21 @@ export function createPaymentAnswers(options: AccountOptions): PaymentAnswers {
     account: (address, now) =>
       shared(`account ${address}`, now, async (chain, nowS) => {
         const payer = address ? requireAddress(address, 'an address') : await walletAddress(chain)
-        return openPaymentOverviews(chain).account(payer.toLowerCase(), nowS)
+        return overviewsOn(chain).account(payer.toLowerCase(), nowS)
       }),
-    earnings: (edge, now) =>
-      shared(`edge ${edge}`, now, (chain, nowS) => openPaymentOverviews(chain).earnings(edge, nowS)),
-    receipts(query, now) {
-      const text = (name: string): string => query.get(name) ?? ''
-      const request = { day: text('day'), site: text('site'), service: text('service') }
-      const [payer, edge] = [text('address').toLowerCase() || undefined, text('edge') || undefined]
-      return shared(`receipts ${query}`, now, (chain, nowS) =>
-        openPaymentOverviews(chain).receipts({ ...request, payer, edge }, nowS),
-      )
-    },
+    earnings: (edge, now) => shared(`edge ${edge}`, now, chain => overviewsOn(chain).earnings(edge)),
     forget: () => kept.clear(),
   }
+}
+
+function overviewsOn(chain: OpenChain): PaymentOverviews {
+  const { rpc, addresses } = chain
+  return new PaymentOverviews({
+    rpc,
+    addresses,
+    registeredEdges: () => listEdges(chain),
+    bills: filter => billsOn(chain, filter),
+  })
 }
 
 /** A devnet's wallet is not encrypted and has no address in its file. */

@@ -1,16 +1,13 @@
 // What the page does with the wallet of its visitor: publish, change the live version, pay, claim. The work is done
 // here, by the same functions as the commands; the wallet in the browser only signs.
 
-import { Fault } from '../../base/fault.ts'
 import { publicEndpoints } from '../../base/text/endpoint-url.ts'
-import { parseAmount } from '../../base/text/token-amount.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { depositCalls, ruleCalls, withdrawal } from '../../client/payments/account-calls.ts'
-import { approvedClaim, unpaidEarnings } from '../../client/payments/claim-earnings.ts'
+import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
 import { createSteps, type OnProgress } from '../../client/progress.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
@@ -18,27 +15,20 @@ import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
-import type { OpenChain, OpenWallet } from '../../client/wallet/chain-access.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import {
   claimCall,
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createExternalWallet } from '../../registry-contract/io/wallet/external-wallet.ts'
-import { createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
-import {
-  type Account,
-  accountInterface,
-  paymentContracts,
-  readAccount,
-} from '../../registry-contract/payments/io/payment-contract.ts'
 import { requireForeign } from '../commands/domain/domain-lookup.ts'
 import { localUrls, requireVersion } from '../commands/publication-options.ts'
 import { type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'
 import type { Page } from './event-stream.ts'
-import { ownEdges } from './owned-edges.ts'
+import { PaymentActions } from './payment-actions.ts'
 
 export interface ActionContext {
   readonly network: Network
@@ -96,53 +86,30 @@ export const actions: Readonly<Record<string, Action>> = {
     )
   },
 
-  async deposit(context, { amount: typed }) {
-    const amount = requireAmount(typed)
-    return changeAccount(context, async ({ chain, account }) => ({
-      title: `deposit ${typed} INXT`,
-      inxt: amount,
-      calls: await depositCalls(chain, context.address, account, amount),
-    }))
-  },
+  deposit: (context, { amount }) =>
+    changeAccount(context, account => account.deposit(requireAmount(textOf(amount)))),
 
-  async 'set-daily-max'(context, { amount: typed }) {
-    const dailyMax = requireAmount(typed)
-    return changeAccount(context, async ({ chain, account }) => ({
-      title: `edges take at most ${typed} INXT a day`,
-      inxt: 0n,
-      calls: await ruleCalls(chain, account, { dailyMax }),
-    }))
-  },
+  'set-daily-max': (context, { amount }) =>
+    changeAccount(context, account => account.setDailyMax(requireAmount(textOf(amount)))),
 
   /** Without an amount, takes the withdrawal that is due, or announces one of everything. */
-  async withdraw(context, { amount: typed }) {
-    return changeAccount(context, async ({ account, now }) => {
-      const { title, call } = withdrawal(account, typed ? requireAmount(typed) : undefined, now)
-      return { title, inxt: 0n, calls: [call] }
-    })
-  },
+  withdraw: (context, { amount }) =>
+    changeAccount(context, account => account.withdraw(amount ? requireAmount(textOf(amount)) : undefined)),
 
-  /** Claims the earnings of an edge that belongs to the account. */
-  async 'claim-earnings'(context, { edge }) {
-    await using chain = await openChainFor(context.options, walletOf(context))
-    const own = (await ownEdges(chain, context.address)).find(({ addresses }) =>
-      addresses.includes(textOf(edge)),
-    )
-    if (own === undefined)
-      throw new Fault('wallet/refused', `The edge ${edge} does not belong to ${context.address}.`, {
-        hint: 'Sign in with the account that owns or runs the edge.',
-      })
-    const steps = createSteps(context.page.onProgress)
-    const unpaid = await unpaidEarnings(chain, own.peerKey, await newestTime(chain))
-    const wallet = await chain.openWallet()
-    for (const claim of unpaid.claims) {
-      const call = await steps.step('other edges approve the claim', () =>
-        approvedClaim(chain, unpaid, claim, wallet),
-      )
-      await steps.step('the claim is paid', () => wallet.send(call))
-    }
-    return { claims: unpaid.claims.length }
-  },
+  'allow-edges': context => changeAccount(context, account => account.allow({})),
+
+  'drop-edge': (context, { edge }) => changeAccount(context, account => account.drop([textOf(edge)])),
+
+  'accept-name': (context, { name }) =>
+    changeAccount(context, async account => account.accept([await siteLabel(textOf(name))])),
+
+  'review-account': context => withPayments(context, payments => payments.review()),
+
+  'show-earnings': (context, { edge }) =>
+    withPayments(context, payments => payments.earnings(textOf(edge), false)),
+
+  'claim-earnings': (context, { edge }) =>
+    withPayments(context, payments => payments.earnings(textOf(edge), true)),
 
   async 'claim-domain'(context, { domain: typed, name }) {
     const domain = requireDomain(textOf(typed))
@@ -158,49 +125,16 @@ export const actions: Readonly<Record<string, Action>> = {
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 
-function requireAmount(typed: unknown): bigint {
-  const amount = parseAmount(textOf(typed))
-  if (amount !== undefined) return amount
-  throw new Fault('input/invalid', `${JSON.stringify(textOf(typed).slice(0, 40))} is not an amount`, {
-    hint: 'Write a positive decimal number, such as 12.5.',
-  })
-}
-
-interface AccountState {
-  readonly chain: OpenChain
-  readonly account: Account
-  /** This is the later one of the chain's time and the system time, in seconds. */
-  readonly now: number
-}
-
-interface AccountChange {
-  readonly title: string
-  readonly calls: readonly string[]
-  /** The wallet pays this into the account, in INXT wei. */
-  readonly inxt: bigint
-}
-
-async function changeAccount(
+async function withPayments(
   context: ActionContext,
-  changeOf: (state: AccountState) => Promise<AccountChange>,
+  run: (payments: PaymentActions) => Promise<unknown>,
 ): Promise<unknown> {
   await using chain = await openChainFor(context.options, walletOf(context))
-  const contracts = paymentContracts(chain.addresses)
-  const [account, now] = await Promise.all([
-    readAccount(chain.reader, contracts, context.address),
-    newestTime(chain),
-  ])
-  const { title, calls, inxt } = await changeOf({ chain, account, now })
-  const wallet = await chain.openWallet()
-  const payment = createPayment({ wallet, token: chain.addresses.contracts.InxtToken.address })
-  const spender = { address: contracts.accounts, calls: accountInterface }
-  return await createSteps(context.page.onProgress).step(title, () =>
-    payment.pay(spender, calls, async () => inxt),
-  )
+  return await run(new PaymentActions(chain, await chain.openWallet(), createSteps(context.page.onProgress)))
 }
 
-async function newestTime({ reader }: OpenChain): Promise<number> {
-  return Math.max(await reader.now(), Math.floor(Date.now() / 1000))
+function changeAccount(context: ActionContext, plan: AccountPlan): Promise<unknown> {
+  return withPayments(context, payments => payments.change(plan))
 }
 
 /** The first address is the one that opens in the visitor's browser. */

@@ -107,6 +107,7 @@ export function addDeployment(program: Command): void {
     .option('--large-purchase <eth>', 'purchases above this get the larger bonus', wholeNumber)
     .option('--faucet <url>', 'address of the faucet of a test network, for its profile')
     .option('--replace', 'create new contracts although the network is deployed', false)
+    .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
     .option('--yes', 'accept the cost without a prompt', false)
     .action(async options => (await import('../commands/deploy.ts')).deploy(options))
 }

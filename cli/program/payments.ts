@@ -1,7 +1,17 @@
 // `inxt account` and `inxt earnings`: owners pay, edges are paid.
 
 import type { Command } from 'commander'
-import { collect, example, onChain, printing, spending, withJson } from './options.ts'
+import { defaultPolicy, outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
+import {
+  collect,
+  example,
+  onChain,
+  printing,
+  spending,
+  wholeNumber,
+  withJson,
+  withWallet,
+} from './options.ts'
 
 const amountWords = 'amount in INXT, such as 12.5'
 
@@ -9,7 +19,7 @@ export function addPayments(program: Command): void {
   const account = program.command('account').description('pay edges for what your sites use')
 
   example(onChain(account.command('show')).option('--wallet <file>', 'wallet file'), 'inxt account show')
-    .description('show balance, rules, and until when the account is funded')
+    .description('show balance, terms, and until when the account is funded')
     .argument('[address]', 'Ethereum address (default: that of your wallet)')
     .action(async (address, options) =>
       (await import('../commands/account.ts')).accountShow(address, options),
@@ -21,18 +31,69 @@ export function addPayments(program: Command): void {
         '--daily-max <inxt>',
         'most that all edges together may take a day (default: a 30th of the deposit)',
       )
-      .option('--approvers <addresses>', 'accounts of edges that approve the bills, separated by commas')
+      .option('--approvers <addresses>', 'edges that sign bills for the payment contract of release 42b76520')
 
   example(rules(account.command('deposit')), 'inxt account deposit 100')
-    .description('add INXT to your account; one deposit serves all edges')
+    .description('add INXT to your account; the first deposit also chooses edges and accepts your names')
     .argument('<amount>', amountWords)
     .action(async (amount, options) =>
       (await import('../commands/account.ts')).accountDeposit(amount, options),
     )
 
   example(rules(account.command('set')), 'inxt account set --daily-max 5')
-    .description('change the rules of your account')
+    .description('change the daily maximum of your account')
     .action(async options => (await import('../commands/account.ts')).accountSet(options))
+
+  example(
+    spending(account.command('allow')),
+    'inxt account allow --count 10',
+    'inxt account allow 203.0.113.7 --cap 0.5',
+  )
+    .description('choose the edges that may bill your account, from the next period on')
+    .argument(
+      '[edges...]',
+      'addresses or entries of edges to add (default: choose all edges anew, oldest first)',
+    )
+    .option(
+      '--cap <inxt>',
+      'most that each may bill for a period (default: an equal share of the daily maximum)',
+    )
+    .option('--count <edges>', 'number of edges to choose', wholeNumber, defaultPolicy.count)
+    .option(
+      '--price-max <prices>',
+      'highest prices, such as gb=0.02,cpu-hour=0.1 (default: those of the edges)',
+    )
+    .option(
+      '--score-min <score>',
+      'lowest reputation of a chosen edge, from 0 to 1',
+      `${defaultPolicy.scoreMin}`,
+    )
+    .option(
+      '--no-arrears',
+      'do not pay for unpaid periods from before the network replaced its payment contract',
+    )
+    .action(async (edges, options) => (await import('../commands/account.ts')).accountAllow(edges, options))
+
+  example(spending(account.command('drop')), 'inxt account drop 203.0.113.7')
+    .description('stop paying edges, from the next period on')
+    .argument('<edges...>', 'addresses or entries of edges')
+    .action(async (edges, options) => (await import('../commands/account.ts')).accountDrop(edges, options))
+
+  example(spending(account.command('accept')), 'inxt account accept mysite')
+    .description('pay for the use of your names, from the next period on')
+    .argument('[names...]', 'names that you own (default: all of them)')
+    .action(async (names, options) => (await import('../commands/account.ts')).accountAccept(names, options))
+
+  example(spending(account.command('review')), 'inxt account review --drop --yes')
+    .description('compare what the edges bill, and forecast how long the balance lasts')
+    .option(
+      '--factor <times>',
+      'traffic of an outlier, as a multiple of the median',
+      wholeNumber,
+      outlierFactor,
+    )
+    .option('--drop', 'drop the edges that are outliers, fail audits, or bill more than they state', false)
+    .action(async options => (await import('../commands/account.ts')).accountReview(options))
 
   example(spending(account.command('withdraw')), 'inxt account withdraw 20')
     .description('announce a withdrawal; run again without an amount to get it when it is due')
@@ -57,12 +118,12 @@ export function addPayments(program: Command): void {
     .action(async options => (await import('../commands/earnings.ts')).earningsShow(options))
 
   example(printing(onEdge(earnings.command('claim'))), `inxt earnings claim ${edge}`)
-    .description('have the earnings approved by other edges, and collect them on chain')
+    .description('collect the earnings now, whatever the gas costs; the edge also collects by itself')
     .option('--yes', 'accept the cost without a prompt', false)
-    .option('--no-bonus', 'leave the bonus out, while other edges run a version that refuses it')
+    .option('--no-bonus', 'leave the bonuses out')
     .action(async options => (await import('../commands/earnings.ts')).earningsClaim(options))
 
-  example(onChain(earnings.command('verify')), 'inxt earnings verify')
-    .description('recompute all payments to edges from the public reports')
+  example(withWallet(onChain(earnings.command('verify'))), 'inxt earnings verify')
+    .description('recompute the bills of your account and of your edges from the statements of the edges')
     .action(async options => (await import('../commands/earnings.ts')).earningsVerify(options))
 }

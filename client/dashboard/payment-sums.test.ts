@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Earning } from '../../registry-contract/payments/calculate-earnings.ts'
-import { receiptsOf, spendingCsv, summarizeAccount, summarizeEarnings } from './payment-sums.ts'
+import type { Charge } from '../../registry-contract/payments/bills.ts'
+import { detailEarnings, spendingCsv, useByDay } from './payment-sums.ts'
 
 const day = 86_400
-const [payer, stranger] = ['0xa', '0xb']
 
-function earning(start: number, cost: bigint, by = payer, site = 'mysite'): Earning {
-  const use = { site, payer: by, service: 'traffic', unit: 'bytes', amount: 1000, cost }
-  return { peerKey: '0x1', payer: by, start, amount: cost, isConfirmed: start > 0, uses: [use] }
+function charge(start: number, cost: bigint, uncovered = 0n): Charge {
+  const uses = [{ site: 'mysite', service: 'traffic', unit: 'bytes', amount: 1000, cost }]
+  return { payer: '0xa', start, amount: cost, uncovered, uses }
 }
 
 describe('the spending table', () => {
@@ -27,52 +26,22 @@ describe('the spending table', () => {
   })
 })
 
-test('an account shows its own spending, and until when it lasts', () => {
-  const state = { balance: 10n, dailyMax: 2n, leaving: 4n, withdrawableAt: 0 }
-  const all = [earning(0, 3n), earning(30, 4n), earning(day, 5n), earning(day, 9n, stranger)]
-  const account = summarizeAccount(payer, state, all, 2 * day)
-  assert.equal(account.fundedUntil, 5 * day * 1000)
-  assert.deepEqual(
-    account.spending.map(({ day: of, wei }) => [of, wei]),
-    [
-      ['1970-01-02', '5'],
-      ['1970-01-01', '7'],
-    ],
-  )
+test('the forecast of an edge counts only whole periods that owners pay for', () => {
+  const charges = [charge(0, 3n), charge(day, 5n, 900n), charge(2 * day, 100n)]
+  const time = { now: 2 * day + 60, periodS: day / 4 }
+  assert.equal(detailEarnings('192.0.2.1', [], charges, time).monthWei, `${8 * 15}`)
+  assert.equal(detailEarnings('192.0.2.1', [], [], time).monthWei, '0')
 })
 
-test('an edge shows what is due, what nobody pays, and a forecast', async () => {
-  const earnings = [earning(0, 3n), earning(day, 5n), earning(day, 9n, stranger)]
-  const sources = {
-    now: 2 * day,
-    peerKey: '0x1',
-    address: '192.0.2.1',
-    reports: new Map(),
-    earnings,
-    payments: [{ start: 0, end: day, amount: 2n }],
-    hasApprovers: async (one: string) => one === payer,
-  }
-  const { dueWei, dueSince, lostWei, paidWei, monthWei } = await summarizeEarnings(sources)
-  assert.deepEqual([dueWei, dueSince, lostWei, paidWei], ['5', day * 1000, '9', '2'])
-  assert.equal(monthWei, `${17 * 15}`, '17 in two days')
-  assert.equal((await summarizeEarnings({ ...sources, earnings: [] })).monthWei, '0')
-})
-
-test('a row opens to the reports behind it, whose amounts have the same sum', () => {
-  const earnings = [earning(0, 3n), earning(60, 4n), earning(60, 4n, stranger), earning(day, 5n)]
-  const edges = [{ peerKey: '0x1', addresses: ['2001:db8::1'], httpPort: 80 }]
-  const row = { day: '1970-01-01', site: 'mysite', service: 'traffic' }
-  assert.deepEqual(receiptsOf(earnings, edges, { ...row, payer }), [
-    {
-      edge: '2001:db8::1',
-      payer,
-      unit: 'bytes',
-      amount: 2000,
-      wei: '7',
-      isConfirmed: false,
-      url: 'http://[2001:db8::1]:80/inxt/usage-reports?from=0&until=61',
-    },
+test('a row of a day has the receipts of each edge, which add up to it', () => {
+  const edges = [
+    { address: '192.0.2.1', charges: [charge(0, 3n), charge(60, 4n), charge(day, 5n)] },
+    { address: '192.0.2.2', charges: [charge(0, 2n)] },
+  ]
+  const [second, first] = useByDay(edges, 2 * day)
+  assert.deepEqual([second!.day, second!.wei, first!.wei], ['1970-01-02', '5', '9'])
+  assert.deepEqual(first!.receipts, [
+    { edge: '192.0.2.1', unit: 'bytes', amount: 2000, wei: '7' },
+    { edge: '192.0.2.2', unit: 'bytes', amount: 1000, wei: '2' },
   ])
-  assert.equal(receiptsOf(earnings, edges, { ...row, peerKey: '0x1' }).length, 2)
-  assert.deepEqual(receiptsOf(earnings, edges, { ...row, peerKey: '0x2' }), [])
 })

@@ -1,21 +1,15 @@
 // Reads a network for a page that has no server of its own: the dashboard as a site of the network.
 //
-// Every page may request public data from edges. The rest comes from an endpoint of the chain. Signatures of reports
-// are not checked here: `inxt earnings verify` does that.
+// Every page may request public data from edges. The rest comes from an endpoint of the chain.
 
-import * as v from 'valibot'
 import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
-import { paymentApi } from '../../base/api/payments.ts'
 import type { JsonRoute } from '../../base/api/response.ts'
 import { readResponse } from '../../base/api/response.ts'
 import type { ResponseOf, Target } from '../../base/api/route.ts'
 import { targetOf } from '../../base/api/route.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { readPaymentsTo } from '../../registry-contract/payments/io/read-payments.ts'
-import type { ReportSource } from '../../registry-contract/payments/report-pages.ts'
-import { reportPages } from '../../registry-contract/payments/report-pages.ts'
-import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
-import { usageReport } from '../../registry-contract/payments/usage-report.ts'
+import { billIn } from '../../registry-contract/payments/io/read-payments.ts'
+import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import { PaymentOverviews, type PaymentSources } from './payment-overviews.ts'
 
@@ -34,6 +28,8 @@ export interface PublicSources {
   readonly rpc: PaymentSources['rpc']
 }
 
+const billsMax = 10_000
+
 export class PublicNetwork {
   readonly payments: PaymentOverviews
   readonly #sources: PublicSources
@@ -45,9 +41,11 @@ export class PublicNetwork {
       rpc,
       addresses,
       registeredEdges: () => this.#registered(),
-      reports: (from, until) => this.#reports(from, until),
-      paymentsTo: entry =>
-        readPaymentsTo(rpc, addresses.contracts.EdgePayments!.address, entry, addresses.deployedAtBlock),
+      async bills(filter) {
+        const fromBlock = `0x${addresses.contracts.EdgePayments!.blockNumber.toString(16)}`
+        const logs = await rpc.call('eth_getLogs', [{ ...filter, fromBlock, toBlock: 'latest' }])
+        return parseLogs(logs, billsMax).map(billIn)
+      },
     })
   }
 
@@ -85,16 +83,5 @@ export class PublicNetwork {
     return edges
       .filter(({ addresses }) => addresses.length > 0)
       .sort((a, b) => a.addresses[0]!.localeCompare(b.addresses[0]!, 'en', { numeric: true }))
-  }
-
-  async #reports(from: number, until: number): Promise<Map<number, UsageReport[]>> {
-    const all: UsageReport[] = []
-    const source: ReportSource = {
-      page: query => this.#ask(paymentApi.reports, { query }),
-      pause: ms => new Promise(resolve => setTimeout(resolve, ms)),
-    }
-    for await (const page of reportPages(source, from, until))
-      for (const report of page) if (v.is(usageReport, report)) all.push(report)
-    return Map.groupBy(all, ({ start }) => start)
   }
 }

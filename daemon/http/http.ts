@@ -210,8 +210,8 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
     async findVersion(hostLabel) {
       const site = await otherVersions.find(hostLabel)
-      const owner = site && network.name(site.label)?.owner
-      return owner === undefined || payments.isRefused(owner) ? undefined : site
+      const name = site && network.name(site.label)
+      return name === undefined || payments.isRefused(name) ? undefined : site
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find(label) {
@@ -225,7 +225,7 @@ function sitesOf(network: Network, { labelOf: bound, payments, content, otherVer
       if (content.denied.sites().has(label)) return 'denied'
       const site = content.versions.find(label)
       if (site === undefined) return 'empty'
-      if (payments.isRefused(name.owner)) return 'unpaid'
+      if (payments.isRefused(name)) return 'unpaid'
       known.set(detachedString(label), site)
       return site
     },

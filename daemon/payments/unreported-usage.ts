@@ -1,16 +1,26 @@
-// The part of the meter's sums (base/usage.ts) that no report has contained yet.
+// The part of the meter's sums (base/usage.ts) that the ledger does not contain yet.
 
 import type { UsageReader } from '../../base/usage.ts'
 import { priceOf } from '../../registry-contract/payments/prices.ts'
-import type { SiteUse } from '../../registry-contract/payments/usage-report.ts'
-import type { Counted } from './io/usage-report-store.ts'
+
+export interface SiteUse {
+  readonly site: string
+  /** The owner of the site pays. */
+  readonly payer: string
+  readonly service: string
+  readonly unit: string
+  readonly amount: number
+}
+
+/** The sums that were read before, by day and kind of use. */
+export type Counted = Readonly<Record<string, Readonly<Record<string, number>>>>
 
 /** Reports near midnight may still add to the day before. */
 const daysRead = 2
 
 export interface NewUsage {
   readonly uses: readonly SiteUse[]
-  /** `counted` after these uses have been reported. */
+  /** `counted` after these uses have been recorded. */
   readonly counted: Counted
 }
 
@@ -26,7 +36,7 @@ export function newUsage(
   const amounts = new Map<string, SiteUse>()
   const days = usage.days().slice(-daysRead)
   const counted = days.map(day => {
-    const priced = usage.read(day).filter(({ unit }) => priceOf(unit) !== undefined)
+    const priced = usage.read(day).filter(use => priceOf(use) !== undefined)
     const sums = priced.map(({ site, service, unit, amount }) => {
       const key = `${site} ${service} ${unit}`
       const total = Math.floor(amount)

@@ -20,7 +20,7 @@ const noPrices: ReturnType<EdgePrices> = new Map()
 export type AdmittedTo = (label: string) => readonly LiveEdge[] | undefined
 
 /** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
-export type EdgePrices = () => ReadonlyMap<string, Readonly<Record<string, bigint>>>
+export type EdgePrices = () => ReadonlyMap<string, Readonly<Partial<Record<string, bigint>>>>
 
 /** `countryOf` returns the country of an edge, as far as it is plausible. */
 export function openAdmission(

@@ -50,6 +50,8 @@ const keyPattern = new RegExp(`^offer/in/([a-z]{2})/([${letters}]{4})/[${letters
 const hoursPerMonth = 730
 
 export const offerPrefix = 'offer/in/'
+/** `offer/price/<peer>` holds the price list of an edge, as the text of its setting `payments.prices`. */
+export const pricePrefix = 'offer/price/'
 export const earlierPrefix = 'offer/machine/'
 
 export function earlierKey(peer: PeerId): string {

@@ -10,7 +10,14 @@
 
 import { Fault } from '../../base/fault.ts'
 import { decodeMeasurement, measurementPrefix } from '../offers/measurement.ts'
-import { decodeEarlierOffer, decodeOffer, earlierPrefix, isKeyOf, offerPrefix } from '../offers/offer.ts'
+import {
+  decodeEarlierOffer,
+  decodeOffer,
+  earlierPrefix,
+  isKeyOf,
+  offerPrefix,
+  pricePrefix,
+} from '../offers/offer.ts'
 import { publicKeyOf } from '../peer-id.ts'
 import {
   decodeRegistration,
@@ -100,7 +107,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
   },
   /**
    * `offer/in/…` and `offer/machine/<peer>` describe machines for hire (offers/offer.ts), and `offer/seen/…` holds what
-   * others measured of them. Further keys are free for later kinds of offers.
+   * others measured of them. `offer/price/<peer>` has the prices of an edge. Further keys are free for later
+   * kinds of offers.
    */
   offer: {
     keyPattern: /^[!-~]{1,250}$/,
@@ -109,6 +117,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     perKeyMax: 16,
     share: 0.04,
     violation(_rest, { key, value, publisher }) {
+      if (key.startsWith(pricePrefix)) return key === pricePrefix + publisher ? undefined : 'not-its-own'
       if (key.startsWith(measurementPrefix)) decodeMeasurement(value)
       if (key.startsWith(offerPrefix)) decodeOffer(value, key)
       if (key.startsWith(earlierPrefix)) decodeEarlierOffer(value)

@@ -1,169 +1,362 @@
 // SPDX-License-Identifier: MIT
 pragma solidity ^0.8.30;
 
-import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";
-import {EIP712} from "@openzeppelin/contracts/utils/cryptography/EIP712.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {Multicall} from "@openzeppelin/contracts/utils/Multicall.sol";
+import {EdgeRegistry} from "./EdgeRegistry.sol";
+import {NameRecords} from "./NameRecords.sol";
 import {PaymentAccounts} from "./PaymentAccounts.sol";
 
-/// @title Pays edges for what they served.
+/// @title Pays edges on the terms that the owners of sites have set.
 /// @author The INXT authors
-/// @notice Replaceable: this contract holds no INXT, only the power COLLECTOR. A voucher lists what an edge earned in a
-/// span of time from accounts with the same approvers. They sign it after they have computed it from the public reports
-/// of all edges. Part of every payment is burned, so whoever pays their own edges loses money.
-/// @dev A span can be paid once: the next voucher of the entry must start where the last one ended, or later. Entries
-/// of the EdgeRegistry are numbered and no number is used twice, and approvers sign the payout address of the entry. So
-/// a voucher never pays the next owner of an edge's key.
-contract EdgePayments is EIP712 {
-    struct Voucher {
-        /// @notice Number of the edge's entry in the EdgeRegistry.
-        uint48 entry;
-        /// @notice The payout address of the entry.
-        address payee;
-        /// @notice First second of the use that is paid.
-        uint40 start;
-        /// @notice First second after it.
-        uint40 end;
-        PaymentAccounts.Bill[] bills;
+/// @notice Replaceable: this contract holds no INXT, only the power COLLECTOR. An owner names the edges that may bill
+/// the account, with a cap for each edge and period. An edge bills its own count, and no bill can exceed the caps. Part
+/// of every payment is burned, so owners who pay their own edges lose money.
+/// @dev The contract enforces the caps. It only records prices and names, because it cannot see what an edge served.
+/// Edges are named by the numbers of their entries in the EdgeRegistry, which are never used twice.
+contract EdgePayments is Multicall {
+    /// @notice The entry `128 * group + i` has this cap if bit `i` of `members` is set.
+    struct Limit {
+        /// @notice In INXT wei for each period.
+        uint96 cap;
+        uint32 group;
+        uint128 members;
     }
 
-    /// @notice Of `Voucher`, for EIP-712.
-    bytes32 public constant VOUCHER_TYPEHASH = keccak256(
-        "Voucher(uint48 entry,address payee,uint40 start,uint40 end,Bill[] bills)Bill(address payer,uint96 amount)"
-    );
+    struct Terms {
+        /// @notice The terms apply from this second until the next terms do.
+        uint40 from;
+        /// @notice The highest prices for a GB, a GB-month, a million requests and a CPU hour, in INXT wei.
+        uint128[4] pricesMax;
+        Limit[] limits;
+    }
 
-    /// @notice Of `Bill`, for EIP-712.
-    bytes32 public constant BILL_TYPEHASH = keccak256("Bill(address payer,uint96 amount)");
+    /// @notice Terms as they apply to one edge.
+    struct Offer {
+        uint40 from;
+        uint96 cap;
+        uint128[4] pricesMax;
+    }
 
-    /// @notice Entries whose ends share a word.
-    uint256 public constant ENTRIES_PER_WORD = 6;
+    struct Bill {
+        address payer;
+        /// @notice The first second of the use. The same terms must apply until `end`.
+        uint40 start;
+        /// @notice The first second after the use.
+        uint40 end;
+        /// @notice In INXT wei. A bill of 0 only collects what is still owed.
+        uint96 amount;
+    }
 
-    /// @notice Length of a signature in bytes.
-    uint256 public constant SIGNATURE_LENGTH = 65;
+    /// @notice All that an edge needs to bill an account. Amounts are in INXT wei.
+    struct Standing {
+        uint40 paidUntil;
+        uint96 owed;
+        uint96 available;
+        uint96 balance;
+        uint96 leaving;
+        uint40 withdrawableAt;
+        /// @notice The newest is first.
+        Offer[] offers;
+        /// @notice For each name, the second from which the account pays for it; 0 if it does not.
+        uint40[] acceptedFrom;
+    }
+
+    struct Debt {
+        uint40 paidUntil;
+        /// @notice The account could not pay these INXT wei yet.
+        uint96 owed;
+    }
+
+    struct Acceptance {
+        uint40 from;
+        uint16 tenure;
+    }
+
+    /// @notice Use can be billed for this many periods.
+    uint256 public constant PERIODS_MAX = 360;
+
+    /// @notice Terms have at most this many limits, which bounds the gas of a bill.
+    uint256 public constant LIMITS_MAX = 32;
 
     /// @notice The accounts that pay.
     PaymentAccounts public immutable accounts;
 
+    /// @notice The edges that are paid.
+    EdgeRegistry public immutable edges;
+
+    /// @notice The names that owners accept.
+    NameRecords public immutable names;
+
+    /// @notice The contract that this one replaces; zero for none. Only its function `paidUntil` is called.
+    EdgePayments public immutable predecessor;
+
+    /// @notice Length of a period in seconds.
+    uint40 public immutable period;
+
     /// @notice Share of every payment that is burned, in ten thousandths.
     uint256 public immutable burnedBips;
 
-    /// @notice What approvers accept of an edge, a period and an account by its own word alone, in INXT wei.
-    uint96 public immutable unconfirmedMax;
+    bytes32 private constant _COLLECTOR = "collector";
 
-    /// @dev The end of the last span that was paid: 40 bits for each of six entries. So the first claim of most edges
-    /// stores no new word.
-    mapping(bytes24 approvers => mapping(uint256 group => uint256 ends)) private _ends;
+    mapping(address payer => Terms[] history) private _terms;
+    mapping(address payer => mapping(bytes32 node => Acceptance acceptance)) private _accepted;
+    mapping(uint48 entry => mapping(bytes24 key => Debt debt)) private _debts;
 
-    /// @notice An edge was paid.
-    /// @param entry Number of its entry
-    /// @param payee The receiver
-    /// @param approvers Who signed
-    /// @param start First second of the use that was paid
+    /// @notice An owner has set new terms.
+    /// @param payer Owner of the account
+    /// @param from When they take effect
+    event TermsSet(address indexed payer, uint40 from);
+
+    /// @notice An owner pays for a name.
+    /// @param payer Owner of the account
+    /// @param node The name
+    /// @param from The first second that is paid
+    event NameAccepted(address indexed payer, bytes32 indexed node, uint40 from);
+
+    /// @notice An edge has billed an account.
+    /// @param entry Number of the edge's entry
+    /// @param payer Owner of the account
+    /// @param start First second of the use
     /// @param end First second after it
-    /// @param amount What the receiver got, in INXT wei
-    event EdgePaid(
-        uint48 indexed entry, address indexed payee, bytes24 approvers, uint40 start, uint40 end, uint256 amount
+    /// @param amount The bill, in INXT wei
+    /// @param received What the edge got for this bill and earlier ones, in INXT wei
+    event Billed(
+        uint48 indexed entry, address indexed payer, uint40 start, uint40 end, uint96 amount, uint256 received
     );
 
     /// @notice The burned share must be less than a whole.
     /// @param burnedBips As given
     error BurnedShareInvalid(uint256 burnedBips);
 
-    /// @notice The span is empty, or part of it was paid.
+    /// @notice The terms have too many limits.
+    /// @param count As given
+    /// @param countMax The bound
+    error LimitsExceeded(uint256 count, uint256 countMax);
+
+    /// @notice Only the owner of a name can accept it.
+    /// @param node The name
+    /// @param owner Its owner
+    /// @param caller The caller
+    error NameOwnerMismatch(bytes32 node, address owner, address caller);
+
+    /// @notice Only the owner and the operator key of an edge can bill for it.
+    /// @param peerKey The edge
+    /// @param owner The owner
+    /// @param caller The caller
+    error EdgeWriterMismatch(bytes32 peerKey, address owner, address caller);
+
+    /// @notice This contract does not hold the power to collect, or its predecessor still does.
+    error PaymentsClosed();
+
+    /// @notice The span has not ended, or part of it was billed.
+    /// @param payer Owner of the account
     /// @param start As given
     /// @param end As given
-    /// @param paidUntil The end of the last span that was paid
-    error VoucherSpanInvalid(uint40 start, uint40 end, uint40 paidUntil);
+    /// @param paidUntil The end of the last bill
+    error BillSpanInvalid(address payer, uint40 start, uint40 end, uint40 paidUntil);
 
-    /// @notice There are not enough valid signatures, in the order of the approvers' keys.
-    /// @param valid Number of valid ones
-    /// @param needed How many there must be
-    error VoucherUnsigned(uint256 valid, uint8 needed);
+    /// @notice The owner does not allow this edge so much for the span.
+    /// @param payer Owner of the account
+    /// @param amount As given
+    /// @param cap The sum of the caps, in INXT wei
+    error BillAboveCap(address payer, uint96 amount, uint256 cap);
 
-    /// @notice Fixes the terms.
+    /// @notice Fixes the contracts and the figures.
     /// @param accounts_ Must grant this contract the power COLLECTOR
+    /// @param edges_ The edges
+    /// @param names_ The names
+    /// @param predecessor_ The contract that this one replaces; zero for none
+    /// @param period_ That of `accounts_`
     /// @param burnedBips_ Share of every payment that is burned, in ten thousandths
-    /// @param unconfirmedMax_ What approvers accept by the word of an edge alone, in INXT wei
-    constructor(PaymentAccounts accounts_, uint256 burnedBips_, uint96 unconfirmedMax_)
-        EIP712("INXT EdgePayments", "1")
-    {
+    constructor(
+        PaymentAccounts accounts_,
+        EdgeRegistry edges_,
+        NameRecords names_,
+        EdgePayments predecessor_,
+        uint40 period_,
+        uint256 burnedBips_
+    ) {
         if (burnedBips_ >= 10_000) revert BurnedShareInvalid(burnedBips_);
-        (accounts, burnedBips, unconfirmedMax) = (accounts_, burnedBips_, unconfirmedMax_);
+        (accounts, edges, names) = (accounts_, edges_, names_);
+        (predecessor, period, burnedBips) = (predecessor_, period_, burnedBips_);
     }
 
-    /// @notice Pays a voucher. Anybody may send it.
-    /// @param voucher What the approvers signed
-    /// @param approvers The approvers of all accounts in the voucher
-    /// @param signatures As many as needed, 65 bytes each, in the order of the approvers' keys
-    /// @return paid What the payee got, in INXT wei
-    function claim(
-        Voucher calldata voucher,
-        PaymentAccounts.Approvers calldata approvers,
-        bytes calldata signatures
-    ) external returns (uint256 paid) {
-        (uint48 entry, uint40 start, uint40 end) = (voucher.entry, voucher.start, voucher.end);
-        bytes24 id = bytes24(keccak256(abi.encodePacked(approvers.needed, approvers.keys)));
-        _advance(entry, id, start, end);
-        _requireSigned(digestOf(voucher), approvers, signatures);
-
-        PaymentAccounts.Approval memory approval = PaymentAccounts.Approval(id, start, end);
-        paid = accounts.charge(voucher.bills, approval, voucher.payee, burnedBips);
-        emit EdgePaid(entry, voucher.payee, id, start, end, paid);
+    /// @notice Sets the caller's terms from the next period on. Earlier periods keep their terms.
+    /// @param since 0, or an earlier second from which the first terms of an account apply
+    /// @param pricesMax As in `Terms`
+    /// @param limits The first limit that contains an edge applies to it; other edges can bill nothing
+    function setTerms(uint40 since, uint128[4] calldata pricesMax, Limit[] calldata limits) external {
+        if (limits.length > LIMITS_MAX) revert LimitsExceeded(limits.length, LIMITS_MAX);
+        Terms[] storage history = _terms[msg.sender];
+        uint40 from = _startOf(history.length == 0 ? since : 0);
+        // Each period has one set of terms, so the history that a bill searches is bounded.
+        if (history.length != 0 && history[history.length - 1].from == from) history.pop();
+        Terms storage terms = history.push();
+        terms.from = from;
+        terms.pricesMax = pricesMax;
+        for (uint256 i = 0; i < limits.length; ++i) {
+            terms.limits.push(limits[i]);
+        }
+        emit TermsSet(msg.sender, from);
     }
 
-    /// @notice The end of the last span that was paid, in seconds since the epoch; 0 if none was.
+    /// @notice The caller pays for this name from the next period on, until it changes hands.
+    /// @param since 0, or an earlier second from which the caller pays
+    /// @param node A name of the caller
+    function acceptName(uint40 since, bytes32 node) external {
+        (address owner, uint16 tenure) = names.tenure(node);
+        if (owner != msg.sender) revert NameOwnerMismatch(node, owner, msg.sender);
+        if (_acceptedFrom(msg.sender, node) != 0) return;
+        uint40 from = _startOf(since);
+        _accepted[msg.sender][node] = Acceptance(from, tenure);
+        emit NameAccepted(msg.sender, node, from);
+    }
+
+    /// @notice Bills accounts, and pays the payout address of the edge. What an account cannot pay now stays owed.
+    /// @param peerKey The edge, which may have left as long as its stake is not withdrawn
+    /// @param owner The owner of its entry
+    /// @param bills The bills of one account must be in the order of their spans
+    /// @return received What the edge got, in INXT wei
+    function claim(bytes32 peerKey, address owner, Bill[] calldata bills) external returns (uint256 received) {
+        EdgeRegistry.Edge memory edge = edges.edge(peerKey, owner);
+        bool isPayee = edge.entry != 0 && (msg.sender == owner || msg.sender == edge.operatorKey);
+        if (!isPayee) revert EdgeWriterMismatch(peerKey, owner, msg.sender);
+        if (!isOpen()) revert PaymentsClosed();
+        for (uint256 i = 0; i < bills.length; ++i) {
+            received += _settle(edge.entry, edge.payout, bills[i]);
+        }
+    }
+
+    /// @notice The newest terms of an account, which may not apply yet.
+    /// @param payer Owner of the account
+    /// @return terms All zero when there are none
+    function termsOf(address payer) external view returns (Terms memory terms) {
+        Terms[] storage history = _terms[payer];
+        if (history.length != 0) terms = history[history.length - 1];
+    }
+
+    /// @notice What an edge may bill an account, and what the account can pay.
     /// @param entry Number of the edge's entry
-    /// @param approvers Who signed, as `PaymentAccounts.approversId` computes it
-    /// @return end First second after the span
-    function paidUntil(uint48 entry, bytes24 approvers) public view returns (uint40 end) {
-        return uint40(_ends[approvers][entry / ENTRIES_PER_WORD] >> ((entry % ENTRIES_PER_WORD) * 40));
+    /// @param payer Owner of the account
+    /// @param nodes Names of that owner
+    /// @return result With the offers of all periods that can still be billed
+    function standing(uint48 entry, address payer, bytes32[] calldata nodes)
+        external
+        view
+        returns (Standing memory result)
+    {
+        PaymentAccounts.Account memory account = accounts.account(payer);
+        result.paidUntil = _paidUntil(entry, payer, account);
+        result.owed = _debts[entry][bytes20(payer)].owed;
+        result.available = accounts.available(payer);
+        (result.balance, result.leaving) = (account.balance, account.leaving);
+        result.withdrawableAt = account.withdrawableAt;
+        result.offers = _offers(entry, _terms[payer]);
+        result.acceptedFrom = new uint40[](nodes.length);
+        for (uint256 i = 0; i < nodes.length; ++i) {
+            result.acceptedFrom[i] = _acceptedFrom(payer, nodes[i]);
+        }
     }
 
-    /// @notice What approvers sign.
-    /// @param voucher The voucher
-    /// @return Its EIP-712 digest in the domain of this contract
-    function digestOf(Voucher calldata voucher) public view returns (bytes32) {
-        uint256 count = voucher.bills.length;
-        bytes32[] memory bills = new bytes32[](count);
+    /// @notice Whether edges can bill now. Two contracts never collect at the same time.
+    /// @return True if this contract holds the power to collect, and its predecessor does not
+    function isOpen() public view returns (bool) {
+        return accounts.holds(_COLLECTOR, address(this)) && !accounts.holds(_COLLECTOR, address(predecessor));
+    }
+
+    /// @notice The end of the last bill in this contract or its predecessors. A successor reads it.
+    /// @param entry Number of the edge's entry
+    /// @param key The address of the payer, followed by zeros; the first contract used the id of the approvers
+    /// @return end Seconds since the epoch; 0 if there was no bill
+    function paidUntil(uint48 entry, bytes24 key) public view returns (uint40 end) {
+        end = _debts[entry][key].paidUntil;
+        if (end != 0 || address(predecessor) == address(0)) return end;
+        end = predecessor.paidUntil(entry, key);
+        // The first contract accepted spans in the future.
+        (, uint64 closedAt) = accounts.grants(_COLLECTOR, address(predecessor));
+        if (closedAt != 0 && closedAt < end) end = uint40(closedAt);
+    }
+
+    function _settle(uint48 entry, address payout, Bill calldata bill) private returns (uint256 received) {
+        PaymentAccounts.Account memory account = accounts.account(bill.payer);
+        _requireAllowed(entry, bill, _paidUntil(entry, bill.payer, account));
+        Debt storage debt = _debts[entry][bytes20(bill.payer)];
+        uint96 owed = debt.owed + bill.amount;
+        PaymentAccounts.Bill[] memory charges = new PaymentAccounts.Bill[](1);
+        charges[0] = PaymentAccounts.Bill(bill.payer, uint96(Math.min(owed, accounts.available(bill.payer))));
+        (debt.paidUntil, debt.owed) = (bill.end, owed - charges[0].amount);
+        // PaymentAccounts asks for the account's present approvers. The terms have taken their place.
+        PaymentAccounts.Approval memory approval =
+            PaymentAccounts.Approval(account.approvers, account.approversFrom, account.approversFrom);
+        received = accounts.charge(charges, approval, payout, burnedBips);
+        emit Billed(entry, bill.payer, bill.start, bill.end, bill.amount, received);
+    }
+
+    function _requireAllowed(uint48 entry, Bill calldata bill, uint40 before) private view {
+        if (bill.start < before || bill.end < bill.start || bill.end > block.timestamp) {
+            revert BillSpanInvalid(bill.payer, bill.start, bill.end, before);
+        }
+        Terms[] storage history = _terms[bill.payer];
+        uint256 count = _countUntil(history, bill.start);
+        bool hasTerms = count != 0 && (count == history.length || history[count].from >= bill.end);
+        uint256 cap = hasTerms && bill.start >= _oldest() ? _capOf(entry, history[count - 1]) : 0;
+        cap = (cap * (bill.end - bill.start)) / period;
+        if (bill.amount > cap) revert BillAboveCap(bill.payer, bill.amount, cap);
+    }
+
+    function _paidUntil(uint48 entry, address payer, PaymentAccounts.Account memory account)
+        private
+        view
+        returns (uint40 end)
+    {
+        end = paidUntil(entry, bytes20(payer));
+        if (end != 0 || account.approversFrom == 0) return end;
+        return uint40(Math.max(paidUntil(entry, account.approvers), paidUntil(entry, account.formerApprovers)));
+    }
+
+    function _offers(uint48 entry, Terms[] storage history) private view returns (Offer[] memory offers) {
+        uint256 ended = Math.max(1, _countUntil(history, _oldest())) - 1;
+        offers = new Offer[](history.length - ended);
+        for (uint256 i = 0; i < offers.length; ++i) {
+            Terms storage terms = history[history.length - 1 - i];
+            offers[i] = Offer(terms.from, _capOf(entry, terms), terms.pricesMax);
+        }
+    }
+
+    /// @dev The number of terms that have taken effect at that second, by binary search.
+    function _countUntil(Terms[] storage history, uint256 time) private view returns (uint256 low) {
+        uint256 high = history.length;
+        while (low < high) {
+            uint256 middle = (low + high) / 2;
+            if (history[middle].from > time) high = middle;
+            else low = middle + 1;
+        }
+    }
+
+    function _capOf(uint48 entry, Terms storage terms) private view returns (uint96) {
+        uint256 count = terms.limits.length;
         for (uint256 i = 0; i < count; ++i) {
-            bills[i] = keccak256(abi.encode(BILL_TYPEHASH, voucher.bills[i]));
+            Limit memory limit = terms.limits[i];
+            if (limit.group == entry / 128 && (limit.members >> (entry % 128)) & 1 == 1) return limit.cap;
         }
-        bytes32 all = keccak256(abi.encodePacked(bills));
-        return _hashTypedDataV4(
-            keccak256(
-                abi.encode(VOUCHER_TYPEHASH, voucher.entry, voucher.payee, voucher.start, voucher.end, all)
-            )
-        );
+        return 0;
     }
 
-    /// @dev Each span must start where the last one ended, or later.
-    function _advance(uint48 entry, bytes24 approvers, uint40 start, uint40 end) private {
-        mapping(uint256 group => uint256 ends) storage words = _ends[approvers];
-        uint256 group = entry / ENTRIES_PER_WORD;
-        uint256 word = words[group];
-        // The end grows within its 40 bits, so nothing else in the word changes.
-        unchecked {
-            uint256 shift = (entry % ENTRIES_PER_WORD) * 40;
-            uint40 before = uint40(word >> shift);
-            if (start < before || end <= start) revert VoucherSpanInvalid(start, end, before);
-            words[group] = word + (uint256(end - before) << shift);
-        }
+    /// @dev A seller still pays for the use before the sale. A name that returns to the seller is not accepted.
+    function _acceptedFrom(address payer, bytes32 node) private view returns (uint40) {
+        Acceptance memory acceptance = _accepted[payer][node];
+        (address owner, uint16 tenure) = names.tenure(node);
+        bool isSold = owner != payer && tenure == uint256(acceptance.tenure) + 1;
+        return tenure == acceptance.tenure || isSold ? acceptance.from : 0;
     }
 
-    /// @dev Each signature must be of a later key than the one before, so none counts twice.
-    function _requireSigned(
-        bytes32 digest,
-        PaymentAccounts.Approvers calldata approvers,
-        bytes calldata signatures
-    ) private pure {
-        uint256 valid = 0;
-        uint256 next = 0;
-        for (uint256 i = 0; i + SIGNATURE_LENGTH <= signatures.length; i += SIGNATURE_LENGTH) {
-            address signer = ECDSA.recoverCalldata(digest, signatures[i:i + SIGNATURE_LENGTH]);
-            while (next < approvers.keys.length && approvers.keys[next] != signer) ++next;
-            if (next == approvers.keys.length) break;
-            ++next;
-            ++valid;
-        }
-        if (valid < approvers.needed) revert VoucherUnsigned(valid, approvers.needed);
+    function _startOf(uint40 since) private view returns (uint40) {
+        uint40 next = uint40((block.timestamp / period + 1) * period);
+        return since != 0 && since < next ? since : next;
+    }
+
+    function _oldest() private view returns (uint256) {
+        return block.timestamp - PERIODS_MAX * period;
     }
 }

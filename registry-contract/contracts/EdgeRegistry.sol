@@ -34,7 +34,7 @@ contract EdgeRegistry is InxtSpender, Powers, ReentrancyGuardTransient {
         uint96 stake;
         /// @notice Receives earnings.
         address payout;
-        /// @notice Number of the entry, never used again: a voucher for an old entry pays no later one of the same key.
+        /// @notice Number of the entry, never used again: terms for an old entry pay no later one of the same key.
         uint48 entry;
         /// @notice When the stake may be withdrawn; 0 for an edge that has not left.
         uint40 withdrawableAt;

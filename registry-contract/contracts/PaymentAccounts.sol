@@ -10,10 +10,10 @@ import {Powers} from "./Powers.sol";
 /// @title What owners of sites paid ahead, and how much of it edges may take.
 /// @author The INXT authors
 /// @notice Permanent. One deposit serves all edges and all services. Its owner is offline while readers come, so rules
-/// take the place of a signature for each payment: a maximum for each day, approvers who must sign the bills, and a
-/// withdrawal that is announced, so that edges can collect first what they have earned. The holders of the power
-/// COLLECTOR check the bills.
-/// @dev INXT held here = all balances + what was burned. Burned INXT stays here, and nobody can take it.
+/// take the place of a signature for each payment: a maximum for each day, and a withdrawal that is announced, so that
+/// edges can collect first what they have earned. The holders of the power COLLECTOR check the bills.
+/// @dev INXT held here = all balances + what was burned. Burned INXT stays here, and nobody can take it. Only the first
+/// collector asked for the signatures of approvers. They remain, so that all networks have the same interface.
 contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
     using SafeERC20 for IERC20;
 
@@ -165,7 +165,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
     function deposit(address payer, uint96 amount) external nonReentrant {
         Account storage account_ = _accounts[payer];
         account_.balance += amount;
-        emit Deposited(payer, amount, ++account_.sequence);
+        emit Deposited(payer, amount, _count(account_));
         token.safeTransferFrom(msg.sender, address(this), amount);
     }
 
@@ -178,7 +178,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         (account_.allowance, account_.accruedAt) =
             (accrued > dailyMax ? accrued : dailyMax, uint40(block.timestamp));
         account_.dailyMax = dailyMax;
-        emit DailyMaxChanged(msg.sender, dailyMax, ++account_.sequence);
+        emit DailyMaxChanged(msg.sender, dailyMax, _count(account_));
     }
 
     /// @notice Names who signs the bills of the caller's account, from the present period on.
@@ -193,7 +193,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         (account_.formerApprovers, account_.formerFrom) = (account_.approvers, account_.approversFrom);
         uint40 now_ = uint40(block.timestamp);
         (account_.approvers, account_.approversFrom) = (id, now_ - (now_ % period));
-        emit ApproversChanged(msg.sender, id, ++account_.sequence);
+        emit ApproversChanged(msg.sender, id, _count(account_));
     }
 
     /// @notice Announces a withdrawal from the caller's account. Until it is paid, edges may still take the amount.
@@ -202,7 +202,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         Account storage account_ = _accounts[msg.sender];
         uint40 withdrawableAt = amount == 0 ? 0 : uint40(block.timestamp) + withdrawalTerm;
         (account_.leaving, account_.withdrawableAt) = (amount, withdrawableAt);
-        emit WithdrawalAnnounced(msg.sender, amount, withdrawableAt, ++account_.sequence);
+        emit WithdrawalAnnounced(msg.sender, amount, withdrawableAt, _count(account_));
     }
 
     /// @notice Pays the announced withdrawal to the caller, or what is left of the balance.
@@ -216,7 +216,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         amount = _least(account_.leaving, account_.balance);
         account_.balance -= amount;
         (account_.leaving, account_.withdrawableAt) = (0, 0);
-        emit Withdrawn(msg.sender, amount, ++account_.sequence);
+        emit Withdrawn(msg.sender, amount, _count(account_));
         token.safeTransfer(msg.sender, amount);
     }
 
@@ -276,7 +276,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         taken = _least(bill.amount, _least(allowance, account_.balance));
         account_.balance -= taken;
         (account_.allowance, account_.accruedAt) = (allowance - taken, uint40(block.timestamp));
-        emit Charged(bill.payer, to, taken, bill.amount - taken, ++account_.sequence);
+        emit Charged(bill.payer, to, taken, bill.amount - taken, _count(account_));
     }
 
     /// @dev At most the amount of ALLOWANCE_DAYS, unless more was there before `dailyMax` was lowered.
@@ -287,6 +287,13 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
         uint256 accrued = allowance + (dailyMax * (block.timestamp - account_.accruedAt)) / 1 days;
         if (accrued > most) accrued = most;
         return accrued > type(uint96).max ? type(uint96).max : uint96(accrued);
+    }
+
+    /// @dev The count wraps, because anybody can raise it with deposits of 0.
+    function _count(Account storage account_) private returns (uint24) {
+        unchecked {
+            return ++account_.sequence;
+        }
     }
 
     function _requireApproval(Account storage account_, address payer, Approval calldata approval) private view {

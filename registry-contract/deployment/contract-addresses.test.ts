@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { paymentContracts } from '../payments/io/payment-contract.ts'
-import { contractNames, parseAddresses } from './contract-addresses.ts'
+import { PaymentContracts } from '../payments/io/read-payments.ts'
+import { type Addresses, contractNames, parseAddresses } from './contract-addresses.ts'
+
+const paymentContracts = (addresses: Addresses) =>
+  new PaymentContracts({ rpc: { call: assert.fail }, addresses })
 
 const created = {
   address: `0x${'c0'.repeat(20)}`,

@@ -35,6 +35,8 @@ type PaymentName = (typeof paymentNames)[number]
 export interface Addresses {
   /** The first deployment has format 1. */
   readonly format: 1 | 2
+  /** It is absent if EdgePayments is that of release 42b76520. */
+  readonly paymentFormat?: 2
   readonly chainId: number
   /** Every name lies under this domain, which is `inxt` or has several labels. */
   readonly suffix: string

@@ -117,28 +117,26 @@ export const accountCalls = [
   'function account(address payer) view returns ((uint96 balance, uint96 allowance, uint40 accruedAt, ' +
     'uint24 sequence, uint96 dailyMax, uint96 leaving, uint40 withdrawableAt, bytes24 approvers, ' +
     'uint40 approversFrom, bytes24 formerApprovers, uint40 formerFrom))',
-  'function available(address payer) view returns (uint96)',
   `function approversOf(bytes24 id) view returns (${approvers})`,
-  'function withdrawalTerm() view returns (uint40)',
-  'function period() view returns (uint40)',
   permit,
   multicall,
 ] as const
 
-const voucher =
-  '(uint48 entry, address payee, uint40 start, uint40 end, (address payer, uint96 amount)[] bills) voucher'
+const limits = '(uint96 cap, uint32 group, uint128 members)[] limits'
 
 export const edgePaymentCalls = [
-  `function claim(${voucher}, ${approvers} approvers, bytes signatures) returns (uint256 paid)`,
-  'function paidUntil(uint48 entry, bytes24 approvers) view returns (uint40 end)',
+  `function setTerms(uint40 since, uint128[4] pricesMax, ${limits})`,
+  'function acceptName(uint40 since, bytes32 node)',
+  `function termsOf(address payer) view returns ((uint40 from, uint128[4] pricesMax, ${limits}))`,
   'function burnedBips() view returns (uint256)',
-  'function unconfirmedMax() view returns (uint96)',
+  multicall,
 ] as const
 
 export const powerCalls = [
   'function grant(bytes32 power, address holder)',
   'function revoke(bytes32 power, address holder)',
   'function lock(bytes32 power)',
+  'function holds(bytes32 power, address holder) view returns (bool)',
   'function notice() view returns (uint64)',
 ] as const
 
@@ -174,6 +172,8 @@ export const errorTexts = [
   'error ApproversInvalid(uint8 needed)',
   'error ApproversMismatch(address payer, bytes24 approvers)',
   'error ApproversRecent(uint256 changeableAt)',
+  'error BillAboveCap(address payer, uint96 amount, uint256 cap)',
+  'error BillSpanInvalid(address payer, uint40 start, uint40 end, uint40 paidUntil)',
   'error BurnedShareInvalid(uint256 burnedBips)',
   'error CommitmentTooOld(bytes32 commitment, uint256 expiredAt)',
   'error CommitmentTooYoung(bytes32 commitment, uint256 usableAt)',
@@ -222,6 +222,7 @@ export const errorTexts = [
   'error LabelCharacterInvalid(uint256 position, bytes1 character)',
   'error LabelLengthInvalid(uint256 length)',
   'error LabelReserved(string label)',
+  'error LimitsExceeded(uint256 count, uint256 countMax)',
   'error MinterMismatch(address minter, address caller)',
   'error NameExpired(bytes32 node, uint64 expiresAt)',
   'error NameOwnerMismatch(bytes32 node, address owner, address caller)',
@@ -231,6 +232,7 @@ export const errorTexts = [
   'error NothingDue(address caller)',
   'error PartMismatch(uint64 index)',
   'error PaymentZero()',
+  'error PaymentsClosed()',
   'error PeriodZero()',
   'error PolicyInvalid(uint256 commitmentAgeMin, uint256 commitmentAgeMax)',
   'error PowerFinal(bytes32 power)',
@@ -252,8 +254,6 @@ export const errorTexts = [
   'error StatementTrue(bytes32 digest)',
   'error StringTooLong(string str)',
   'error StringsInsufficientHexLength(uint256 value, uint256 length)',
-  'error VoucherSpanInvalid(uint40 start, uint40 end, uint40 paidUntil)',
-  'error VoucherUnsigned(uint256 valid, uint8 needed)',
   'error WithdrawalNotDue(address payer, uint40 withdrawableAt)',
 ] as const
 

@@ -27,10 +27,8 @@ export interface Policy {
     readonly withdrawalS: number
     /** This share of every payment is burned, in ten thousandths. */
     readonly burnedBips: number
-    /** Edges report their usage for periods of this length. */
+    /** Edges count use, and owners cap bills, for periods of this length. */
     readonly periodS: number
-    /** Approvers accept up to this many INXT wei per period and account on the word of an edge alone. */
-    readonly unconfirmedMax: bigint
   }
 }
 
@@ -127,10 +125,8 @@ const production: Policy = {
     withdrawalS: 7 * dayS,
     // Payments to oneself are a loss.
     burnedBips: 500,
-    // Long enough for the readers of small sites to be shared evenly among near edges.
+    // An edge that loses its disk loses the running period, which is less than a hundredth of a month.
     periodS: 6 * 3600,
-    // 0.00001 INXT a day. Of a thousand accounts this is less than a tenth of the interest on a stake.
-    unconfirmedMax: one / 400_000n,
   },
 }
 
@@ -143,7 +139,7 @@ const devnet: Parameters = {
     rentsInxt: [16n * one, 8n * one, 4n * one, 2n * one, one],
   },
   edges: { stakeMin: 100n * one, unbondingS: 60, rewardBips: 1_000 },
-  payments: { withdrawalS: 60, burnedBips: 500, periodS: 30, unconfirmedMax: one },
+  payments: { ...production.payments, withdrawalS: 60, periodS: 30 },
 }
 
 export const deploymentPresets = { production, devnet } as const
@@ -179,7 +175,7 @@ export const constructorTypes: Readonly<Record<ContractName, readonly string[]>>
   EdgeRegistry: ['address', 'address', 'address', 'uint96', 'uint40'],
   SlashPolicy: ['address', 'uint256'],
   PaymentAccounts: ['address', 'address', 'address', 'uint40', 'uint40'],
-  EdgePayments: ['address', 'uint256', 'uint96'],
+  EdgePayments: ['address', 'address', 'address', 'address', 'uint40', 'uint256'],
 }
 
 export interface Construction {
@@ -244,7 +240,14 @@ export function constructorValues(
     case 'PaymentAccounts':
       return [at.InxtToken, governor, at.EdgePayments, payments.withdrawalS, payments.periodS]
     case 'EdgePayments':
-      return [at.PaymentAccounts, payments.burnedBips, payments.unconfirmedMax]
+      return [
+        at.PaymentAccounts,
+        at.EdgeRegistry,
+        at.NameRegistry,
+        nobody,
+        payments.periodS,
+        payments.burnedBips,
+      ]
   }
 }
 

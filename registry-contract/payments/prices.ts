@@ -20,24 +20,54 @@ export type Prices = Readonly<Partial<Record<PriceName, bigint>>>
 
 export const priceNames = Object.keys(quantities) as readonly PriceName[]
 
-/** Reads `gb=0.01,cpu-hour=0.05`, in INXT. Fault `config/invalid`. */
-export function parsePrices(text: string): Prices {
+/** Reads `gb=0.01,cpu-hour=0.05`, in INXT. `source` names the text in the Fault `config/invalid`. */
+export function parsePrices(text: string, source = 'payments.prices'): Prices {
   const parts = text.split(',').filter(part => part !== '')
   return Object.fromEntries(
     parts.map(part => {
       const [name = '', amount = ''] = part.split('=')
       const wei = parseAmount(amount)
       if (Object.hasOwn(quantities, name) && wei !== undefined) return [name, wei]
-      throw new Fault('config/invalid', `payments.prices: ${JSON.stringify(part)} is no price`, {
+      throw new Fault('config/invalid', `${source}: ${JSON.stringify(part)} is no price`, {
         hint: `Write prices such as gb=0.01, joined by commas, for ${priceNames.join(', ')}.`,
       })
     }),
   )
 }
 
-/** The price that a unit of the meter has; undefined for units without one, such as errors. */
-export function priceOf(unit: string): PriceName | undefined {
-  return priceNames.find(name => quantities[name].unit === unit)
+/** Writes prices as `parsePrices` reads them. */
+export function pricesText(prices: Prices): string {
+  const exact = (wei: bigint): string =>
+    `${wei}`
+      .padStart(19, '0')
+      .replace(/(?=\d{18}$)/, '.')
+      .replace(/\.?0*$/, '')
+  return priceNames.flatMap(name => (prices[name] ? `${name}=${exact(prices[name])}` : [])).join()
+}
+
+/** JSON has no large numbers, so prices travel as INXT wei in decimal digits. */
+export function pricesToJson(prices: Prices): Record<string, string> {
+  return Object.fromEntries(Object.entries(prices).map(([name, wei]) => [name, `${wei}`]))
+}
+
+export function pricesFromJson(json: Readonly<Record<string, string>>): Prices {
+  return Object.fromEntries(priceNames.flatMap(name => (json[name] ? [[name, BigInt(json[name])]] : [])))
+}
+
+interface Metered {
+  readonly service: string
+  readonly unit: string
+}
+
+/** Returns undefined for units without a price, such as errors. Applications pay for what they reserve. */
+export function priceOf({ service, unit }: Metered): PriceName | undefined {
+  const prefix = service === 'hosting' && unit !== 'requests' ? 'reserved-' : ''
+  return priceNames.find(name => prefix + quantities[name].unit === unit)
+}
+
+/** A lease is paid over time: a stored site, or the CPU cores and memory that an application reserves. */
+export function isLease({ service, unit }: Metered): boolean {
+  return service === 'storage' || unit.startsWith('reserved-')
 }
 
 /** Returns the cost of `amount` units, rounded down. */

@@ -1,53 +1,32 @@
-// What an edge reports for one period: what sites used of it, its prices, and what it knows about other edges.
+// The signed report of release 42b76520, whose edges send it to all others at the end of each period.
 //
-// Reports are public and signed by the edge's Ed25519 key, so that anybody can compute what edges earned
-// (calculate-earnings.ts). An edge's own report hardly counts for its own earnings: the others' reports do.
+// Its prices still matter: commands read them when an owner chooses edges, and edges of both versions apply `price-max`
+// to them. A present edge leaves the lists empty, because the use of a site is private.
 
+import { createPublicKey, verify } from 'node:crypto'
 import * as v from 'valibot'
-import { utf8 } from '../../base/bytes.ts'
-import { hex, type Infer, recordOf, wholeNumber } from '../../base/schema.ts'
+import { fromHex, utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { hex, type Infer, parse, recordOf, wholeNumber } from '../../base/schema.ts'
 import { priceNames } from './prices.ts'
 
-export const nearMax = 8
-export const verifiedMax = 64
-export const usesMax = 10_000
+const text = v.string()
 
-const text = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
-const keys = (countMax: number) => v.pipe(v.array(hex(32)), v.maxLength(countMax))
-
-const siteUse = v.object({
-  site: text(/^[a-z0-9-]{1,63}$/),
-  /** The owner of the site pays. */
-  payer: hex(20),
-  service: text(/^[a-z]{1,20}$/),
-  unit: text(/^[a-z-]{1,20}$/),
-  /** base/usage.ts defines the units. */
-  amount: wholeNumber,
-})
-
-export const usageReport = v.object({
+const usageReport = v.object({
   chainId: wholeNumber,
-  /** Key, owner and address are those of the edge in the registry. */
   peerKey: hex(32),
   owner: hex(20),
-  address: text(/^[0-9a-f.:]{2,45}$/),
+  address: text,
   /** The period begins at this time, in seconds since the epoch. */
   start: wholeNumber,
   /** The prices are INXT wei in decimal digits. */
-  prices: recordOf(v.picklist(priceNames), text(/^\d{1,30}$/)),
-  /** These edges were alive throughout the period, and have the shortest measured round trips. */
-  near: keys(nearMax),
-  /** These edges were alive throughout the period, and sent data that matched its hash. */
-  verified: keys(verifiedMax),
-  uses: v.pipe(
-    v.array(siteUse),
-    v.maxLength(usesMax),
-    v.check(uses => new Set(uses.map(useKey)).size === uses.length, 'lists a use twice'),
-  ),
+  prices: recordOf(v.picklist(priceNames), v.pipe(text, v.regex(/^\d{1,30}$/))),
+  near: v.array(text),
+  verified: v.array(text),
+  uses: v.array(v.object({ site: text, payer: text, service: text, unit: text, amount: wholeNumber })),
   signature: hex(64),
 })
 
-export type SiteUse = Infer<typeof siteUse>
 export type UsageReport = Infer<typeof usageReport>
 
 /** The bytes that the edge signs: all fields but the signature, in a fixed order. */
@@ -60,12 +39,11 @@ export function reportBytes(report: Omit<UsageReport, 'signature'>): Uint8Array 
   )
 }
 
-/** Names what was used, without the amount. */
-export function useKey({ site, payer, service, unit }: SiteUse): string {
-  return `${site} ${payer} ${service} ${unit}`
-}
-
-/** The period that contains a time; both in seconds. */
-export function periodStart(at: number, periodS: number): number {
-  return Math.floor(at / periodS) * periodS
+/** Fault `bytes/malformed` for anything but a report that the edge signed. */
+export function checkReport(json: unknown): UsageReport {
+  const report = parse(usageReport, json, 'bytes/malformed', 'the usage report')
+  const x = Buffer.from(fromHex(report.peerKey)!).toString('base64url')
+  const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+  if (verify(null, reportBytes(report), key, fromHex(report.signature)!)) return report
+  throw new Fault('bytes/malformed', `the signature of the usage report of ${report.peerKey} is not valid`)
 }

@@ -5,143 +5,208 @@ import {EdgePayments} from "../contracts/EdgePayments.sol";
 import {PaymentAccounts} from "../contracts/PaymentAccounts.sol";
 import {Network} from "./Network.sol";
 
-/// @notice Vouchers that pay, and vouchers that do not.
+/// @notice Stands for the first contract, which kept the ends of bills by the approvers of accounts.
+contract FirstPayments {
+    mapping(uint48 entry => mapping(bytes24 approvers => uint40 end)) public paidUntil;
+
+    function set(uint48 entry, bytes24 approvers, uint40 end) external {
+        paidUntil[entry][approvers] = end;
+    }
+}
+
+/// @notice Alice allows Carol's edge, the entry 1, to bill 2 INXT in each period.
 contract EdgePaymentsTest is Network {
-    uint40 private constant FROM = uint40(START);
-    uint256[3] private keys;
-    PaymentAccounts.Approvers private approvers;
+    uint40 private constant FROM = uint40((START / PERIOD + 1) * PERIOD);
+    bytes32 private constant KEY = keccak256("edge");
+    address private constant OPERATOR = address(0x09E);
 
     function setUp() public override {
         super.setUp();
-        keys = _sorted([uint256(11), 12, 13]);
-        approvers.needed = 2;
-        for (uint256 i = 0; i < 3; ++i) {
-            approvers.keys.push(vm.addr(keys[i]));
-        }
-        address[2] memory payers = [ALICE, BOB];
-        for (uint256 i = 0; i < 2; ++i) {
-            vm.startPrank(payers[i]);
-            accounts.deposit(payers[i], 1000e18);
-            accounts.setDailyMax(100e18);
-            accounts.setApprovers(approvers);
-            vm.stopPrank();
-        }
+        _enter(KEY, CAROL, OPERATOR);
+        vm.startPrank(ALICE);
+        accounts.deposit(ALICE, 300e18);
+        accounts.setDailyMax(10e18);
+        vm.stopPrank();
+        _allow(0, 2e18);
     }
 
-    function _sorted(uint256[3] memory all) private pure returns (uint256[3] memory) {
-        for (uint256 i = 0; i < 3; ++i) {
-            for (uint256 k = i + 1; k < 3; ++k) {
-                if (vm.addr(all[k]) < vm.addr(all[i])) (all[i], all[k]) = (all[k], all[i]);
-            }
-        }
-        return all;
+    function _allow(uint40 since, uint96 cap) private {
+        EdgePayments.Limit[] memory limits = new EdgePayments.Limit[](2);
+        limits[0] = EdgePayments.Limit(99e18, 1, 2);
+        limits[1] = EdgePayments.Limit(cap, 0, 2);
+        vm.prank(ALICE);
+        payments.setTerms(since, [uint128(1), 2, 3, 4], limits);
     }
 
-    function _voucher(uint40 start, uint40 end) private pure returns (EdgePayments.Voucher memory voucher) {
-        voucher = EdgePayments.Voucher(1, CAROL, start, end, new PaymentAccounts.Bill[](2));
-        voucher.bills[0] = PaymentAccounts.Bill(ALICE, 10e18);
-        voucher.bills[1] = PaymentAccounts.Bill(BOB, 20e18);
+    function _bills(uint40 start, uint40 end, uint96 amount) private pure returns (EdgePayments.Bill[] memory bills) {
+        bills = new EdgePayments.Bill[](1);
+        bills[0] = EdgePayments.Bill(ALICE, start, end, amount);
     }
 
-    function _sign(EdgePayments.Voucher memory voucher, uint256 first, uint256 second)
-        private
-        view
-        returns (bytes memory signatures)
-    {
-        uint256[2] memory signers = [first, second];
-        for (uint256 i = 0; i < 2; ++i) {
-            (uint8 v, bytes32 r, bytes32 s) = vm.sign(signers[i], payments.digestOf(voucher));
-            signatures = abi.encodePacked(signatures, r, s, v);
-        }
+    function _claim(uint40 start, uint40 end, uint96 amount) private returns (uint256) {
+        vm.prank(OPERATOR);
+        return payments.claim(KEY, CAROL, _bills(start, end, amount));
     }
 
-    function test_two_of_three_approvers_are_enough() public {
+    function _expectAboveCap(uint40 start, uint40 end, uint96 amount, uint256 cap) private {
+        vm.expectRevert(abi.encodeWithSelector(EdgePayments.BillAboveCap.selector, ALICE, amount, cap));
+        _claim(start, end, amount);
+    }
+
+    function _expectInvalid(uint40 start, uint40 end, uint40 paidUntil) private {
+        vm.expectRevert(abi.encodeWithSelector(EdgePayments.BillSpanInvalid.selector, ALICE, start, end, paidUntil));
+        _claim(start, end, 1);
+    }
+
+    function _standing(bytes32 node) private view returns (EdgePayments.Standing memory) {
+        bytes32[] memory nodes = new bytes32[](1);
+        nodes[0] = node;
+        return payments.standing(1, ALICE, nodes);
+    }
+
+    function _announce(address predecessor) private {
+        payments = _createPayments(predecessor);
+        vm.prank(GOVERNOR);
+        accounts.grant("collector", address(payments));
+        _allow(FROM, 2e18);
+    }
+
+    function test_an_edge_is_paid_up_to_its_caps() public {
+        vm.warp(FROM + 1 days);
+        _expectAboveCap(FROM, FROM + 1 days, 8e18 + 1, 8e18);
+        _expectAboveCap(FROM - PERIOD, FROM, 1, 0);
         uint256 before = token.balanceOf(CAROL);
-        for (uint40 i = 0; i < 3; ++i) {
-            EdgePayments.Voucher memory voucher = _voucher(FROM + i, FROM + i + 1);
-            bytes memory signatures = _sign(voucher, keys[i == 2 ? 1 : 0], keys[i == 0 ? 1 : 2]);
-            vm.expectEmit(address(payments));
-            bytes24 id = accounts.account(ALICE).approvers;
-            emit EdgePayments.EdgePaid(1, CAROL, id, FROM + i, FROM + i + 1, 28.5e18);
-            vm.assertEq(payments.claim(voucher, approvers, signatures), 28.5e18);
+        vm.expectEmit(address(payments));
+        emit EdgePayments.Billed(1, ALICE, FROM, FROM + 1 days, 8e18, 7.6e18);
+        vm.assertEq(_claim(FROM, FROM + 1 days, 8e18), 7.6e18);
+        vm.assertEq(token.balanceOf(CAROL) - before, 7.6e18);
+        vm.assertEq(accounts.account(ALICE).balance, 292e18);
+    }
+
+    function test_other_edges_take_nothing_even_with_the_same_key() public {
+        _enter(KEY, BOB, BOB);
+        vm.warp(FROM + 1 days);
+        vm.prank(BOB);
+        vm.expectRevert(abi.encodeWithSelector(EdgePayments.BillAboveCap.selector, ALICE, 1, 0));
+        payments.claim(KEY, BOB, _bills(FROM, FROM + 1 days, 1));
+    }
+
+    function test_only_the_payee_closes_a_period() public {
+        vm.warp(FROM + 1 days);
+        address[2] memory owners = [CAROL, ALICE];
+        for (uint256 i = 0; i < 2; ++i) {
+            vm.prank(ALICE);
+            vm.expectRevert(abi.encodeWithSelector(EdgePayments.EdgeWriterMismatch.selector, KEY, owners[i], ALICE));
+            payments.claim(KEY, owners[i], _bills(FROM, FROM + 1 days, 0));
         }
-        vm.assertEq(token.balanceOf(CAROL) - before, 85.5e18);
-        vm.assertEq(accounts.account(ALICE).balance, 970e18);
-        vm.assertEq(accounts.account(BOB).balance, 940e18);
+        vm.startPrank(CAROL);
+        edges.unbond(KEY);
+        vm.assertEq(payments.claim(KEY, CAROL, _bills(FROM, FROM + 1 days, 1e18)), 0.95e18, "also after it has left");
     }
 
-    function test_no_span_is_paid_twice() public {
-        EdgePayments.Voucher memory voucher = _voucher(FROM, FROM + 100);
-        bytes memory signatures = _sign(voucher, keys[0], keys[1]);
-        payments.claim(voucher, approvers, signatures);
-        uint40[2][3] memory spans = [[FROM, FROM + 100], [FROM + 99, FROM + 200], [FROM + 100, FROM + 100]];
-        for (uint256 i = 0; i < 3; ++i) {
-            (uint40 start, uint40 end) = (spans[i][0], spans[i][1]);
-            voucher = _voucher(start, end);
-            signatures = _sign(voucher, keys[0], keys[1]);
-            vm.expectRevert(
-                abi.encodeWithSelector(EdgePayments.VoucherSpanInvalid.selector, start, end, FROM + 100)
-            );
-            payments.claim(voucher, approvers, signatures);
-        }
+    function test_no_period_is_paid_twice_or_before_its_end() public {
+        vm.warp(FROM + 2 days);
+        _claim(FROM, FROM + 1 days, 1e18);
+        _expectInvalid(FROM + 1 days - 1, FROM + 2 days, FROM + 1 days);
+        _expectInvalid(FROM + 2 days, FROM + 1 days, FROM + 1 days);
+        _expectInvalid(FROM + 1 days, FROM + 2 days + 1, FROM + 1 days);
     }
 
-    function test_one_approver_cannot_sign_for_two() public {
-        EdgePayments.Voucher memory voucher = _voucher(FROM, FROM + 1);
-        uint256[2][4] memory signers =
-            [[keys[0], keys[0]], [keys[1], keys[0]], [keys[2], keys[2]], [uint256(99), keys[0]]];
-        uint256[4] memory valid = [uint256(1), 1, 1, 0];
-        for (uint256 i = 0; i < 4; ++i) {
-            bytes memory signatures = _sign(voucher, signers[i][0], signers[i][1]);
-            vm.expectRevert(abi.encodeWithSelector(EdgePayments.VoucherUnsigned.selector, valid[i], 2));
-            payments.claim(voucher, approvers, signatures);
-        }
+    function test_new_terms_never_change_a_period_that_has_begun() public {
+        vm.warp(FROM + 1);
+        _allow(FROM, 9e18);
+        _allow(FROM, 0);
+        vm.assertEq(payments.termsOf(ALICE).from, FROM + PERIOD);
+        vm.assertEq(_standing(0).offers.length, 2, "the terms that never applied are replaced");
+        vm.assertEq(payments.termsOf(BOB).from, 0);
+        vm.warp(FROM + 1 days);
+        _expectAboveCap(FROM, FROM + 2 * PERIOD, 1, 0);
+        _expectAboveCap(FROM + PERIOD, FROM + 2 * PERIOD, 1, 0);
+        vm.assertEq(_claim(FROM, FROM + PERIOD, 2e18), 1.9e18);
     }
 
-    function test_a_changed_voucher_is_not_signed() public {
-        EdgePayments.Voucher memory voucher = _voucher(FROM, FROM + 1);
-        bytes memory signatures = _sign(voucher, keys[0], keys[1]);
-        voucher.bills[0].amount++;
-        vm.expectRevert(abi.encodeWithSelector(EdgePayments.VoucherUnsigned.selector, 0, 2));
-        payments.claim(voucher, approvers, signatures);
+    function test_use_expires_after_90_days() public {
+        vm.warp(FROM);
+        _allow(0, 1e18);
+        vm.warp(FROM + 90 days + PERIOD);
+        _expectAboveCap(FROM, FROM + PERIOD, 1, 0);
+        EdgePayments.Offer[] memory offers = _standing(0).offers;
+        vm.assertEq(offers.length, 1);
+        vm.assertEq(offers[0].cap, 1e18);
+        vm.assertEq(offers[0].pricesMax[3], 4);
+        _claim(FROM + PERIOD, FROM + 2 * PERIOD, 1e18);
     }
 
-    function test_signatures_of_others_pay_nothing() public {
-        EdgePayments.Voucher memory voucher = _voucher(FROM, FROM + 1);
-        PaymentAccounts.Approvers memory own = PaymentAccounts.Approvers(1, new address[](1));
-        own.keys[0] = vm.addr(99);
-        bytes memory signatures = _sign(voucher, 99, 99);
-        bytes24 id = bytes24(keccak256(abi.encodePacked(own.needed, own.keys)));
-        vm.expectRevert(abi.encodeWithSelector(PaymentAccounts.ApproversMismatch.selector, ALICE, id));
-        payments.claim(voucher, own, signatures);
+    function test_what_an_empty_account_could_not_pay_is_paid_after_a_deposit() public {
+        vm.warp(FROM + 40 days);
+        vm.assertEq(_claim(FROM, FROM + 40 days, 320e18), 285e18);
+        vm.assertEq(_standing(0).owed, 20e18);
+        vm.prank(ALICE);
+        accounts.deposit(ALICE, 300e18);
+        vm.warp(FROM + 45 days);
+        vm.assertEq(_claim(FROM + 40 days, FROM + 40 days, 0), 19e18);
+        vm.assertEq(_standing(0).owed, 0);
     }
 
-    function test_a_voucher_of_another_entry_has_its_own_span() public {
-        EdgePayments.Voucher memory voucher = _voucher(FROM, FROM + 1);
-        payments.claim(voucher, approvers, _sign(voucher, keys[0], keys[1]));
-        (voucher.entry, voucher.payee) = (2, BOB);
-        uint256 before = token.balanceOf(BOB);
-        payments.claim(voucher, approvers, _sign(voucher, keys[0], keys[1]));
-        vm.assertEq(token.balanceOf(BOB) - before, 28.5e18, "the next owner of the key, for its own entry");
+    function test_a_name_is_accepted_by_its_owner_and_for_one_tenure() public {
+        bytes32 node = _register("mysite", ALICE, SITE);
+        vm.assertEq(_standing(node).acceptedFrom[0], 0);
+        vm.prank(BOB);
+        vm.expectRevert(abi.encodeWithSelector(EdgePayments.NameOwnerMismatch.selector, node, ALICE, BOB));
+        payments.acceptName(0, node);
+        vm.startPrank(ALICE);
+        payments.acceptName(0, node);
+        vm.warp(FROM + 1 days);
+        payments.acceptName(0, node);
+        registry.transferFrom(ALICE, BOB, uint256(node));
+        vm.stopPrank();
+        vm.assertEq(_standing(node).acceptedFrom[0], FROM, "the seller pays for the use before the sale");
+        vm.prank(BOB);
+        registry.transferFrom(BOB, ALICE, uint256(node));
+        vm.assertEq(_standing(node).acceptedFrom[0], 0, "a name that returns is not accepted");
     }
 
-    function test_entries_that_share_a_word_have_their_own_ends() public {
-        bytes24 id = accounts.account(ALICE).approvers;
-        uint48[4] memory entries = [uint48(5), 6, 11, type(uint48).max];
-        for (uint40 i = 0; i < 4; ++i) {
-            EdgePayments.Voucher memory voucher = _voucher(FROM, type(uint40).max - i);
-            voucher.entry = entries[i];
-            payments.claim(voucher, approvers, _sign(voucher, keys[0], keys[1]));
-        }
-        for (uint40 i = 0; i < 4; ++i) {
-            vm.assertEq(payments.paidUntil(entries[i], id), type(uint40).max - i);
-            vm.assertEq(payments.paidUntil(entries[i] - 1, id), i == 1 ? type(uint40).max : 0);
-        }
+    function test_a_successor_pays_only_what_its_predecessor_has_not() public {
+        vm.warp(FROM + 1 days);
+        _claim(FROM, FROM + 1 days, 1e18);
+        address before = address(payments);
+        _announce(before);
+        vm.warp(FROM + 31 days);
+        vm.assertFalse(payments.isOpen(), "both hold the power");
+        vm.expectRevert(EdgePayments.PaymentsClosed.selector);
+        _claim(FROM + 1 days, FROM + 2 days, 1e18);
+        vm.prank(GOVERNOR);
+        accounts.revoke("collector", before);
+        vm.warp(FROM + 61 days);
+        _expectInvalid(FROM, FROM + 2 days, FROM + 1 days);
+        vm.assertEq(_claim(FROM + 1 days, FROM + 2 days, 1e18), 0.95e18);
     }
 
-    function test_terms_are_checked() public {
+    function test_periods_that_approvers_signed_stay_paid() public {
+        PaymentAccounts.Approvers memory approvers = PaymentAccounts.Approvers(1, new address[](1));
+        approvers.keys[0] = BOB;
+        vm.prank(ALICE);
+        accounts.setApprovers(approvers);
+        FirstPayments first = new FirstPayments();
+        _announce(address(first));
+        vm.prank(GOVERNOR);
+        accounts.grant("collector", address(first));
+        vm.warp(FROM + 30 days);
+        vm.prank(GOVERNOR);
+        accounts.revoke("collector", address(first));
+        vm.warp(FROM + 61 days);
+        first.set(1, accounts.approversId(approvers), type(uint40).max);
+        vm.assertEq(_standing(0).paidUntil, FROM + 60 days, "a span in the future ends with the contract");
+        first.set(1, accounts.approversId(approvers), FROM + 1 days);
+        _expectInvalid(FROM, FROM + 2 days, FROM + 1 days);
+        vm.assertEq(_claim(FROM + 1 days, FROM + 2 days, 1e18), 0.95e18);
+    }
+
+    function test_figures_are_checked() public {
+        vm.expectRevert(abi.encodeWithSelector(EdgePayments.LimitsExceeded.selector, 33, 32));
+        payments.setTerms(0, [uint128(0), 0, 0, 0], new EdgePayments.Limit[](33));
         vm.expectRevert(abi.encodeWithSelector(EdgePayments.BurnedShareInvalid.selector, 10_000));
-        new EdgePayments(accounts, 10_000, 0);
+        new EdgePayments(accounts, edges, registry, payments, PERIOD, 10_000);
         vm.expectRevert(PaymentAccounts.PeriodZero.selector);
         new PaymentAccounts(token, GOVERNOR, BOB, WITHDRAWAL, 0);
     }

@@ -132,7 +132,7 @@ contract EdgeRegistryTest is Network {
         vm.assertFalse(edges.isAnswerable(KEY, ALICE, SERVER), "not after it");
     }
 
-    /// A voucher and a statement name the number of an entry, which no later entry of the same key has.
+    /// Terms of payment and statements name the number of an entry, which no later entry of the same key has.
     function test_a_later_entry_of_a_key_has_another_number_and_no_old_keys() public {
         _enter();
         vm.startPrank(ALICE);

@@ -27,6 +27,7 @@ abstract contract Network {
     uint96 internal constant STAKE_MIN = 1000e18;
     uint40 internal constant UNBONDING = 14 days;
     uint40 internal constant WITHDRAWAL = 7 days;
+    uint40 internal constant PERIOD = 6 hours;
     uint256 internal constant NOTICE = 30 days;
     bytes32 internal constant SECRET = keccak256("secret");
     bytes internal constant NO_HASH = "";
@@ -68,8 +69,9 @@ abstract contract Network {
         claims = DomainClaims(_create("DomainClaims", abi.encode(registry)));
         edges = EdgeRegistry(_create("EdgeRegistry", abi.encode(token, GOVERNOR, _next(1), STAKE_MIN, UNBONDING)));
         policy = SlashPolicy(_create("SlashPolicy", abi.encode(edges, 1000)));
-        accounts = PaymentAccounts(_create("PaymentAccounts", abi.encode(token, GOVERNOR, _next(1), WITHDRAWAL, 1)));
-        payments = EdgePayments(_create("EdgePayments", abi.encode(accounts, 500, 1e12)));
+        values = abi.encode(token, GOVERNOR, _next(1), WITHDRAWAL, PERIOD);
+        accounts = PaymentAccounts(_create("PaymentAccounts", values));
+        payments = _createPayments(address(0));
         address[3] memory people = [ALICE, BOB, CAROL];
         for (uint256 i = 0; i < 3; ++i) {
             token.mint(people[i], 2_000_000 * INXT);
@@ -92,6 +94,10 @@ abstract contract Network {
             created := create(0, add(creation, 32), mload(creation))
         }
         vm.assertTrue(created != address(0), name);
+    }
+
+    function _createPayments(address predecessor) internal returns (EdgePayments) {
+        return EdgePayments(_create("EdgePayments", abi.encode(accounts, edges, registry, predecessor, PERIOD, 500)));
     }
 
     /// @dev Where the contract after the next `skip` ones will be.

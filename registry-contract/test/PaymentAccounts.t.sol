@@ -50,6 +50,18 @@ contract PaymentAccountsTest is Network {
         vm.assertEq(accounts.available(BOB), 0, "without a maximum nothing can be taken");
     }
 
+    function test_the_count_of_changes_wraps_and_never_locks_a_deposit() public {
+        vm.prank(ALICE);
+        accounts.announceWithdrawal(1000e18);
+        // The three slots before the accounts belong to Powers.
+        bytes32 slot = keccak256(abi.encode(ALICE, 3));
+        vm.store(address(accounts), slot, vm.load(address(accounts), slot) | bytes32(uint256(0xffffff) << 232));
+        vm.assertEq(accounts.account(ALICE).sequence, type(uint24).max);
+        vm.warp(block.timestamp + WITHDRAWAL);
+        vm.prank(ALICE);
+        vm.assertEq(accounts.withdraw(), 1000e18);
+    }
+
     function test_a_charge_pays_the_receiver_and_burns_a_share() public {
         uint256 before = token.balanceOf(CAROL);
         vm.expectEmit(address(accounts));

@@ -2,7 +2,6 @@
 pragma solidity ^0.8.30;
 
 import {EdgePayments} from "../contracts/EdgePayments.sol";
-import {PaymentAccounts} from "../contracts/PaymentAccounts.sol";
 import {Invariants, World} from "./Invariants.sol";
 import {Network} from "./Network.sol";
 
@@ -20,18 +19,22 @@ contract PaymentWorld is World {
     }
 
     uint256 private constant SUPPLY = 6_000_000e18;
-    uint256 private constant APPROVER = 77;
+    uint96 private constant CAP = 50_000e18;
     mapping(address payer => Model) private _models;
-    mapping(uint256 which => uint40 end) private _paidUntil;
+    mapping(uint256 which => mapping(address payer => uint40 end)) private _paidUntil;
     uint256 private _burned;
-    /// @dev The call that paid last.
-    bytes private _last;
+    /// @dev What all edges have billed, and have not been paid yet.
+    uint256 private _owed;
 
     function setUp() public override {
         super.setUp();
+        // Everybody allows the entries 1 and 2, and nobody the entry 3.
+        EdgePayments.Limit[] memory limits = new EdgePayments.Limit[](1);
+        limits[0] = EdgePayments.Limit(CAP, 0, 6);
         for (uint256 i = 0; i < 3; ++i) {
+            _enter(bytes32(i + 1), _person(i), _person(i));
             vm.prank(_person(i));
-            accounts.setApprovers(_approvers());
+            payments.setTerms(uint40(START), [uint128(0), 0, 0, 0], limits);
         }
     }
 
@@ -75,59 +78,51 @@ contract PaymentWorld is World {
         (model.balance, model.leaving, model.withdrawableAt) = (model.balance - amount, 0, 0);
     }
 
-    /// @notice An edge is paid by two accounts, which may be its owner's, for a span that may overlap the last one.
+    /// @notice An edge bills an account, which may be its owner's, for a span that may overlap the last one.
     function claim(uint256 which, uint256 payer, uint256 amount, uint256 start) external {
         which %= 3;
-        start = _between(start, START, block.timestamp);
-        bytes memory call_ = _signedCall(which, payer, _between(amount, 0, 200_000e18), uint40(start));
+        EdgePayments.Bill[] memory bills = new EdgePayments.Bill[](1);
+        bills[0].payer = _person(payer);
+        bills[0].start = uint40(_between(start, START, block.timestamp));
+        bills[0].end = uint40(block.timestamp);
+        bills[0].amount = uint96(_between(amount, 0, 200_000e18));
+        bool accepted = _isAllowed(which, bills[0]);
         uint256 before = token.balanceOf(_person(which));
-        (bool isPaid,) = address(payments).call(call_);
-        vm.assertTrue(isPaid == (start >= _paidUntil[which]), "each span is paid once");
-        if (!isPaid) return;
-        (_paidUntil[which], _last) = (uint40(block.timestamp) + 1, call_);
+        vm.prank(_person(which));
+        _expect(accepted);
+        payments.claim(bytes32(which + 1), _person(which), bills);
+        if (!accepted) return;
+        _paidUntil[which][_person(payer)] = bills[0].end;
         uint256 paid = token.balanceOf(_person(which)) - before;
-        uint256 taken = _take(_person(payer)) + _take(_person(which));
+        uint256 taken = _take(_person(payer));
         vm.assertEq(paid, taken - (taken * 500) / 10_000, "all but the burned share");
         _burned += taken - paid;
-    }
-
-    /// @notice The voucher that was paid last, once more.
-    function repeat() external {
-        if (_last.length == 0) return;
-        (bool isPaid,) = address(payments).call(_last);
-        vm.assertFalse(isPaid, "a voucher was paid twice");
+        _owed = _owed + bills[0].amount - taken;
     }
 
     function check() external view {
         uint256 held = 0;
-        uint256 outside = 0;
+        uint256 outside = 3 * uint256(STAKE_MIN);
+        uint256 owed = 0;
         for (uint256 i = 0; i < 3; ++i) {
             Model storage model = _models[_person(i)];
             vm.assertEq(accounts.account(_person(i)).balance, model.balance);
             vm.assertTrue(model.taken <= _granted(model), "edges never take more than the owner allows");
             held += model.balance;
             outside += token.balanceOf(_person(i));
+            for (uint48 entry = 1; entry <= 3; ++entry) {
+                owed += payments.standing(entry, _person(i), new bytes32[](0)).owed;
+            }
         }
+        vm.assertEq(owed, _owed, "every bill is paid or owed");
         vm.assertEq(token.balanceOf(address(accounts)), held + _burned, "balances and what was burned");
         vm.assertEq(outside + held + _burned, SUPPLY, "nothing is lost or made");
     }
 
-    function _signedCall(uint256 which, uint256 payer, uint256 amount, uint40 start)
-        private
-        view
-        returns (bytes memory)
-    {
-        EdgePayments.Voucher memory voucher = EdgePayments.Voucher(
-            uint48(which + 1),
-            _person(which),
-            start,
-            uint40(block.timestamp) + 1,
-            new PaymentAccounts.Bill[](2)
-        );
-        voucher.bills[0] = PaymentAccounts.Bill(_person(payer), uint96(amount));
-        voucher.bills[1] = PaymentAccounts.Bill(_person(which), uint96(amount / 3));
-        (uint8 v, bytes32 r, bytes32 s) = vm.sign(APPROVER, payments.digestOf(voucher));
-        return abi.encodeCall(payments.claim, (voucher, _approvers(), abi.encodePacked(r, s, v)));
+    function _isAllowed(uint256 which, EdgePayments.Bill memory bill) private view returns (bool) {
+        bool hasCap = which < 2 && bill.start + 90 days >= block.timestamp;
+        uint256 cap = hasCap ? (uint256(CAP) * (bill.end - bill.start)) / PERIOD : 0;
+        return bill.start >= _paidUntil[which][bill.payer] && bill.amount <= cap;
     }
 
     /// @dev What the last claim took of an account, by its balance.
@@ -144,11 +139,6 @@ contract PaymentWorld is World {
 
     function _granted(Model storage model) private view returns (uint256) {
         return model.granted + (model.dailyMax * (block.timestamp - model.grantedAt)) / 1 days;
-    }
-
-    function _approvers() private pure returns (PaymentAccounts.Approvers memory approvers) {
-        approvers = PaymentAccounts.Approvers(1, new address[](1));
-        approvers.keys[0] = vm.addr(APPROVER);
     }
 }
 
@@ -170,13 +160,12 @@ contract PaymentInvariantsTest is Invariants {
     }
 
     function _actions() internal pure override returns (bytes4[] memory actions) {
-        actions = new bytes4[](7);
+        actions = new bytes4[](6);
         actions[0] = PaymentWorld.deposit.selector;
         actions[1] = PaymentWorld.setDailyMax.selector;
         actions[2] = PaymentWorld.announce.selector;
         actions[3] = PaymentWorld.withdraw.selector;
         actions[4] = PaymentWorld.claim.selector;
-        actions[5] = PaymentWorld.repeat.selector;
-        actions[6] = World.wait.selector;
+        actions[5] = World.wait.selector;
     }
 }

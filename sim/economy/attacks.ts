@@ -1,211 +1,205 @@
-// Known frauds against networks that pay for serving, with the rules of the product: the earnings of edges
-// (registry-contract/payments/), the terms of the contracts, and their figures for production.
+// Runs attacks on one account, with the contracts on a development chain and the production figures.
 //
-// Twelve edges are equally near to the readers of twelve sites, so they serve about the same. `costInxt` is what the
-// attack costs, `gainInxt` what the attacker has more than by honest behaviour, both over 30 days.
+// The owner deposits, lets the default policy choose the edges, and drops outliers once a week. The attacker's edges
+// serve nothing. The attacker chooses their number, their IP prefixes, when they are registered, and how they bill.
 
+import { Interface, type InterfaceAbi } from 'ethers/abi'
 import type { Random } from '../../base/random.ts'
+import type { ContractName } from '../../registry-contract/deployment/contract-addresses.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
-import { createEarnings } from '../../registry-contract/payments/calculate-earnings.ts'
-import { Credit } from '../../registry-contract/payments/credit.ts'
-import type { SiteUse, UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import { compiled, type Devchain } from '../../registry-contract/io/deployment/testing-chain.ts'
+import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
+import { type Bill, periodStart, weekPeriods } from '../../registry-contract/payments/bills.ts'
+import {
+  type Candidate,
+  chooseEdges,
+  defaultCap,
+  defaultPolicy,
+  outlierFactor,
+  usualBeside,
+} from '../../registry-contract/payments/choose-edges.ts'
+import { termsCall } from '../../registry-contract/payments/io/payment-contract.ts'
+import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 
-export interface Outcome {
+export const timings = [
+  'before the honest edges',
+  'after the honest edges',
+  'after the owner has chosen',
+] as const
+/** With the last style, the statements show nothing until the edges bill. */
+export const styles = ['every cap, weekly', 'below the outliers, weekly', 'every cap, at the end'] as const
+
+export interface Attack {
+  readonly honestEdges: number
+  readonly edges: number
+  readonly networks: number
+  readonly registered: (typeof timings)[number]
+  readonly bills: (typeof styles)[number]
+}
+
+/** The amounts are for 30 days. */
+export interface Outcome extends Attack {
+  readonly allowedEdges: number
+  readonly takenInxt: number
+  /** The owner's caps for the attacker's edges add up to this. */
+  readonly capsInxt: number
+  /** This is the interest that the stakes would earn elsewhere. */
   readonly costInxt: number
   readonly gainInxt: number
 }
 
-const one = 10n ** 18n
-const { payments, edges, names } = deploymentPresets.production
-const days = 30
-const gb = 10 ** 9
-/** INXT wei for 10⁹ bytes. */
-const price = one / 100n
-/** A stake would earn this elsewhere. */
+const { payments, edges: stakes } = deploymentPresets.production
+const { periodS } = payments
+const monthPeriods = 120
 const interestPerYear = 0.05
-
-const edgeCount = 12
-const siteCount = 12
-/** One edge serves this much of one site in a period. */
-const bytesMean = 5 * gb
-/** Relative, between edges that are equally near. */
-const bytesDeviation = 0.2
+const prices = { gb: 10n ** 16n }
 
 const inxt = (wei: bigint): number => Number(wei / 10n ** 9n) / 1e9
-const text = (i: number, bytes: number): string => `0x${i.toString(16).padStart(2 * bytes, '0')}`
-const keyOf = (edge: number): string => text(edge + 1, 32)
-const payerOf = (site: number): string => text(1000 + site, 20)
-const stakeCost = (count: number): number => (count * inxt(edges.stakeMin) * interestPerYear * days) / 365
+const hexOf = (value: number, bytes: number): string => `0x${value.toString(16).padStart(2 * bytes, '0')}`
+const [payer, loot] = [hexOf(0xa11ce, 20), hexOf(0xbad, 20)]
 
-const useOf = (site: number, amount: number, service = 'traffic'): SiteUse => ({
-  site: `site${site}`,
-  payer: payerOf(site),
-  service,
-  unit: 'bytes',
-  amount: Math.round(amount),
-})
-
-interface Edge {
-  readonly address?: string
-  /** Returns what the edge reports instead of what it served. */
-  readonly forge?: (uses: readonly SiteUse[]) => readonly SiteUse[]
-  /** Others see it in every second period only. */
-  readonly isOftenAbsent?: boolean
-  /** The edge reports that all edges were present. */
-  readonly vouches?: boolean
+interface Edge extends Candidate {
+  readonly peerKey: string
 }
 
-/**
- * Returns the INXT that each edge earns in 30 days, before the burned share. `only` selects one edge by its key. The
- * same seed gives the same readers.
- */
-export function earn(all: readonly Edge[], random: Random, only?: string): number[] {
-  const earned = all.map(() => 0n)
-  const keys = all.map((_, i) => keyOf(i))
-  const reports = new Map<number, readonly UsageReport[]>()
-  const earningsIn = createEarnings(payments, start => reports.get(start) ?? [])
-  for (let start = 0; start < days * 86_400; start += payments.periodS) {
-    const present = keys.filter((_, i) => !all[i]!.isOftenAbsent || start % (2 * payments.periodS) === 0)
-    const ofPeriod = all.map(({ address, forge = uses => uses, vouches }, i): UsageReport => {
-      const seen = vouches ? keys : present
-      const served = Array.from({ length: siteCount }, (_, site) =>
-        useOf(site, Math.max(0, bytesMean * (1 + bytesDeviation * gaussian(random)))),
-      )
-      return {
-        chainId: 1,
-        peerKey: keyOf(i),
-        owner: text(i + 1, 20),
-        start,
-        signature: '',
-        address: address ?? `198.18.${i}.1`,
-        prices: { gb: `${price}` },
-        near: seen.filter(key => key !== keyOf(i)).slice(0, 8),
-        verified: seen,
-        uses: forge(served),
-      }
+interface Month {
+  readonly ring: readonly Edge[]
+  readonly chosen: readonly Edge[]
+  readonly cap: bigint
+  /** The first period begins at this second. */
+  readonly first: number
+}
+
+export class Economy {
+  readonly #chain: Devchain
+  readonly #contracts: PaymentContracts
+  readonly #random: Random
+  readonly #dailyMax: bigint
+  readonly #older: Edge[] = []
+  readonly #honest: Edge[] = []
+  readonly #younger: Edge[] = []
+
+  /** The chain must have the production figures for payments. `deposit` is in INXT wei. */
+  static async open(
+    chain: Devchain,
+    random: Random,
+    { deposit, edgesMax, honestMax }: { deposit: bigint; edgesMax: number; honestMax: number },
+  ): Promise<Economy> {
+    const economy = new Economy(chain, random, deposit / 30n)
+    await chain.rpc.call('anvil_autoImpersonateAccount', [true])
+    await economy.#register(economy.#older, edgesMax, loot)
+    await economy.#register(economy.#honest, honestMax, payer)
+    await economy.#register(economy.#younger, edgesMax, loot)
+    await economy.#fund(payer, 'PaymentAccounts', deposit)
+    await economy.#call(payer, 'PaymentAccounts', 'deposit', payer, deposit)
+    await economy.#call(payer, 'PaymentAccounts', 'setDailyMax', economy.#dailyMax)
+    return economy
+  }
+
+  private constructor(chain: Devchain, random: Random, dailyMax: bigint) {
+    this.#chain = chain
+    this.#contracts = new PaymentContracts(chain)
+    this.#random = random
+    this.#dailyMax = dailyMax
+  }
+
+  /** The chain is the same afterwards. */
+  async run(attack: Attack): Promise<Outcome> {
+    const { rpc, addresses } = this.#chain
+    const reader = createReader({ rpc, chainId: addresses.chainId })
+    const snapshot = await rpc.call('evm_snapshot', [])
+    const ring = (attack.registered === timings[0] ? this.#older : this.#younger)
+      .slice(0, attack.edges)
+      .map((edge, i) => ({ ...edge, address: `198.19.${i % attack.networks}.${i + 1}` }))
+    const honest = this.#honest.slice(0, attack.honestEdges)
+    const chosen = chooseEdges(
+      attack.registered === timings[2] ? honest : [...honest, ...ring],
+      defaultPolicy,
+    )
+    const cap = defaultCap(this.#dailyMax, chosen.length)
+    const allowedEdges = ring.filter(edge => chosen.includes(edge)).length
+    await this.#month(attack, {
+      ring,
+      chosen,
+      cap,
+      first: periodStart(await reader.now(), periodS) + 3 * periodS,
     })
-    reports.set(start, ofPeriod)
-    for (const { peerKey, amount } of earningsIn(start, only)) {
-      const edge = keys.indexOf(peerKey)
-      earned[edge] = earned[edge]! + amount
+    const takenInxt = inxt(await inxtOf(reader, addresses.contracts.InxtToken.address, loot))
+    await rpc.call('evm_revert', [snapshot])
+    const lockedYears = (monthPeriods * periodS + stakes.unbondingS) / (365 * 86_400)
+    const costInxt = attack.edges * inxt(stakes.stakeMin) * interestPerYear * lockedYears
+    const capsInxt = inxt(cap * BigInt(allowedEdges * monthPeriods))
+    return { ...attack, allowedEdges, takenInxt, capsInxt, costInxt, gainInxt: takenInxt - costInxt }
+  }
+
+  async #month({ bills }: Attack, { ring, chosen, cap, first }: Month): Promise<void> {
+    let allowed = chosen
+    const setTerms = () => {
+      const caps = new Map(allowed.map(({ entry }) => [entry, cap]))
+      return this.#send(payer, this.#contracts.payments, termsCall({ from: 0, pricesMax: prices, caps }))
+    }
+    // Honest edges use 5 to 15 % of their caps.
+    const usual = (): bigint => (cap * BigInt(Math.round(500 + 1000 * this.#random.next()))) / 10_000n
+    const stated = [cap, (cap / 20n) * BigInt(outlierFactor), 0n][styles.indexOf(bills)]!
+    await this.#warp(first - periodS)
+    await setTerms()
+    const unsent: (Bill & { edge: Edge })[] = []
+    for (let done = 0; done < monthPeriods; done += weekPeriods) {
+      const periods = Math.min(weekPeriods, monthPeriods - done)
+      const [start, end] = [first + done * periodS, first + (done + periods) * periodS]
+      // In the first week, every edge tries to bill, whether it is allowed or not.
+      for (const edge of ring.filter(one => done === 0 || allowed.includes(one)))
+        unsent.push({ edge, payer, start, end, amount: (stated || cap) * BigInt(periods) })
+      // The review runs in the last period of the week, so its terms apply to the next week.
+      await this.#warp(end - 600)
+      const traffic = allowed.map(edge => (ring.includes(edge) ? stated : usual()))
+      allowed = allowed.filter((_, i) => usualBeside(traffic, i, outlierFactor) === undefined)
+      await setTerms()
+      await this.#warp(end)
+      if (bills === styles[2] && done + periods < monthPeriods) continue
+      for (const [edge, own] of Map.groupBy(unsent.splice(0), bill => bill.edge)) {
+        const { to, data } = this.#contracts.claimCall(edge, own)
+        await this.#send(edge.owner, to, data)
+      }
     }
   }
-  return earned.map(inxt)
-}
 
-/** Irwin and Hall: the sum of twelve uniform numbers has a variance of 1. */
-const gaussian = (random: Random): number => sum(Array.from({ length: 12 }, () => random.next())) - 6
-
-const ofFirst = (all: readonly Edge[], random: Random): number => earn(all, random, keyOf(0))[0]!
-
-const honest = Array.from({ length: edgeCount }, (): Edge => ({}))
-const times = (factor: number) => (uses: readonly SiteUse[]) =>
-  uses.map(use => ({ ...use, amount: factor * use.amount }))
-const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0)
-/** The edge keeps this share of a payment. */
-const kept = 1 - payments.burnedBips / 10_000
-
-/** An owner pays edges of their own for readers that do not exist. The edges have a neighbourhood to themselves. */
-function selfDealing(random: () => Random): Outcome {
-  const site = siteCount
-  const forge = () => [useOf(site, 100 * bytesMean)]
-  const paid = sum(
-    earn(
-      Array.from({ length: 6 }, () => ({ forge })),
-      random(),
-    ),
-  )
-  return { costInxt: paid + stakeCost(6), gainInxt: kept * paid }
-}
-
-/** An edge reports ten times what it served. */
-function forgedLogs(random: () => Random): Outcome {
-  const before = ofFirst(honest, random())
-  const after = ofFirst([{ forge: times(10) }, ...honest.slice(1)], random())
-  return { costInxt: stakeCost(1), gainInxt: kept * (after - before) }
-}
-
-/** Ten edges on one host vouch for each other's forged reports. */
-function manyIdentities(random: () => Random): Outcome {
-  const ring = 10
-  const host = Array.from({ length: ring }, (_, i): Edge => ({ address: `203.0.113.${i}` }))
-  const income = (identities: readonly Edge[]): number =>
-    sum(earn([...identities, ...honest], random()).slice(0, ring))
-  const gain = income(host.map(edge => ({ ...edge, forge: times(10) }))) - income(host)
-  return { costInxt: stakeCost(ring), gainInxt: kept * gain }
-}
-
-/** An edge reports services that it does not carry, for the bonus. */
-function forgedServices(random: () => Random): Outcome {
-  const before = ofFirst(honest, random())
-  const names = ['functions', 'cache', 'hosting']
-  const forge = (uses: readonly SiteUse[]) => [
-    ...uses,
-    ...names.flatMap(service => uses.map((_, site) => useOf(site, gb, service))),
-  ]
-  const after = ofFirst([{ forge }, ...honest.slice(1)], random())
-  return { costInxt: stakeCost(1), gainInxt: kept * (after - before) }
-}
-
-/** Four edges on one host say that a fifth one, which is absent half of the time, was always there. */
-function forgedAvailability(random: () => Random): Outcome {
-  const income = (vouches: boolean): number => {
-    const host = Array.from({ length: 5 }, (_, i): Edge => ({ address: `203.0.113.${i}`, vouches }))
-    return ofFirst([{ ...host[0]!, isOftenAbsent: true }, ...host.slice(1), ...honest], random())
-  }
-  return { costInxt: stakeCost(4), gainInxt: kept * (income(true) - income(false)) }
-}
-
-/** Returns how much all edges together serve a site for nothing. Each checks once a minute, and allows 0.01 INXT. */
-function creditUsed(): number {
-  const credit = one / 100n
-  const used = (price * BigInt(bytesMean) * 60n) / BigInt(gb * payments.periodS)
-  const served = honest.map(() => {
-    const counter = new Credit()
-    let free = 0n
-    while (counter.refused(credit).length === 0) {
-      counter.update(payerOf(0), used, { balance: 0n, dailyMax: one, approversFrom: 1 })
-      free += used
+  async #register(edges: Edge[], count: number, payout: string): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      const number = 0x1000 + this.#older.length + this.#honest.length + this.#younger.length
+      const [peerKey, owner] = [hexOf(number, 32), hexOf(number, 20)]
+      const endpoint = [hexOf(number, 4), hexOf(0, 16), 53, 80, 443, 4001]
+      await this.#fund(owner, 'EdgeRegistry', stakes.stakeMin)
+      await this.#call(owner, 'EdgeRegistry', 'register', peerKey, owner, payout, endpoint, stakes.stakeMin, [
+        0,
+        '0x',
+      ])
+      const { entry } = await this.#contracts.entryOf(peerKey, owner)
+      edges.push({ peerKey, owner, entry, address: `198.18.${i}.1`, prices, score: 1 })
     }
-    return inxt(free)
-  })
-  return sum(served)
-}
+  }
 
-/** An owner never deposits, and registers another name when edges refuse the site. */
-function neverPaying(): Outcome {
-  return { costInxt: inxt(names.rentsInxt[4]), gainInxt: creditUsed() }
-}
+  async #fund(account: string, spender: ContractName, amount: bigint): Promise<void> {
+    const chain = this.#chain
+    await chain.rpc.call('anvil_setBalance', [account, `0x${(10n ** 21n).toString(16)}`])
+    await this.#call((await chain.wallet(8)).address, 'InxtToken', 'transfer', account, amount)
+    await this.#call(account, 'InxtToken', 'approve', chain.addresses.contracts[spender]!.address, amount)
+  }
 
-/**
- * An owner deposits, announces a withdrawal of all at once, and goes on using the edges. They collect each period after
- * the next one, and the withdrawal takes a week.
- */
-function emptiedAccount(): Outcome {
-  const perPeriod = (edgeCount * Number(price) * bytesMean) / gb / 1e18
-  const collectS = 2 * payments.periodS
-  const unpaidPeriods = Math.max(0, collectS - payments.withdrawalS) / payments.periodS
-  return { costInxt: inxt(names.rentsInxt[4]), gainInxt: unpaidPeriods * perPeriod + creditUsed() }
-}
+  async #call(from: string, to: ContractName, name: string, ...values: unknown[]): Promise<void> {
+    const fragment = (await compiled())[to].abi.filter(one => one['name'] === name)
+    const data = new Interface(fragment as unknown as InterfaceAbi).encodeFunctionData(name, values)
+    await this.#send(from, this.#chain.addresses.contracts[to]!.address, data)
+  }
 
-export type AttackName =
-  | 'selfDealing'
-  | 'forgedLogs'
-  | 'manyIdentities'
-  | 'forgedServices'
-  | 'forgedAvailability'
-  | 'neverPaying'
-  | 'emptiedAccount'
+  /** A transaction that the contract rejects is mined, too, and changes nothing. */
+  async #send(from: string, to: string, data: string): Promise<void> {
+    await this.#chain.rpc.call('eth_sendTransactionSync', [{ from, to, data, gas: '0x200000' }])
+  }
 
-/** `random` starts again with the same numbers at each call. */
-export function runAttacks(random: () => Random): Record<AttackName, Outcome> {
-  return {
-    selfDealing: selfDealing(random),
-    forgedLogs: forgedLogs(random),
-    manyIdentities: manyIdentities(random),
-    forgedServices: forgedServices(random),
-    forgedAvailability: forgedAvailability(random),
-    neverPaying: neverPaying(),
-    emptiedAccount: emptiedAccount(),
+  async #warp(time: number): Promise<void> {
+    await this.#chain.rpc.call('evm_setNextBlockTimestamp', [time])
+    await this.#chain.rpc.call('evm_mine', [])
   }
 }

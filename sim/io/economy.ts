@@ -1,31 +1,59 @@
-// `npm run sim -- economy [--seed <number>] [--json]`
+// `npm run sim -- economy [--deposit <inxt>] [--seed <number>] [--json]`
 //
-// Applies known frauds to the payments for edges, and prints what each costs and gains in 30 days.
+// Tries every combination of an attacker's choices against one account for 30 days, and prints the best attacks.
 
 import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { seededRandom } from '../../base/random.ts'
-import { runAttacks } from '../economy/attacks.ts'
+import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
+import { startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
+import { Economy, type Outcome, styles, timings } from '../economy/attacks.ts'
 
-export const usage = 'npm run sim -- economy [--seed <number>] [--json]'
+export const usage = 'npm run sim -- economy [--deposit <inxt>] [--seed <number>] [--json]'
 
-export function run(args: readonly string[]): void {
+/** The policy wants 20 edges, so the smaller network leaves places open. */
+const honestCounts = [12, 30]
+const edgeCounts = [1, 2, 4, 8, 20]
+
+export async function run(args: readonly string[]): Promise<void> {
   const options = {
+    deposit: { type: 'string', default: '1000' },
     seed: { type: 'string', default: '1' },
     json: { type: 'boolean', default: false },
   } as const
   const { values } = parseArgs({ args: [...args], options })
   if (!/^\d{1,9}$/.test(values.seed)) throw new Fault('input/invalid', '--seed must be a whole number')
-  const outcomes = runAttacks(() => seededRandom(Number(values.seed)))
-  if (values.json) return void process.stdout.write(`${JSON.stringify(outcomes)}\n`)
-  const row = (cells: readonly string[]): string =>
-    cells[0]!.padEnd(18) +
-    cells
-      .slice(1)
-      .map(cell => cell.padStart(14))
-      .join('')
-  const rows = Object.entries(outcomes).map(([name, { costInxt, gainInxt }]) =>
-    row([name, costInxt.toFixed(3), gainInxt.toFixed(3)]),
+  if (!/^[1-9]\d{0,4}$/.test(values.deposit))
+    throw new Fault('input/invalid', '--deposit must be a whole number from 1 to 99999')
+  const chain = await startDevchain({}, undefined, deploymentPresets.production.payments)
+  await using _ = { [Symbol.asyncDispose]: () => chain.stop() }
+  const economy = await Economy.open(chain, seededRandom(Number(values.seed)), {
+    deposit: BigInt(values.deposit) * 10n ** 18n,
+    edgesMax: Math.max(...edgeCounts),
+    honestMax: Math.max(...honestCounts),
+  })
+  const best: Outcome[] = []
+  for (const honestEdges of honestCounts)
+    for (const registered of timings) {
+      const outcomes: Outcome[] = []
+      for (const edges of edgeCounts)
+        for (const networks of new Set([1, edges]))
+          for (const bills of styles)
+            outcomes.push(await economy.run({ honestEdges, registered, edges, networks, bills }))
+      best.push(outcomes.reduce((a, b) => (b.gainInxt > a.gainInxt ? b : a)))
+    }
+  const gainInxt = Math.max(...best.map(outcome => outcome.gainInxt))
+  if (values.json) return void process.stdout.write(`${JSON.stringify({ gainInxt, best })}\n`)
+  console.table(
+    best.map(({ takenInxt, capsInxt, costInxt, gainInxt, ...attack }) => {
+      const amounts = Object.entries({ capsInxt, takenInxt, costInxt, gainInxt })
+      return {
+        ...attack,
+        ...Object.fromEntries(amounts.map(([name, amount]) => [name, Number(amount.toFixed(1))])),
+      }
+    }),
   )
-  process.stdout.write(`${[row(['', 'cost, INXT', 'gain, INXT']), ...rows].join('\n')}\n`)
+  console.log(
+    `The best attack gains ${gainInxt.toFixed(1)} INXT in 30 days, from a deposit of ${values.deposit}.`,
+  )
 }

@@ -16,6 +16,7 @@ import {
 import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { inxtText } from '../../dashboard/format-amounts.ts'
+import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
@@ -28,7 +29,6 @@ import {
   publishFrom,
 } from './owner-pages.ts'
 import { fetchSite, publish } from './reader.ts'
-import { reportedEarnings, reportsOf } from './reported-earnings.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 /** In the output of `inxt earnings verify --json`. */
@@ -78,18 +78,17 @@ describe('a browser', { skip: missing }, () => {
     return page
   }
 
-  /** When readers had loaded the owner's site, in seconds. Edges are paid for it a minute later, in the last test. */
-  let visitedAt = 0
   let ownerPage: Page
 
   test('an owner deposits and publishes on the dashboard, and readers load the site from all edges', async () => {
     ownerPage = await openAs(browser, shared, ownerAccount)
-    await deposit(ownerPage, '100')
     await publishFrom(ownerPage, join(projectRoot, 'examples', 'sites', 'offline'), 'shop')
+    await expectAccessible(ownerPage)
+    await deposit(ownerPage, '100')
+    await ownerPage.getByText('✓ allow 4 edges to bill').waitFor()
     await expectAccessible(ownerPage)
     for (const edge of network.edges)
       assert.equal((await fetchSite(edge, 'shop.inxt', '/')).status, 200, edge.address)
-    visitedAt = Math.floor(Date.now() / 1000)
   })
 
   test('loads the welcome site over HTTP/2 without a console message, and revalidates it later', async () => {
@@ -245,33 +244,33 @@ describe('a browser', { skip: missing }, () => {
     await page.close()
   })
 
-  test('edges collect what they earned, and all balances agree with the public reports', async () => {
-    const [first] = network.edges
-    await until('all edges have reported the period after the visits', 150_000, async () => {
-      const reports = await reportsOf(first!, visitedAt, visitedAt + 3600)
-      const edges = new Set(reports.map(({ peerKey }) => peerKey))
-      return edges.size === network.edges.length || undefined
-    })
+  test('edges collect what they earned, and all balances agree with their statements', async () => {
     const pages = await Promise.all([1, 2].map(account => openAs(browser, shared, account)))
-    await Promise.all(pages.map(collectEarnings))
-    const { stdout } = await inxt(['earnings', 'verify', '--data', shared.data, '--json'])
+    await Promise.all(
+      pages.map((page, i) => collectEarnings(page, () => fetchSite(network.edges[i]!, 'shop.inxt', '/'))),
+    )
+    const wallet = join(shared.folder, 'owner.json')
+    await writeFile(wallet, JSON.stringify({ mnemonic: devnetMnemonic, account: ownerAccount }))
+    const { stdout } = await inxt(['earnings', 'verify', '--data', shared.data, '--wallet', wallet, '--json'])
     const payments = JSON.parse(stdout) as VerifiedPayment[]
     const owner = await ownerPage.locator('.account .hash').getAttribute('title')
     let spent = 0n
     for (const [i, { address }] of network.edges.slice(0, 2).entries()) {
-      const { peerKey, epoch, claimed, recomputed } = payments.find(payment => payment.address === address)!
-      const earned = await reportedEarnings(first!, { peerKey: peerKey!, payer: owner!, ...epoch })
-      assert.deepEqual([claimed, recomputed], [`${earned}`, `${earned}`], address)
+      const { claimed, recomputed } = payments.find(payment => payment.address === address)!
+      const earned = BigInt(claimed)
+      assert.equal(recomputed, claimed, address)
       // A twentieth of each payment is burned.
-      await pages[i]!.getByText(`${inxtText(`${earned - earned / 20n}`)} INXT`, { exact: true }).waitFor()
+      await pages[i]!.getByText(`${inxtText(`${earned - earned / 20n}`)} INXT`, { exact: true })
+        .first()
+        .waitFor()
       await pages[i]!.context().close()
       spent += earned
     }
     const balance = `${100n * 10n ** 18n - spent}`
     const account = await fetch(`${dashboardOf(shared)}account?address=${owner}`)
     assert.equal(((await account.json()) as AccountOverview).balanceWei, balance)
-    await ownerPage.getByRole('link', { name: 'Spending' }).click()
     await ownerPage.getByText(`${inxtText(balance)} INXT`, { exact: true }).waitFor()
+    await ownerPage.getByRole('button', { name: 'Show sites and edges' }).click()
     await ownerPage.getByRole('cell', { name: 'shop' }).first().waitFor()
     await expectAccessible(ownerPage)
     await ownerPage.context().close()

@@ -8,10 +8,12 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type ApplicationResponse, hostingApi } from '../../base/api/hosting.ts'
+import { delay } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
-import { openPaymentOverviews } from '../../client/dashboard/open-payment-overviews.ts'
+import { OwnerAccount } from '../../client/payments/owner-account.ts'
+import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -59,7 +61,7 @@ describe('applications', { skip, concurrency: true }, () => {
   let devnet: Devnet
   let data: string
   const command = async <T>(...words: string[]): Promise<T> => {
-    const names = ['app', 'name'].includes(words[0]!) ? 2 : 1
+    const names = ['account', 'app', 'name'].includes(words[0]!) ? 2 : 1
     const all = [...words.slice(0, names), '--data', data, '--json', ...words.slice(names)]
     const { code, stdout, stderr } = await inxt(all)
     assert.equal(code, 0, `${stderr}\n${devnet.output()}`)
@@ -304,6 +306,8 @@ describe('applications', { skip, concurrency: true }, () => {
 
   test('are paid for, and their machines measured', async t => {
     t.after(() => paid!.resolve())
+    await deployed!.promise
+    await command('account', 'deposit', '100', '--yes')
     await until('machines with measurements', 120_000, async () => {
       const { machines } = await ask(edge =>
         callEdge(edge, hostingApi.machines, { query: { bandwidth: 1000 } }),
@@ -311,12 +315,14 @@ describe('applications', { skip, concurrency: true }, () => {
       return machines.some(({ measured }) => measured !== undefined && measured.bytesPerS > 0) || undefined
     })
     await using chain = await openChainFor({ data } as AccountOptions)
-    const payer = (await chain.openWallet()).address.toLowerCase()
-    const costs = await until('the dashboard shows what it costs', 180_000, async () => {
-      const { spending } = await openPaymentOverviews(chain).account(payer, Math.floor(Date.now() / 1000))
-      return spending.find(({ service, wei }) => service === 'hosting' && wei !== '0')
+    const wallet = await chain.openWallet()
+    const account = await OwnerAccount.read(chain, wallet.address)
+    await until('the statement of a machine shows the lease', 180_000, async () => {
+      await delay(5000)
+      const { edges } = await reviewEdges(account, wallet, 5)
+      const uses = edges.flatMap(({ charges }) => charges.flatMap(charge => charge.uses))
+      return uses.find(({ unit }) => unit === 'reserved-cpu-ms')
     })
-    assert.ok(BigInt(costs.wei) > 0n)
   })
 
   test('have manifests for Kubernetes, which run in Podman', async () => {

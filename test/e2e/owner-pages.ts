@@ -57,14 +57,12 @@ export async function publishFrom(page: Page, folder: string, name: string): Pro
   await page.getByText('store all of the live version').waitFor()
 }
 
-/**
- * Collects for the edge of the account. Other edges refuse as long as they lack a report, and nothing can be collected
- * of a period that has just ended.
- */
-export async function collectEarnings(page: Page): Promise<void> {
+/** Collects for the edge of the account. `visit` uses a site there, because terms begin with the next period. */
+export async function collectEarnings(page: Page, visit: () => Promise<unknown>): Promise<void> {
   await page.getByRole('link', { name: 'Earnings' }).click()
   const button = page.getByRole('button', { name: 'Collect earnings' })
   await until('the claim is paid', 120_000, async () => {
+    await visit()
     // Disabled during an attempt, so the page then shows the result of the last one.
     const isReady = await button.isEnabled({ timeout: 5000 })
     if (await page.getByText('✓ the claim is paid').first().isVisible()) return true

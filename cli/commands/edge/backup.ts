@@ -23,7 +23,7 @@ interface BackupOptions extends EdgeOptions {
 const stagePrefix = '.backup-'
 /** The edge makes these again. The volumes in `hosting` have copies on other machines. A log follows its database. */
 const skipped =
-  /^(lock$|\.backup-|hosting$|records$|chain\/state\.sqlite|blocks\/(?!shards))|\.half$|\.sqlite-wal$/
+  /^(lock$|\.backup-|hosting$|records$|chain\/state\.sqlite|blocks\/(?!shards))|\.half$|\.sqlite-(wal|shm)$/
 const attemptsMax = 5
 const dayMs = 86_400_000
 

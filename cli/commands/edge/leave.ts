@@ -92,6 +92,7 @@ function print(before: EdgeState, after: EdgeState, owner: string, transaction: 
       `  The same command returns its stake of ${inxt} from ${day} on. --undo puts the edge back before that.`,
     )
     line('  Stop its process when the TTL of its addresses is over.')
+    line('  If it has prices, run `inxt earnings claim` a period later, and before you take the stake back.')
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)
   line()

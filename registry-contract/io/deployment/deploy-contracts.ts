@@ -282,7 +282,7 @@ export async function planDeployment(options: DeployOptions): Promise<Deployment
 const codeTries = 20
 const codePauseMs = 1000
 
-async function codeHashAt(rpc: Rpc, address: string): Promise<string | undefined> {
+export async function codeHashAt(rpc: Rpc, address: string): Promise<string | undefined> {
   for (let tries = 1; ; tries++) {
     const codeHash = await createChain(rpc).codeHash(address)
     if (codeHash !== undefined || tries === codeTries) return codeHash
@@ -318,7 +318,7 @@ async function existingToken({
 }
 
 /** Moves the file of a replaced deployment; undefined if there is none. */
-async function keepOldFile(file: string): Promise<void> {
+export async function keepOldFile(file: string): Promise<void> {
   if (!existsSync(file)) return
   let count = 1
   const old = (): string => `${file.replace(/\.json$/, '')}.old-${count}.json`
@@ -351,7 +351,15 @@ export async function runDeployment(
   const contracts = records as Addresses['contracts']
   const deployedAtBlock = Math.min(...Object.values(contracts).map(({ blockNumber }) => blockNumber))
   const suffixNode = nodeOf(suffix)
-  const addresses: Addresses = { format: 2, chainId, suffix, suffixNode, deployedAtBlock, contracts }
+  const addresses: Addresses = {
+    format: 2,
+    paymentFormat: 2,
+    chainId,
+    suffix,
+    suffixNode,
+    deployedAtBlock,
+    contracts,
+  }
   await keepOldFile(file)
   await writeWhole(file, `${JSON.stringify(addresses, null, 2)}\n`)
   await rm(unfinished(file), { force: true })

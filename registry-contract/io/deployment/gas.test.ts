@@ -15,9 +15,9 @@ const maxima: Readonly<Record<string, { max: number; of: 'gas' | 'withoutPayment
   renew: { max: 60_000, of: 'gas' },
   setContent: { max: 45_000, of: 'gas' },
   transferToHolder: { max: 60_000, of: 'gas' },
-  firstClaim: { max: 90_000, of: 'gas' },
-  claim: { max: 90_000, of: 'gas' },
-  claimEach: { max: 25_000, of: 'gas' },
+  firstClaim: { max: 140_000, of: 'gas' },
+  claim: { max: 120_000, of: 'gas' },
+  claimEach: { max: 60_000, of: 'gas' },
 }
 
 /** Each zero byte of an address or a signature saves 12 gas. */

@@ -53,6 +53,7 @@ async function costOf(chain: Devchain, call: string, receipt: Receipt, shares: n
 const secret = `0x${'5e'.repeat(32)}`
 const site = (byte: string): string => `0xe30101701220${byte.repeat(32)}`
 const none = '0x'
+const edgeKey = `0x${'e2'.repeat(32)}`
 
 type Keep = (call: string, receipt: Promise<Receipt>) => Promise<void>
 
@@ -99,11 +100,10 @@ async function measureOthers(chain: Devchain, send: Send, keep: Keep): Promise<v
     return send(from, 'EdgeRegistry', 'register', ...words)
   }
   await register(bob!, `0x${'e1'.repeat(32)}`)
-  const key = `0x${'e2'.repeat(32)}`
-  await keep('registerEdge', register(alice!, key))
+  await keep('registerEdge', register(alice!, edgeKey))
   const moved = ['0x7f000102', ...endpoint.slice(1)]
-  await keep('setEndpoint', send(alice!, 'EdgeRegistry', 'setEndpoint', key, alice!.address, moved))
-  await keep('unbondEdge', send(alice!, 'EdgeRegistry', 'unbond', key))
+  await keep('setEndpoint', send(alice!, 'EdgeRegistry', 'setEndpoint', edgeKey, alice!.address, moved))
+  await keep('unbondEdge', send(alice!, 'EdgeRegistry', 'unbond', edgeKey))
   const site = childNode(chain.addresses.suffixNode, 'mysite')
   await keep('claimDomain', send(alice!, 'DomainClaims', 'claim', 'www.example.com', site))
 }
@@ -119,7 +119,7 @@ export async function measureGas(): Promise<Cost[]> {
     }
     await measureNames(chain, send, keep)
     await measureOthers(chain, send, keep)
-    await measurePayments(chain, send, keep)
+    await measurePayments(chain, send, keep, edgeKey)
     return costs
   } finally {
     await chain.stop()

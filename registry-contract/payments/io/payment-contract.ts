@@ -1,4 +1,4 @@
-// Accounts of owners and payments to edges on the chain, for commands: views, transactions and events.
+// The accounts and terms of owners on the chain, for commands: views, calls and events.
 
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
@@ -7,168 +7,99 @@ import { accountCalls, edgePaymentCalls } from '../../deployment/contract-functi
 import { createViewCaller } from '../../io/contract-call.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
 import { logsOf } from '../../io/name-history.ts'
-import type { Call, Reader } from '../../io/wallet/contract-reader.ts'
+import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { parseQuantity } from '../../sync/parse-answers.ts'
-import type { Voucher } from '../voucher.ts'
-import type { PaymentTerms } from './read-payments.ts'
+import { type Prices, priceNames } from '../prices.ts'
+import { billIn, type PaymentContracts, type SentBill } from './read-payments.ts'
 
 export const accountInterface = new Interface(accountCalls)
-const payments = new Interface(edgePaymentCalls)
-const events = new Interface([
-  'event EdgePaid(uint48 indexed entry, address indexed payee, bytes24 approvers, uint40 start, uint40 end, ' +
-    'uint256 amount)',
-  'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
-])
+export const paymentInterface = new Interface(edgePaymentCalls)
 
-export interface PaymentContracts {
-  /** This is the address of PaymentAccounts. */
-  readonly accounts: string
-  /** This is the address of EdgePayments. */
-  readonly payments: string
+export interface Terms {
+  /** The terms apply from this second on. */
+  readonly from: number
+  readonly pricesMax: Prices
+  /** Each entry of the EdgeRegistry may bill this many INXT wei for a period. */
+  readonly caps: ReadonlyMap<number, bigint>
 }
 
-/** Fault `input/invalid` for a network without payments. */
-export function paymentContracts({ contracts }: Addresses): PaymentContracts {
-  const { PaymentAccounts, EdgePayments } = contracts
-  if (PaymentAccounts !== undefined && EdgePayments !== undefined)
-    return { accounts: PaymentAccounts.address, payments: EdgePayments.address }
-  throw new Fault('input/invalid', 'This network has no payments for edges.', {
-    hint: 'All sites are free there. Networks that are deployed with this version have payments.',
+/** EdgePayments.sol stores the edges as bits, in this many groups at most. */
+const groupSize = 128
+const limitsMax = 32
+
+/** Returns the newest terms of an account, if it has any. Faults: `chain/mismatch`, and those of `reader.read`. */
+export async function readTerms(
+  reader: Reader,
+  { payments, hasTerms }: PaymentContracts,
+  payer: string,
+): Promise<Terms | undefined> {
+  if (!hasTerms) return undefined
+  const [[from, prices, limits]] = await createViewCaller(reader)(
+    payments,
+    paymentInterface,
+    'termsOf',
+    payer,
+  )
+  if (from === 0n) return undefined
+  const caps = new Map<number, bigint>()
+  for (const [cap, group, members] of [...limits].reverse())
+    for (let i = 0; i < groupSize; i++)
+      if ((members >> BigInt(i)) & 1n) caps.set(Number(group) * groupSize + i, cap)
+  const pricesMax = Object.fromEntries(priceNames.map((name, i) => [name, prices[i]]))
+  return { from: Number(from), pricesMax, caps: new Map([...caps].sort(([a], [b]) => a - b)) }
+}
+
+/** `from` is 0 for the next period. Fault `input/invalid` for terms that the contract cannot store. */
+export function termsCall({ from, pricesMax, caps }: Terms): string {
+  const groups = Map.groupBy(caps, ([entry, cap]) => `${Math.floor(entry / groupSize)} ${cap}`)
+  if (groups.size > limitsMax)
+    throw new Fault(
+      'input/invalid',
+      `These terms need ${groups.size} limits, and ${limitsMax} can be stored.`,
+      {
+        hint: 'Allow fewer edges, or give more of them the same cap.',
+      },
+    )
+  const limits = [...groups.values()].map(group => {
+    const [first, cap] = group[0]!
+    const members = group.reduce((bits, [entry]) => bits | (1n << BigInt(entry % groupSize)), 0n)
+    return [cap, Math.floor(first / groupSize), members]
   })
+  return paymentInterface.encodeFunctionData('setTerms', [
+    from,
+    priceNames.map(name => pricesMax[name] ?? 0n),
+    limits,
+  ])
 }
 
+/** The edges that signed the bills of an account for the contract of release 42b76520. */
 export interface Approvers {
   readonly needed: number
-  /** The keys are addresses in lower case and in ascending order. */
   readonly keys: readonly string[]
-}
-
-export interface Account {
-  /** All amounts are in INXT wei. */
-  readonly balance: bigint
-  /** Edges could take this much now. */
-  readonly available: bigint
-  /** All edges together may take this much a day. */
-  readonly dailyMax: bigint
-  /** This amount is announced for withdrawal. */
-  readonly leaving: bigint
-  /** It is in seconds since the epoch, and 0 if nothing was announced. */
-  readonly withdrawableAt: number
-  /** The id has 24 bytes, and is zero for an account without approvers. */
-  readonly approversId: string
-  /** The approvers sign from this second on. */
-  readonly approversFrom: number
-  /** These approvers sign for use from `formerFrom` to `approversFrom`. */
-  readonly formerId: string
-  readonly formerFrom: number
-}
-
-/** Faults of this file's functions: `chain/mismatch`, and those of `reader.read`. */
-export async function readAccount(
-  reader: Reader,
-  { accounts }: PaymentContracts,
-  payer: string,
-): Promise<Account> {
-  const callView = createViewCaller(reader)
-  const [[account], [available]] = await Promise.all([
-    callView(accounts, accountInterface, 'account', payer),
-    callView(accounts, accountInterface, 'available', payer),
-  ])
-  return {
-    balance: account.balance,
-    available,
-    dailyMax: account.dailyMax,
-    leaving: account.leaving,
-    withdrawableAt: Number(account.withdrawableAt),
-    approversId: account.approvers,
-    approversFrom: Number(account.approversFrom),
-    formerId: account.formerApprovers,
-    formerFrom: Number(account.formerFrom),
-  }
+  /** The account has paid edges since this second. */
+  readonly since: number
 }
 
 export async function readApprovers(
   reader: Reader,
   { accounts }: PaymentContracts,
-  id: string,
-): Promise<Approvers> {
-  // By position: `keys` is a method of the result.
-  const [[needed, keys]] = await createViewCaller(reader)(accounts, accountInterface, 'approversOf', id)
-  return { needed: Number(needed), keys: [...keys].map(key => String(key).toLowerCase()) }
-}
-
-export async function readTerms(reader: Reader, contracts: PaymentContracts): Promise<PaymentTerms> {
+  payer: string,
+): Promise<Approvers | undefined> {
   const callView = createViewCaller(reader)
-  const [[period], [unconfirmedMax]] = await Promise.all([
-    callView(contracts.accounts, accountInterface, 'period'),
-    callView(contracts.payments, payments, 'unconfirmedMax'),
-  ])
-  return { periodS: Number(period), unconfirmedMax }
+  const [account] = await callView(accounts, accountInterface, 'account', payer)
+  if (account.approversFrom === 0n) return undefined
+  // By position: `keys` is a method of the result.
+  const [[needed, keys]] = await callView(accounts, accountInterface, 'approversOf', account.approvers)
+  const since = Number(account.formerFrom || account.approversFrom)
+  return { needed: Number(needed), keys: [...keys].map(key => String(key).toLowerCase()), since }
 }
 
-/** The end of the last span that was paid to an entry by accounts with these approvers, in seconds. */
-export async function readPaidUntil(
-  reader: Reader,
-  { payments: to }: PaymentContracts,
-  entry: number,
-  approversId: string,
-): Promise<number> {
-  return Number((await createViewCaller(reader)(to, payments, 'paidUntil', entry, approversId))[0])
-}
-
-/** `signatures` in the order of the approvers' keys. */
-export function claimCall(
-  { payments: to }: PaymentContracts,
-  voucher: Voucher,
-  { needed, keys }: Approvers,
-  signatures: readonly string[],
-): Call {
-  const all = `0x${signatures.map(signature => signature.slice(2)).join('')}`
-  return { to, data: payments.encodeFunctionData('claim', [voucher, [needed, keys], all]) }
-}
-
-export interface Payment {
-  readonly entry: number
-  readonly payee: string
-  readonly approversId: string
-  readonly start: number
-  readonly end: number
-  /** The payee got this many INXT wei. */
-  readonly amount: bigint
-  /** The accounts were asked for these amounts, which include the burned share. */
-  readonly charges: readonly { readonly payer: string; readonly amount: bigint; readonly unpaid: bigint }[]
-  readonly blockNumber: number
-}
-
-/** All payments to edges, oldest first. */
-export async function paymentsOn(rpc: Rpc, addresses: Addresses): Promise<Payment[]> {
-  const { accounts, payments: contract } = paymentContracts(addresses)
+/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of `logsOf`. */
+export async function billsOn(
+  { rpc, addresses }: { readonly rpc: Rpc; readonly addresses: Addresses },
+  filter: object,
+): Promise<SentBill[]> {
   const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-  const from = Math.min(addresses.deployedAtBlock, height)
-  const topics = [['Charged', 'EdgePaid'].map(name => events.getEvent(name)!.topicHash)]
-  const logs = await logsOf(rpc, { address: [accounts, contract], topics }, from, height)
-  const found: Payment[] = []
-  let charges: Payment['charges'][number][] = []
-  // A voucher's charges come right before its payment, in one transaction.
-  for (const log of logs) {
-    const event = events.parseLog({ topics: [...log.topics], data: log.data })!
-    const { args } = event
-    if (event.name === 'Charged') {
-      const [amount, unpaid] = [BigInt(args.amount), BigInt(args.unpaid)]
-      charges.push({ payer: String(args.payer).toLowerCase(), amount, unpaid })
-      continue
-    }
-    found.push({
-      entry: Number(args.entry),
-      payee: String(args.payee).toLowerCase(),
-      approversId: args.approvers,
-      start: Number(args.start),
-      end: Number(args.end),
-      amount: args.amount,
-      charges,
-      blockNumber: log.blockNumber,
-    })
-    charges = []
-  }
-  return found
+  const from = Math.min(addresses.contracts.EdgePayments!.blockNumber, height)
+  return (await logsOf(rpc, filter, from, height)).map(billIn)
 }

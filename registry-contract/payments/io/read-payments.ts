@@ -1,114 +1,174 @@
-// What edges and the page of the dashboard read of the contracts for payments. They never load ethers, so the few calls
-// are encoded here.
+// The contracts for payments, as edges and the page of the dashboard use them. Neither loads ethers for that, so the
+// few calls are encoded here.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { bytesToHex, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
+import { Fault } from '../../../base/fault.ts'
+import type { Addresses } from '../../deployment/contract-addresses.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
-import { parseData, parseLogs } from '../../sync/parse-answers.ts'
-import type { Funds } from '../credit.ts'
+import { childNode } from '../../names/label.ts'
+import { parseData } from '../../sync/parse-answers.ts'
+import type { Bill, Offer, Standing } from '../bills.ts'
+import type { Funds } from '../funds.ts'
+import { priceNames } from '../prices.ts'
 
 type Caller = Pick<Rpc, 'call'>
+/** A text is hexadecimal, with 0x. */
+type Word = string | number | bigint
 
-/** The words that a view returns. Faults: `chain/unreachable`, `bytes/malformed`. */
-async function read(
-  rpc: Caller,
-  to: string,
-  call: string,
-  values: string[],
-  words: number,
-): Promise<string[]> {
-  const selector = bytesToHex(keccak_256(utf8ToBytes(call)).subarray(0, 4))
-  const data = `0x${selector}${values.map(value => value.slice(2).padStart(64, '0')).join('')}`
-  const answer = await rpc.call('eth_call', [{ to, data }, 'latest'])
-  const text = parseData(answer, `answer to ${call}`, { bytes: 32 * words }).slice(2)
-  return Array.from({ length: words }, (_, i) => text.slice(64 * i, 64 * (i + 1)))
+const hashOf = (signature: string): string => `0x${bytesToHex(keccak_256(utf8ToBytes(signature)))}`
+const digitsOf = (word: Word): string => BigInt(word).toString(16).padStart(64, '0')
+const addressOf = (word: bigint): string => `0x${digitsOf(word).slice(24)}`
+const encode = (signature: string, words: readonly Word[]): string =>
+  hashOf(signature).slice(0, 10) + words.map(digitsOf).join('')
+
+/** Returns the word at an index. Fault `bytes/malformed` beyond the end of the data. */
+function wordsOf(data: string): (index: number) => bigint {
+  return index => {
+    const digits = data.slice(2 + 64 * index, 66 + 64 * index)
+    if (digits.length === 64) return BigInt(`0x${digits}`)
+    throw new Fault('bytes/malformed', 'The answer of a contract is too short.')
+  }
+}
+
+const answerBytesMax = 256 * 1024
+
+/** Faults: `chain/unreachable`, `bytes/malformed`. */
+async function read(rpc: Caller, to: string, signature: string, ...words: Word[]) {
+  const answer = await rpc.call('eth_call', [{ to, data: encode(signature, words) }, 'latest'])
+  return wordsOf(parseData(answer, `answer to ${signature}`, { bytesMax: answerBytesMax }))
 }
 
 export interface EntryOnChain {
+  readonly peerKey: string
+  readonly owner: string
   /** 0 means that there is no entry. */
   readonly entry: number
-  /** It is in lower case. */
-  readonly payout: string
+  readonly hasLeft: boolean
   /** It is 0.0.0.0 if the edge has none. */
   readonly ipv4: string
 }
 
-/** An entry of the EdgeRegistry. */
+/** Reads an entry of the EdgeRegistry. */
 export async function readEdgeEntry(
   rpc: Caller,
   registry: string,
   peerKey: string,
   owner: string,
 ): Promise<EntryOnChain> {
-  const words = await read(rpc, registry, 'edge(bytes32,address)', [peerKey, owner], 11)
-  const ipv4 = hexToBytes(words[5]!.slice(0, 8)).join('.')
-  return { payout: `0x${words[2]!.slice(24)}`, entry: Number(`0x${words[3]}`), ipv4 }
+  const word = await read(rpc, registry, 'edge(bytes32,address)', peerKey, owner)
+  const ipv4 = hexToBytes(digitsOf(word(5)).slice(0, 8)).join('.')
+  return { peerKey, owner, entry: Number(word(3)), hasLeft: word(4) !== 0n, ipv4 }
 }
 
-interface AnnouncedFunds extends Funds {
-  /** This many INXT wei are announced for withdrawal. */
-  readonly leaving: bigint
-  /** It is in seconds since the epoch, and 0 if nothing was announced. */
-  readonly withdrawableAt: number
+/** A bill on the chain. */
+export interface SentBill extends Bill {
+  readonly entry: number
+  /** The edge got this many INXT wei, after the burned share. */
+  readonly received: bigint
 }
 
-/** Reads what an account can pay. */
-export async function readFunds(rpc: Caller, accounts: string, payer: string): Promise<AnnouncedFunds> {
-  const words = await read(rpc, accounts, 'account(address)', [payer], 11)
-  const number = (i: number): bigint => BigInt(`0x${words[i]}`)
-  return {
-    balance: number(0),
-    dailyMax: number(4),
-    approversFrom: Number(number(8)),
-    leaving: number(5),
-    withdrawableAt: Number(number(6)),
+export function billIn({ topics, data }: { topics: readonly string[]; data: string }): SentBill {
+  const word = wordsOf(`0x${topics.slice(1).map(digitsOf).join('')}${data.slice(2)}`)
+  const [entry, start, end] = [Number(word(0)), Number(word(2)), Number(word(3))]
+  return { entry, payer: addressOf(word(1)), start, end, amount: word(4), received: word(5) }
+}
+
+/** One call asks for this many names. */
+const namesMax = 500
+
+/** All methods throw the Faults of `read`. */
+export class PaymentContracts {
+  /** These are the addresses of PaymentAccounts and EdgePayments. */
+  readonly accounts: string
+  readonly payments: string
+  /** It is false for the EdgePayments of release 42b76520, which has no terms and pays no present edge. */
+  readonly hasTerms: boolean
+  readonly #rpc: Caller
+  readonly #addresses: Addresses
+  #periodS: number | undefined
+
+  /** Fault `input/invalid` for a network without payments. */
+  constructor({ rpc, addresses }: { readonly rpc: Caller; readonly addresses: Addresses }) {
+    const { PaymentAccounts, EdgePayments } = addresses.contracts
+    if (PaymentAccounts === undefined || EdgePayments === undefined)
+      throw new Fault('input/invalid', 'This network has no payments for edges.', {
+        hint: 'All sites are free there.',
+      })
+    this.accounts = PaymentAccounts.address
+    this.payments = EdgePayments.address
+    this.hasTerms = addresses.paymentFormat === 2
+    this.#rpc = rpc
+    this.#addresses = addresses
   }
-}
 
-const paidEvent = 'EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)'
-const paymentsMax = 10_000
+  async periodS(): Promise<number> {
+    return (this.#periodS ??= Number((await read(this.#rpc, this.accounts, 'period()'))(0)))
+  }
 
-export interface EdgePayment {
-  /** `start` and `end` are the span that was paid, in seconds. */
-  readonly start: number
-  readonly end: number
-  /** The payee got this many INXT wei. */
-  readonly amount: bigint
-}
+  /** Whether edges can bill now. They cannot during the notice of a new contract. */
+  async isOpen(): Promise<boolean> {
+    return this.hasTerms && (await read(this.#rpc, this.payments, 'isOpen()'))(0) !== 0n
+  }
 
-/** Payments to an entry since a block, oldest first, in one request. Faults as above, and `bytes/too-large`. */
-export async function readPaymentsTo(
-  rpc: Caller,
-  payments: string,
-  entry: number,
-  fromBlock: number,
-): Promise<EdgePayment[]> {
-  const topics = [
-    `0x${bytesToHex(keccak_256(utf8ToBytes(paidEvent)))}`,
-    `0x${entry.toString(16).padStart(64, '0')}`,
-  ]
-  const filter = { address: payments, topics, fromBlock: `0x${fromBlock.toString(16)}`, toBlock: 'latest' }
-  return parseLogs(await rpc.call('eth_getLogs', [filter]), paymentsMax).map(({ data }) => {
-    const word = (i: number): bigint => BigInt(`0x${data.slice(2 + 64 * i, 66 + 64 * i)}`)
-    return { start: Number(word(1)), end: Number(word(2)), amount: word(3) }
-  })
-}
+  entryOf(peerKey: string, owner: string): Promise<EntryOnChain> {
+    return readEdgeEntry(this.#rpc, this.#addresses.contracts.EdgeRegistry.address, peerKey, owner)
+  }
 
-export interface PaymentTerms {
-  readonly periodS: number
-  /** The unit is INXT wei. */
-  readonly unconfirmedMax: bigint
-}
+  async funds(payer: string): Promise<Funds> {
+    const [word, available] = await Promise.all([
+      read(this.#rpc, this.accounts, 'account(address)', payer),
+      read(this.#rpc, this.accounts, 'available(address)', payer),
+    ])
+    const [balance, dailyMax, leaving] = [word(0), word(4), word(5)]
+    return { balance, available: available(0), dailyMax, leaving, withdrawableAt: Number(word(6)) }
+  }
 
-/** The terms of PaymentAccounts and EdgePayments, which never change. */
-export async function readPaymentTerms(
-  rpc: Caller,
-  accounts: string,
-  payments: string,
-): Promise<PaymentTerms> {
-  const [[period], [unconfirmed]] = await Promise.all([
-    read(rpc, accounts, 'period()', [], 1),
-    read(rpc, payments, 'unconfirmedMax()', [], 1),
-  ])
-  return { periodS: Number(`0x${period}`), unconfirmedMax: BigInt(`0x${unconfirmed}`) }
+  /** `acceptedFrom` has only names of `sites`. */
+  async standing(entry: number, payer: string, sites: readonly string[]): Promise<Standing> {
+    if (!this.hasTerms)
+      return { ...(await this.funds(payer)), paidUntil: 0, owed: 0n, offers: [], acceptedFrom: new Map() }
+    const asked = sites.slice(0, namesMax)
+    const nodes = asked.map(site => childNode(this.#addresses.suffixNode, site))
+    const signature = 'standing(uint48,address,bytes32[])'
+    const answer = await read(this.#rpc, this.payments, signature, entry, payer, 96, nodes.length, ...nodes)
+    // The first word is the offset of the result, from which its own offsets count.
+    const word = (index: number): bigint => answer(1 + index)
+    const [offersAt, namesAt] = [Number(word(6) / 32n), Number(word(7) / 32n)]
+    const offers: Offer[] = []
+    for (let at = offersAt + 1; offers.length < word(offersAt); at += 2 + priceNames.length) {
+      const pricesMax = Object.fromEntries(priceNames.map((name, i) => [name, word(at + 2 + i)]))
+      offers.push({ from: Number(word(at)), cap: word(at + 1), pricesMax })
+    }
+    const accepted = asked.map((site, i) => [site, Number(word(namesAt + 1 + i))] as const)
+    const rest =
+      sites.length > namesMax ? await this.standing(entry, payer, sites.slice(namesMax)) : undefined
+    return {
+      paidUntil: Number(word(0)),
+      owed: word(1),
+      available: word(2),
+      balance: word(3),
+      leaving: word(4),
+      withdrawableAt: Number(word(5)),
+      offers,
+      acceptedFrom: new Map([...accepted.filter(([, from]) => from !== 0), ...(rest?.acceptedFrom ?? [])]),
+    }
+  }
+
+  /** The owner or the operator key of the edge must send it. */
+  claimCall(
+    { peerKey, owner }: Pick<EntryOnChain, 'peerKey' | 'owner'>,
+    bills: readonly Bill[],
+  ): { to: string; data: string } {
+    const words = bills.flatMap(({ payer, start, end, amount }) => [payer, start, end, amount])
+    const signature = 'claim(bytes32,address,(address,uint40,uint40,uint96)[])'
+    return { to: this.payments, data: encode(signature, [peerKey, owner, 96, bills.length, ...words]) }
+  }
+
+  /** Returns the filter for the logs of bills, which `billIn` reads. */
+  billFilter({ entry, payer }: { entry?: number; payer?: string }): object {
+    const topicOf = (word?: Word): string | null => (word === undefined ? null : `0x${digitsOf(word)}`)
+    const event = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
+    return { address: this.payments, topics: [event, topicOf(entry), topicOf(payer)] }
+  }
 }

@@ -8,7 +8,7 @@ import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
-import { volumesOf } from '../application.ts'
+import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
@@ -208,6 +208,11 @@ export class Runner {
     const names = new Map(this.#reconciler.allRunning().map(({ pod, name }) => [pod, name]))
     const hours = (clock.now() - this.#measuredAt) / 3_600_000
     this.#measuredAt = clock.now()
+    for (const { name: site, application } of this.#reconciler.allRunning()) {
+      const { processors, memoryBytes } = needsOf(application)
+      usage.add({ service: 'hosting', site, unit: 'reserved-cpu-ms', amount: processors * hours * 3_600_000 })
+      usage.add({ service: 'hosting', site, unit: 'reserved-byte-hours', amount: memoryBytes * hours })
+    }
     await this.#volumes.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
     const next = new Map<string, number>()
     for (const { container, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#podman.usage()) {

@@ -1,0 +1,164 @@
+// Compares what edges bill with their statements, and with each other. Nobody can prove the traffic of browsers, so
+// this finds an edge that stands out, and not every edge that lies. Amounts are in INXT wei.
+
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { amountText } from '../../base/text/token-amount.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import {
+  billableSpan,
+  type Charge,
+  chargeOf,
+  dueOf,
+  least,
+  periodStart,
+  total,
+  weekPeriods,
+} from '../../registry-contract/payments/bills.ts'
+import { usualBeside } from '../../registry-contract/payments/choose-edges.ts'
+import { lastsUntil } from '../../registry-contract/payments/funds.ts'
+import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import type { SentBill } from '../../registry-contract/payments/io/read-payments.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import type { OwnerAccount } from './owner-account.ts'
+import { inBatches, type PaidEdge, paidEdges, scoreOf } from './paid-edges.ts'
+import { type Statement, Statements } from './statements.ts'
+
+/** Returns the amount that follows from the statement. An edge may have left the bonuses out. */
+function recompute({ start, end, amount }: SentBill, { periods, standing }: Statement): bigint {
+  const billed = periods.filter(period => period.start >= start && period.start < end)
+  const sum = (hasBonus: boolean): bigint =>
+    total(billed, period => chargeOf(period, standing, hasBonus).amount)
+  return amount === sum(false) ? amount : sum(true)
+}
+
+/** Edges keep no statements for older bills. */
+async function recentBills(
+  chain: OpenChain,
+  { contracts, time }: Statements,
+  payer?: string,
+): Promise<SentBill[]> {
+  const { from } = billableSpan(time.now, time.periodS)
+  const bills = await billsOn(chain, contracts.billFilter(payer === undefined ? {} : { payer }))
+  return bills.filter(({ start, amount }) => start >= from && amount > 0n)
+}
+
+export interface VerifiedBill extends SentBill {
+  /** It is undefined for an edge that is no longer registered. */
+  readonly edge: PaidEdge | undefined
+  /** It is undefined if the edge gives no statement. */
+  readonly recomputed: bigint | undefined
+}
+
+/** Checks the bills that the wallet's account got, and those that its edges sent. Faults of the chain. */
+export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
+  await using statements = await Statements.open(chain, wallet)
+  const account = wallet.address.toLowerCase()
+  const edges = new Map((await paidEdges(chain, statements.contracts)).map(edge => [edge.entry, edge]))
+  const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
+  const bills = (await recentBills(chain, statements)).filter(
+    ({ payer, entry }) => payer === account || isOwn(edges.get(entry)),
+  )
+  const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])
+  const billing = [...new Set(bills.flatMap(({ entry }) => edges.get(entry) ?? []))]
+  const found = new Map(
+    await inBatches(billing, async edge => [edge.entry, await read(edge).catch(withoutFault)] as const),
+  )
+  return bills.map(bill => {
+    const statement = found.get(bill.entry)?.find(({ payer }) => payer === bill.payer)
+    return { ...bill, edge: edges.get(bill.entry), recomputed: statement && recompute(bill, statement) }
+  })
+}
+
+export interface EdgeReview {
+  readonly entry: number
+  /** It is undefined for an edge that is no longer registered. */
+  readonly address: string | undefined
+  /** It is 0 for an edge that was dropped. */
+  readonly cap: bigint
+  /** These include the running period. */
+  readonly charges: readonly Charge[]
+  /** The last week cost this much, and its traffic alone `traffic`. */
+  readonly week: bigint
+  readonly traffic: bigint
+  /** The edge has not collected this yet. */
+  readonly due: bigint
+  /** This says why the figures are missing. An edge may be down for a moment, so it is no reason to drop the edge. */
+  readonly failure: string | undefined
+  /** These are reasons to drop the edge. */
+  readonly problems: readonly string[]
+}
+
+export interface Review {
+  readonly edges: readonly EdgeReview[]
+  /** The balance lasts until this second if the use of the last week continues. It is undefined without such use. */
+  readonly expectedUntil: number | undefined
+}
+
+/** An edge is an outlier if its traffic costs `factor` times as much as that of the median. Faults of the chain. */
+export async function reviewEdges(
+  { chain, state }: OwnerAccount,
+  wallet: Wallet,
+  factor: number,
+): Promise<Review> {
+  const { payer, terms, funds } = state
+  await using statements = await Statements.open(chain, wallet)
+  const { now, periodS } = statements.time
+  const [all, bills] = await Promise.all([
+    paidEdges(chain, statements.contracts),
+    recentBills(chain, statements, payer),
+  ])
+  const weekEnd = periodStart(now, periodS)
+  const ofWeek = (charges: readonly Charge[]): Charge[] =>
+    charges.filter(
+      ({ start, amount }) => amount > 0n && start >= weekEnd - weekPeriods * periodS && start < weekEnd,
+    )
+  const review = async (entry: number): Promise<EdgeReview> => {
+    const edge = all.find(one => one.entry === entry)
+    const known = { entry, address: edge?.address, cap: terms?.caps.get(entry) ?? 0n }
+    const none = { ...known, charges: [], week: 0n, traffic: 0n, due: 0n, failure: undefined }
+    if (edge === undefined) return { ...none, problems: ['has left the registry'] }
+    const problems =
+      (await scoreOf(edge, all, chain.addresses.suffix)) === 0 ? ['fails the audits of other edges'] : []
+    const statement = await statements
+      .own(edge)
+      .catch(error => (isFault(error) ? error : Promise.reject(error)))
+    if (isFault(statement)) return { ...none, problems, failure: statement.message }
+    const excess = total(bills, bill =>
+      bill.entry === entry ? bill.amount - least(bill.amount, recompute(bill, statement)) : 0n,
+    )
+    if (excess > 0n) problems.push(`billed ${amountText(excess)} INXT more than its statement shows`)
+    const charges = statement.periods.map(period => chargeOf(period, statement.standing))
+    const week = ofWeek(charges)
+    return {
+      ...none,
+      charges,
+      week: total(week, ({ amount }) => amount),
+      traffic: total(week, ({ uses }) =>
+        total(uses, ({ service, cost }) => (service === 'traffic' ? cost : 0n)),
+      ),
+      due: dueOf(payer, statement.periods, statement.standing, { now: now + periodS, periodS }).amount,
+      problems,
+    }
+  }
+  // An edge that was dropped can still bill the periods in which it was allowed.
+  const former = await inBatches(all, async ({ entry }) => {
+    const { offers } = await statements.contracts.standing(entry, payer, [])
+    return offers.some(({ cap }) => cap > 0n) ? [entry] : []
+  })
+  const edges = await inBatches([...new Set([...(terms?.caps.keys() ?? []), ...former.flat()])], review)
+  const traffic = edges.map(edge => edge.traffic)
+  const week = edges.flatMap(({ charges }) => ofWeek(charges))
+  const usedS = weekEnd - week.reduce((first, { start }) => Math.min(first, start), weekEnd - periodS)
+  const left = funds.balance - least(funds.balance, funds.leaving + total(edges, ({ due }) => due))
+  return {
+    edges: edges.map((edge, i) => {
+      const usual = usualBeside(traffic, i, factor)
+      if (usual === undefined) return edge
+      return {
+        ...edge,
+        problems: [...edge.problems, `counts ${edge.traffic / usual} times the usual traffic`],
+      }
+    }),
+    expectedUntil: lastsUntil(left, (total(week, ({ amount }) => amount) * 86_400n) / BigInt(usedS), now),
+  }
+}

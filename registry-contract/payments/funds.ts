@@ -1,0 +1,118 @@
+// What follows from the funds of an account: how long they last, when an edge collects, and how much credit it gives.
+// Amounts are in INXT wei, and times in seconds since the epoch.
+
+import {
+  type BillingTime,
+  chargeOf,
+  chargeUnder,
+  costOfUse,
+  type Due,
+  isAcceptedAt,
+  least,
+  type PeriodUse,
+  periodsMax,
+  type Standing,
+  total,
+  weekPeriods,
+} from './bills.ts'
+
+export interface Funds extends Pick<Standing, 'balance' | 'available' | 'leaving' | 'withdrawableAt'> {
+  /** All edges together may take this much a day. */
+  readonly dailyMax: bigint
+}
+
+const dayS = 86_400
+const beyond = (amount: bigint, limit: bigint): bigint => amount - least(amount, limit)
+
+/** Returns the time until which the balance lasts even if edges take all they may, or undefined if that is nothing. */
+export function fundedUntil(
+  { balance, leaving, available, dailyMax }: Funds,
+  now: number,
+): number | undefined {
+  return lastsUntil(beyond(balance, leaving + available), dailyMax, now)
+}
+
+/** Dates end in the year 275,760, so a forecast is cut off after a century. */
+const forecastSMax = 100n * 365n * BigInt(dayS)
+
+export function lastsUntil(amount: bigint, daily: bigint, now: number): number | undefined {
+  return daily === 0n ? undefined : now + Number(least((amount * BigInt(dayS)) / daily, forecastSMax))
+}
+
+/** An account is low if it holds less than the maximum of a week, which is the withdrawal term of most networks. */
+export function isLow({ balance, leaving, dailyMax }: Funds): boolean {
+  return beyond(balance, leaving) < 7n * dailyMax
+}
+
+/** Returns the balance that cannot be withdrawn before `time`. */
+function stayingUntil({ balance, leaving, withdrawableAt }: Standing, time: number): bigint {
+  return withdrawableAt <= time ? beyond(balance, leaving) : balance
+}
+
+/** These bound the figures in docs/reference/contracts.md: the gas of a transaction, and that of each bill in it. */
+const claimGas = 70_000n
+const billGas = 80_000n
+/** Without a reason to hurry, gas takes at most this part of a payment. */
+const gasPart = 100n
+/** Accounts keep the allowance of 30 days, so an edge waits no longer than 28. */
+const waitedPeriods = 4 * weekPeriods
+/** An edge that is down for a day still collects before a withdrawal. */
+const noticePeriods = 8
+/** So many edges may have similar claims to the same balance. */
+const rivals = 20n
+
+export interface Collection extends BillingTime {
+  /** One unit of gas costs this many INXT wei. */
+  readonly gasPrice: bigint
+  /** The edge has left the registry. */
+  readonly hasLeft: boolean
+}
+
+/** Returns the accounts that an edge should bill now. It never pays more for gas than it collects. */
+export function worthCollecting(
+  dues: readonly Due[],
+  { now, periodS, gasPrice, hasLeft }: Collection,
+): Due[] {
+  const gasOf = ({ bills }: Due): bigint => billGas * BigInt(bills.length) * gasPrice
+  const isUrgent = ({ bills: [oldest], standing, amount }: Due): boolean =>
+    hasLeft ||
+    standing.owed > 0n ||
+    oldest!.start <= now - waitedPeriods * periodS ||
+    stayingUntil(standing, now + noticePeriods * periodS) < rivals * amount
+  const budgetOf = (due: Due): bigint => (isUrgent(due) ? due.payable : due.payable / gasPart)
+  const chosen = dues.filter(due => due.payable > 0n && budgetOf(due) > gasOf(due))
+  return total(chosen, budgetOf) > total(chosen, gasOf) + claimGas * gasPrice ? chosen : []
+}
+
+/**
+ * Returns the sites that have used more than `credit` without payment. `periods` are those of one payer, and include
+ * the running one. The newest terms decide, so an owner who allows the edge is served again at once.
+ *
+ * Each name that the owner has not accepted has a credit of its own. Otherwise a stranger could transfer a name to
+ * the owner, and have all sites of that owner refused.
+ */
+export function sitesBeyondCredit(
+  periods: readonly PeriodUse[],
+  standing: Standing,
+  credit: bigint,
+  { now, periodS }: BillingTime,
+): string[] {
+  const unaccepted = new Map<string, bigint>()
+  const accepted = new Set<string>()
+  let [uncovered, due] = [0n, standing.owed]
+  for (const period of periods) {
+    const { start, prices } = period
+    const uses = period.uses.filter(use => isAcceptedAt(Number.MAX_VALUE, use, standing))
+    for (const { site } of uses) accepted.add(site)
+    if (start >= Math.max(standing.paidUntil, now - periodsMax * periodS))
+      due += chargeOf(period, standing).amount
+    if (start < now - weekPeriods * periodS) continue
+    uncovered += chargeUnder(standing.offers[0], { ...period, uses }).uncovered
+    for (const use of period.uses)
+      if (!isAcceptedAt(Number.MAX_VALUE, use, standing))
+        unaccepted.set(use.site, (unaccepted.get(use.site) ?? 0n) + costOfUse(use, prices))
+  }
+  const cover = least(standing.available, stayingUntil(standing, now + periodS))
+  const refused = [...unaccepted].flatMap(([site, cost]) => (cost > credit ? site : []))
+  return uncovered + beyond(due, cover) > credit ? [...refused, ...accepted] : refused
+}

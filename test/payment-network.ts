@@ -1,0 +1,291 @@
+// A network for tests of payments: the contracts with the production figures on a chain whose time the test moves, and
+// edges that consist of their meter, their billing, and their routes on real sockets.
+
+import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { AbiCoder } from 'ethers/abi'
+import { keccak256 } from 'ethers/crypto'
+import { edgeApi, type WhyResponse } from '../base/api/edge.ts'
+import { toHex } from '../base/bytes.ts'
+import { isFault } from '../base/fault.ts'
+import { silentLog } from '../base/io/log.ts'
+import { createMeter } from '../base/meter.ts'
+import { readSettings } from '../config/io/read-settings.ts'
+import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
+import { Billing, type Sender } from '../daemon/payments/billing.ts'
+import { createSender } from '../daemon/payments/io/claim-sender.ts'
+import { Ledger, openLedgerFile } from '../daemon/payments/io/ledger.ts'
+import { type CopyParts, LedgerCopies } from '../daemon/payments/io/ledger-copies.ts'
+import { reportRoutes } from '../daemon/payments/payments.ts'
+import { statementRoute } from '../daemon/payments/statement-route.ts'
+import { openUsageStore, type UsageStore } from '../daemon/usage/io/usage-store.ts'
+import type { Route } from '../edge/dependencies.ts'
+import { faultJson, json } from '../edge/json-response.ts'
+import type { Handler } from '../edge/semantics/message.ts'
+import { serve } from '../edge/serve-route.ts'
+import { openSealedBox, sealBox } from '../overlay/io/sealed-box.ts'
+import { type TestEdge, TestEdges } from '../overlay/io/testing-channel.ts'
+import { publicKeyOf } from '../overlay/peer-id.ts'
+import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { deploymentPresets } from '../registry-contract/deployment/parameters.ts'
+import { devnetMnemonic } from '../registry-contract/io/deployment/anvil.ts'
+import { createSend } from '../registry-contract/io/deployment/gas.ts'
+import type { Send } from '../registry-contract/io/deployment/gas-payments.ts'
+import { type Devchain, startDevchain } from '../registry-contract/io/deployment/testing-chain.ts'
+import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
+import { childNode } from '../registry-contract/names/label.ts'
+import { periodStart } from '../registry-contract/payments/bills.ts'
+import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
+import { parsePrices } from '../registry-contract/payments/prices.ts'
+import { serveRoutes } from './serve-routes.ts'
+
+export const { periodS } = deploymentPresets.production.payments
+export const prices = parsePrices('gb=0.01,gb-month=0.02,million-requests=0.3,cpu-hour=0.05')
+export const httpPort = 39_380
+
+export class PaymentNetwork implements AsyncDisposable {
+  readonly stack = new AsyncDisposableStack()
+  readonly channels = this.stack.use(new TestEdges())
+  readonly edges: BillingEdge[] = []
+  /** The edges see these owners of names. */
+  readonly owners = new Map<string, string>()
+  /** The time is in seconds, and always an hour into a period. */
+  now = 0
+  chain!: Devchain
+  contracts!: PaymentContracts
+  send!: Send
+
+  /** Account `i` owns edge `i`. */
+  async start(edgeCount: number): Promise<void> {
+    this.chain = await startDevchain({}, undefined, deploymentPresets.production.payments)
+    this.stack.defer(() => this.chain.stop())
+    this.contracts = new PaymentContracts(this.chain)
+    this.send = await createSend(this.chain)
+    this.now = periodStart(Date.now() / 1000, periodS) + 3600
+    await this.advance(1)
+    for (let i = 0; i < edgeCount; i++) {
+      const edge = new BillingEdge(this, await this.channels.add(), await this.chain.wallet(i), i)
+      this.edges.push(edge)
+      await edge.register()
+    }
+  }
+
+  /** Moves the chain, and nothing else. */
+  async advance(periods: number): Promise<void> {
+    this.now += periods * periodS
+    await this.chain.rpc.call('evm_setNextBlockTimestamp', [this.now])
+    await this.chain.rpc.call('evm_mine', [])
+  }
+
+  /** The edges count at the end of the period, and settle an hour later. */
+  async endPeriod(edges: readonly BillingEdge[]): Promise<void> {
+    await this.advance(1)
+    for (const { billing } of edges) {
+      billing.count(this.now - 3600)
+      await billing.settle(this.now)
+    }
+  }
+
+  nodeOf(label: string): string {
+    return childNode(this.chain.addresses.suffixNode, label)
+  }
+
+  async registerName(label: string, owner: Wallet): Promise<void> {
+    const { address } = this.chain.addresses.contracts.NameRegistrar
+    const words = [label, owner.address, 1, `0x${'5e'.repeat(32)}`, '0x']
+    const data = keccak256(Buffer.from('commitmentOf(string,address,uint256,bytes32,bytes)')).slice(0, 10)
+    const values = AbiCoder.defaultAbiCoder().encode(
+      ['string', 'address', 'uint256', 'bytes32', 'bytes'],
+      words,
+    )
+    await this.send(owner, 'InxtToken', 'approve', address, 10n ** 20n)
+    await this.send(
+      owner,
+      'NameRegistrar',
+      'commit',
+      await owner.read({ to: address, data: data + values.slice(2) }),
+    )
+    await this.send(owner, 'NameRegistrar', 'register', ...words)
+    this.owners.set(label, owner.address)
+  }
+
+  async transferName(label: string, from: Wallet, to: Wallet): Promise<void> {
+    await this.send(from, 'NameRegistry', 'transferFrom', from.address, to.address, this.nodeOf(label))
+    this.owners.set(label, to.address)
+  }
+
+  /** Returns the options of a command that uses this account. */
+  async optionsOf(account: number): Promise<{ rpc: string; addresses: string; wallet: string }> {
+    const wallet = join(this.chain.folder, `wallet-${account}.json`)
+    await writeFile(wallet, JSON.stringify({ mnemonic: devnetMnemonic, account }))
+    return { rpc: this.chain.anvil.url, addresses: join(this.chain.folder, 'addresses.json'), wallet }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stack.disposeAsync()
+  }
+}
+
+interface EdgeChanges {
+  readonly isFree?: boolean
+  readonly rpc?: Pick<Devchain['rpc'], 'call'>
+  readonly members?: CopyParts['members']
+  readonly channel?: CopyParts['overlay']['channel']
+  readonly wrapSender?: (sender: Sender) => Sender
+}
+
+export class BillingEdge {
+  readonly peerKey: string
+  readonly address: string
+  readonly folder: string
+  readonly node: TestEdge
+  readonly wallet: Wallet
+  readonly #network: PaymentNetwork
+  readonly #account: number
+  #running = new DisposableStack()
+  entry = 0
+  isExcluded = false
+  hasLeft = false
+  usage!: UsageStore
+  ledger!: Ledger
+  billing!: Billing
+
+  constructor(network: PaymentNetwork, node: TestEdge, wallet: Wallet, account: number) {
+    this.#network = network
+    this.#account = account
+    this.node = node
+    this.wallet = wallet
+    this.peerKey = `0x${toHex(node.identity.publicKey)}`
+    this.address = node.host.address.host
+    this.folder = join(network.chain.folder, `edge-${account}`)
+    network.stack.defer(() => this.stop())
+  }
+
+  async register(): Promise<void> {
+    const { chain, contracts, stack, edges } = this.#network
+    const { peerKey, address, node, wallet } = this
+    const place = {
+      peerKey,
+      address,
+      dnsPort: 53,
+      httpPort,
+      httpsPort: 0,
+      overlayPort: node.host.address.port,
+    }
+    await (await chain.operator(this.#account)).registerEdge(place, node.identity.sign)
+    this.entry = (await contracts.entryOf(peerKey, wallet.address)).entry
+    const statement = statementRoute({
+      networkId: networkIdOf(chain.addresses),
+      ledger: async () => this.ledger,
+      isOperator: account => account === wallet.address,
+    })
+    serveApiOverChannel(node.channel, address, handlerOf(Object.values(statement)[0]!), silentLog)
+    const entryOf = () => ({ peerKey, owner: wallet.address, address, ipv6: '' })
+    const { chainId } = chain.addresses
+    const reports = reportRoutes({
+      chainId,
+      contracts,
+      prices,
+      lists: { addReported() {} },
+      entryOf,
+      sign: node.identity.sign,
+    })
+    const why = serve(edgeApi.why, () => explanationOf(edges))
+    await serveRoutes({ ...statement, ...reports, ...why }, address, httpPort, stack)
+  }
+
+  /** Stops a running edge without a last count, as a crash does. */
+  async start(changes: EdgeChanges = {}): Promise<void> {
+    this.stop()
+    const network = this.#network
+    const { chain } = network
+    const { folder, peerKey } = this
+    const { identity, peer, channel } = this.node
+    await mkdir(folder, { recursive: true })
+    await writeFile(join(folder, 'identity.pem'), identity.key.export({ type: 'pkcs8', format: 'pem' }))
+    await copyFile((await network.optionsOf(this.#account)).wallet, join(folder, 'operator.json'))
+    const log = silentLog
+    this.usage = await openUsageStore({ folder, log, meter: createMeter(), now: () => 1000 * network.now })
+    this.#running.adopt(this.usage, usage => usage.close())
+    const database = this.#running.use(await openLedgerFile(folder, log))
+    const overlay: CopyParts['overlay'] = {
+      peer,
+      channel: changes.channel ?? channel,
+      sign: identity.sign,
+      seal: (to, plain, purpose) => sealBox(plain, publicKeyOf(to), purpose),
+      openSealed: (box, purpose) => openSealedBox(box, identity.key, purpose),
+    }
+    const members = changes.members ?? (() => network.edges.map(({ node }) => node))
+    const { settings } = await readSettings({ preset: 'internet', set: [] })
+    const sender = createSender(
+      { settings, folder, log },
+      { endpoints: [chain.rpc], addresses: chain.addresses },
+    )!
+    this.ledger = new Ledger(database, periodS)
+    this.billing = new Billing({
+      peerKey,
+      periodS,
+      prices: changes.isFree ? {} : prices,
+      ledger: this.ledger,
+      copies: new LedgerCopies({ database, overlay, members, networkId: networkIdOf(chain.addresses), log }),
+      contracts: new PaymentContracts({ rpc: changes.rpc ?? chain.rpc, addresses: chain.addresses }),
+      usage: this.usage,
+      sender: changes.wrapSender?.(sender) ?? sender,
+      log,
+      ownerOf: site => network.owners.get(site),
+      registeredOwner: () => (this.hasLeft ? undefined : this.wallet.address),
+      passesAudits: () => !this.isExcluded,
+    })
+    this.billing.count(network.now)
+  }
+
+  stop(): void {
+    this.#running.dispose()
+    this.#running = new DisposableStack()
+  }
+
+  /** Only the identity and the wallet come back from a backup. */
+  async loseDisk(): Promise<void> {
+    this.stop()
+    await rm(this.folder, { recursive: true, force: true })
+  }
+
+  serve(site: string, gb: number): void {
+    this.usage.add({ service: 'traffic', site, unit: 'bytes', amount: gb * 1e9 })
+  }
+}
+
+function handlerOf(route: Route): Handler {
+  return async request => {
+    const asked = {
+      ...request,
+      params: {},
+      query: new URLSearchParams(),
+      signal: AbortSignal.timeout(60_000),
+    }
+    try {
+      const answer = await route.answer(asked as Parameters<Route['answer']>[0])
+      return json(answer.status, 'json' in answer ? answer.json : null)
+    } catch (error) {
+      if (!isFault(error)) throw error
+      return faultJson(error)
+    }
+  }
+}
+
+function explanationOf(edges: readonly BillingEdge[]): WhyResponse {
+  const candidates = edges.map(({ address, node: { peer }, isExcluded: excluded }) => {
+    const reputation = { score: 0.9, excluded, evidence: [] }
+    return {
+      address,
+      peer,
+      isChosen: true,
+      reason: 'nearest',
+      rttMs: 1,
+      isMeasured: true,
+      load: 0,
+      reputation,
+    }
+  })
+  return { name: 'www.inxt', client: '', source: '', addresses: [], candidates }
+}
