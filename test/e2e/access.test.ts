@@ -42,6 +42,7 @@ describe('access to a site', { timeout: 400_000 }, () => {
       async () => ((await works(first)) && (await works(second))) || undefined,
     )
     assert.equal(await works(`${first.split('@')[0]}@${second.split('@')[1]}`), false)
+    assert.match(await succeed('redis', 'welcome', '--recover', '--yes'), /has a leader/)
     await succeed('redis', 'welcome', '--revoke', '--yes')
     await until('the password is refused', 30_000, async () => !(await works(first)) || undefined)
     assert.equal(await works((await redisUrls())[0]!), true)
