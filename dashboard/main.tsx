@@ -64,6 +64,10 @@ function Dashboard() {
   }, [])
 
   const edges = sample?.overview.edges ?? []
+  const isAboutMoney = (hash: string): boolean => hash === '#spending' || hash === '#earnings'
+  const shownPages = Object.entries(pages).filter(
+    ([hash]) => !(sample?.overview.isPrivate && isAboutMoney(hash)),
+  )
   return (
     <VisitorContext value={visitor}>
       <header>
@@ -72,7 +76,7 @@ function Dashboard() {
           INXT
         </h1>
         <nav>
-          {Object.entries(pages).map(([hash, title]) => (
+          {shownPages.map(([hash, title]) => (
             <a key={hash} href={hash} aria-current={hash === page ? 'page' : undefined}>
               {title}
             </a>

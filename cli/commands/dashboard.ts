@@ -1,5 +1,6 @@
 // `inxt dashboard`: a page with the edges of a network, on this machine or as a site of the network.
 
+import { randomBytes } from 'node:crypto'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
@@ -24,8 +25,10 @@ export async function dashboard(options: DashboardOptions): Promise<void> {
     return createTerminal().line(`\n  publish it with: inxt publish ${options.export} dashboard\n`)
   }
   const at = parseListenAddress('--listen', options.listen, 5390)
-  const server = await startDashboard(at, () => findEdges(options), options)
-  createTerminal().line(`\n  http://${at.address}:${server.port}/\n\n  Ctrl-C stops the dashboard.\n`)
+  const signInCode = randomBytes(16).toString('base64url')
+  const server = await startDashboard(at, () => findEdges(options), { ...options, signInCode })
+  const query = network.addresses?.builtIn ? `?code=${signInCode}` : ''
+  createTerminal().line(`\n  http://${at.address}:${server.port}/${query}\n\n  Ctrl-C stops the dashboard.\n`)
   await shutdownSignal()
   await server.close(0)
 }

@@ -24,7 +24,7 @@ import {
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import type { NetworkOptions } from '../open-chain.ts'
+import type { LocalWalletOptions } from './local-wallet.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
 import { createPaymentAnswers } from './payments-api.ts'
@@ -36,7 +36,7 @@ export interface Dashboard extends AsyncDisposable {
 
 export function createDashboard(
   findNetwork: () => Promise<Network>,
-  options: NetworkOptions & { readonly wallet?: string },
+  options: LocalWalletOptions,
   files: PageFiles,
 ): Dashboard {
   const network = new NetworkAnswers(findNetwork, options)

@@ -1,7 +1,10 @@
 // The wallet file of this machine, for visitors without a wallet in their browser. To sign in with it, a visitor enters
 // its passphrase, which is kept in memory until the sign-in ends. The key of a devnet is not encrypted and worth
-// nothing.
+// nothing. The key of a private network is not encrypted either, so the visitor must have the code that
+// `inxt dashboard` prints. The dashboard of an edge has no such code, and never uses the edge's key.
 
+import { createHash, timingSafeEqual } from 'node:crypto'
+import { Fault } from '../../base/fault.ts'
 import type { LocalWallet } from '../../client/dashboard/network-overview.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -12,6 +15,13 @@ import {
 } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 
+export interface LocalWalletOptions extends AccountOptions {
+  /** On a private network, it takes the place of the passphrase. */
+  readonly signInCode?: string
+}
+
+const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()
+
 export interface UnlockedWallet {
   /** The address is in lower case. */
   readonly address: string
@@ -19,9 +29,15 @@ export interface UnlockedWallet {
 }
 
 /** Faults as `openChainFor`, and `wallet/locked` for a wrong passphrase. */
-export async function unlockWallet(options: AccountOptions, passphrase: string): Promise<UnlockedWallet> {
+export async function unlockWallet(options: LocalWalletOptions, passphrase: string): Promise<UnlockedWallet> {
   await using chain = await openChainFor(options)
-  const { chainId } = chain.addresses
+  const { chainId, builtIn } = chain.addresses
+  const { signInCode } = options
+  if (builtIn && (signInCode === undefined || !timingSafeEqual(digestOf(signInCode), digestOf(passphrase)))) {
+    throw new Fault('wallet/locked', 'The address of this page lacks the code for signing in.', {
+      hint: 'Open the whole address that `inxt dashboard` prints.',
+    })
+  }
   const key = await readWalletKey(chain.walletFile, { chainId, passphrase: async () => passphrase })
   const { address } = await createWallet({ rpc: chain.rpc, chainId, key })
   return {
@@ -31,10 +47,10 @@ export async function unlockWallet(options: AccountOptions, passphrase: string):
 }
 
 /** Returns null if this machine has no usable wallet. */
-export async function findLocalWallet(options: AccountOptions): Promise<LocalWallet | null> {
+export async function findLocalWallet(options: LocalWalletOptions): Promise<LocalWallet | null> {
   await using chain = await openChainFor(options)
   const address = await readWalletAddress(chain.walletFile).catch(() => undefined)
   if (address !== undefined) return { address: address.toLowerCase(), isEncrypted: true }
-  const unlocked = await unlockWallet(options, '').catch(() => undefined)
+  const unlocked = await unlockWallet(options, options.signInCode ?? '').catch(() => undefined)
   return unlocked === undefined ? null : { address: unlocked.address, isEncrypted: false }
 }

@@ -5,15 +5,15 @@ import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
-import type { NetworkOptions } from '../open-chain.ts'
 import { createDashboard } from './dashboard-api.ts'
+import type { LocalWalletOptions } from './local-wallet.ts'
 import { readPageFiles } from './page-files.ts'
 
 /** Faults: net/port-taken, state/broken without the built page. */
 export async function startDashboard(
   at: ListenAddress,
   findNetwork: () => Promise<Network>,
-  options: NetworkOptions,
+  options: LocalWalletOptions,
 ): Promise<Pick<HttpServer, 'port' | 'close'>> {
   const dashboard = createDashboard(findNetwork, options, await readPageFiles())
   const log = createLog({ name: 'dashboard', level: 'error' })

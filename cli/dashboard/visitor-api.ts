@@ -14,10 +14,15 @@ import { collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { type NetworkOptions, openChainFor } from '../open-chain.ts'
+import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { PageRequests } from './event-stream.ts'
-import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
+import {
+  findLocalWallet,
+  type LocalWalletOptions,
+  type UnlockedWallet,
+  unlockWallet,
+} from './local-wallet.ts'
 import { ownEdges } from './owned-edges.ts'
 import { SignIn } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
@@ -28,7 +33,7 @@ const changesShown = 200
 
 export class VisitorRoutes implements AsyncDisposable {
   readonly #findNetwork: () => Promise<Network>
-  readonly #options: NetworkOptions
+  readonly #options: LocalWalletOptions
   readonly #signIn = new SignIn()
   readonly #folders = new ReceivedFolders()
   readonly #requests = new PageRequests()
@@ -37,7 +42,7 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #onAction: () => void
 
   /** `onAction` is called after each action. */
-  constructor(findNetwork: () => Promise<Network>, options: NetworkOptions, onAction: () => void) {
+  constructor(findNetwork: () => Promise<Network>, options: LocalWalletOptions, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
     this.#onAction = onAction

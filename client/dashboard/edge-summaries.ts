@@ -35,6 +35,8 @@ export interface EdgeFigures {
 export interface NetworkOverview {
   readonly suffix: string
   readonly edges: readonly EdgeOverview[]
+  /** A private network has no payments. */
+  readonly isPrivate?: boolean
 }
 
 /** Whether the edge answers, or is alive for others if it cannot be queried. */

@@ -31,7 +31,7 @@ export interface DomainOverview {
 export interface LocalWallet {
   /** The address is in lower case. */
   readonly address: string
-  /** Only the wallet of a devnet is not encrypted. */
+  /** The keys of devnets and private networks are not encrypted. */
   readonly isEncrypted: boolean
 }
 
@@ -63,5 +63,6 @@ export interface PlanOverview {
 }
 
 export async function networkOverview(network: Network): Promise<NetworkOverview> {
-  return summarizeEdges(network.suffix, await edgeReports(network))
+  const overview = summarizeEdges(network.suffix, await edgeReports(network))
+  return network.addresses?.builtIn ? { ...overview, isPrivate: true } : overview
 }

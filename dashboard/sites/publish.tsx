@@ -164,6 +164,11 @@ function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
     ...plan.foldersWithoutIndex.map(path => `not found without an index.html: ${path}`),
     ...plan.ruleNotes,
   ]
+  const isFree = BigInt(plan.rentWei) + BigInt(plan.gasWei) === 0n
+  const costs = [
+    ['Name', `${inxtText(plan.rentWei)} INXT`, plan.ownership === 'free' ? 'for a year' : 'it is registered'],
+    ['Network fee', `${inxtText(plan.gasWei)} ETH`, 'for gas, about'],
+  ] as const
   return (
     <>
       {!published && <p class={plan.ownership === 'taken' ? 'problem' : ''}>{owners[plan.ownership]}</p>}
@@ -171,12 +176,7 @@ function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
         rows={[
           ['Size', bytesText(plan.bytes), countText(plan.files, 'file')],
           ['Changes', `${plan.changed}`, 'compared with the live version'],
-          [
-            'Name',
-            `${inxtText(plan.rentWei)} INXT`,
-            plan.ownership === 'free' ? 'for a year' : 'it is registered',
-          ],
-          ['Network fee', `${inxtText(plan.gasWei)} ETH`, 'for gas, about'],
+          ...(isFree ? [] : costs),
         ]}
       />
       {plan.changed > 0 && (

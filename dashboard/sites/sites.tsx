@@ -1,6 +1,7 @@
 // The visitor's sites: publish one, and look at each.
 
 import { useCallback, useEffect, useState } from 'preact/hooks'
+import { neverExpires } from '../../base/text/name-expiry.ts'
 import type { EdgeOverview } from '../../client/dashboard/edge-summaries.ts'
 import type { OwnSite } from '../../client/own-sites.ts'
 import { ask } from '../api.ts'
@@ -113,7 +114,7 @@ function SiteList({ sites, selected, select }: SiteListProps) {
             <td class={expiresAt < Date.now() ? 'bad' : cid ? 'good' : 'soft'}>
               {expiresAt < Date.now() ? 'expired' : cid ? 'live' : 'no site'}
             </td>
-            <td>{dayText(expiresAt)}</td>
+            <td>{neverExpires(expiresAt) ? 'no end' : dayText(expiresAt)}</td>
             <td class="optional">{domains.join(', ')}</td>
           </tr>
         ))}

@@ -99,9 +99,10 @@ interface LocalSignInProps {
 
 /** The dashboard then signs by itself, without a question for each transaction. */
 function LocalSignIn({ wallet: { address, isEncrypted }, busy, signIn }: LocalSignInProps) {
+  const code = new URLSearchParams(location.search).get('code')
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    signIn(`${new FormData(event.currentTarget as HTMLFormElement).get('passphrase') ?? ''}`)
+    signIn(`${new FormData(event.currentTarget as HTMLFormElement).get('passphrase') ?? code ?? ''}`)
   }
   return (
     <form class="local" onSubmit={submit}>
@@ -112,7 +113,9 @@ function LocalSignIn({ wallet: { address, isEncrypted }, busy, signIn }: LocalSi
         </label>
       )}
       <button type="submit" disabled={busy}>
-        {isEncrypted ? 'Use the wallet of this computer' : `Use the test account ${addressText(address)}`}
+        {isEncrypted || code !== null
+          ? 'Use the wallet of this computer'
+          : `Use the test account ${addressText(address)}`}
       </button>
     </form>
   )

@@ -53,7 +53,14 @@ export async function installPackage(folder: string): Promise<string> {
   await npm('pack', '--ignore-scripts', '--pack-destination', folder)
   const tarball = (await readdir(folder)).find(name => name.endsWith('.tgz'))!
   // The optional packages are large, and only functions and the devnet need them.
-  const quick = ['--omit=optional', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
+  const quick = [
+    '--omit=optional',
+    '--ignore-scripts',
+    '--prefer-offline',
+    '--no-audit',
+    '--no-fund',
+    '--no-update-notifier',
+  ]
   await npm('install', '--prefix', prefix, ...quick, join(folder, tarball))
   const bin = join(prefix, 'bin')
   await mkdir(bin)

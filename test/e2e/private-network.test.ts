@@ -135,6 +135,21 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     )
   })
 
+  test('a dashboard signs with the key of its machine only for the code that it printed', async () => {
+    const signIn = (server: Server, port: number, code: string): Promise<string> =>
+      run(
+        server,
+        `curl -q -s -d '{"passphrase":"${code}"}' http://127.0.0.1:${port}/api/sign-in/local | cut -c1-40`,
+      )
+    assert.match(await signIn(second, 9480, ''), /wallet\/locked/)
+    await run(laptop, 'inxt dashboard >dashboard.log 2>&1 & echo $! >dashboard.pid')
+    const printed = async () => /code=(\S+)/.exec(await run(laptop, 'cat dashboard.log'))?.[1]
+    const code = await until('the dashboard prints its address', 60_000, printed)
+    assert.match(await signIn(laptop, 5390, ''), /wallet\/locked/)
+    assert.match(await signIn(laptop, 5390, code), /"address":"0x/)
+    await run(laptop, 'kill $(cat dashboard.pid)')
+  })
+
   test('a build server publishes with a deploy key and the profile at the suffix', async () => {
     await run(laptop, 'inxt deploy-key new mysite')
     const builder = 'XDG_CONFIG_HOME=builder NODE_EXTRA_CA_CERTS=issuer.pem inxt'
