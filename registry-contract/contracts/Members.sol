@@ -8,13 +8,14 @@ import {InxtToken} from "./InxtToken.sol";
 import {NameRecords} from "./NameRecords.sol";
 import {NameRegistry} from "./NameRegistry.sol";
 
+// solhint-disable gas-custom-errors, reason-string, gas-small-strings, gas-struct-packing
+
 /// @title Who takes part in a private network.
 /// @author The INXT authors
 /// @notice The built-in chain accepts a transaction only if `mayTransact` allows it. The sequencer invites and removes
 /// members; its account is the coinbase of each block. This contract owns the entries of all edges. It is the only
 /// minter of the token, so nobody else can pay a stake.
 /// @dev Commands show the reason of a failed call as it is, so the reasons are sentences.
-// solhint-disable gas-custom-errors, reason-string, gas-small-strings
 contract Members {
     using EnumerableSet for EnumerableSet.AddressSet;
 
@@ -25,7 +26,6 @@ contract Members {
         Edge
     }
 
-    // solhint-disable-next-line gas-struct-packing
     struct Member {
         address account;
         Role role;

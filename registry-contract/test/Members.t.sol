@@ -16,10 +16,11 @@ contract MembersTest is Network {
     function setUp() public override {
         vm.warp(START);
         vm.coinbase(address(this));
-        address at = _next(3);
-        token = InxtToken(_create("InxtToken", abi.encode(at, 1000, address(0), 0)));
-        registry = LastingNameRegistry(_create("LastingNameRegistry", abi.encode(0, at, this, address(0), suffixNode)));
-        edges = EdgeRegistry(_create("EdgeRegistry", abi.encode(token, at, at, 1, 0)));
+        address last = _next(3);
+        token = InxtToken(_create("InxtToken", abi.encode(last, 1000, address(0), 0)));
+        bytes memory values = abi.encode(0, last, this, address(0), suffixNode);
+        registry = LastingNameRegistry(_create("LastingNameRegistry", values));
+        edges = EdgeRegistry(_create("EdgeRegistry", abi.encode(token, last, last, 1, 0)));
         address[] memory open = new address[](1);
         open[0] = address(registry);
         members = Members(_create("Members", abi.encode(token, registry, edges, open, "first")));

@@ -139,7 +139,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     const signIn = (server: Server, port: number, code: string): Promise<string> =>
       run(
         server,
-        `curl -q -s -d '{"passphrase":"${code}"}' http://127.0.0.1:${port}/api/sign-in/local | cut -c1-40`,
+        `curl -q -s -d '{"passphrase":"${code}"}' http://127.0.0.1:${port}/sign-in/local | cut -c1-40`,
       )
     assert.match(await signIn(second, 9480, ''), /wallet\/locked/)
     await run(laptop, 'inxt dashboard >dashboard.log 2>&1 & echo $! >dashboard.pid')
