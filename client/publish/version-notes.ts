@@ -113,10 +113,12 @@ export async function keepVersions(
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
   const at = Math.max(Date.now(), (last?.at ?? 0) + 1)
-  return {
-    ...(await sendNote(session, name.label, { at, isPreview: false, versions })),
-    droppedEarlier: isDropped,
-  }
+  const sent = await sendNote(session, name.label, { at, isPreview: false, versions }).catch(error => {
+    // A contract cannot sign a note. It publishes without one, unless earlier versions must go offline.
+    if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error
+    return { edges: [], refusal: error, expiresAt: undefined }
+  })
+  return { ...sent, droppedEarlier: isDropped }
 }
 
 /** A version that cannot be read counts as one without guards. */
