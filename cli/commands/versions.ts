@@ -126,7 +126,7 @@ export async function rollback(
   const root = earlierVersion(versions, position)
   const first = versions.findLast(({ cid }) => cid === root)!
   const about = [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
-  await change({ ...request, root, done: `of ${about} ${request.done}` })
+  await change({ ...request, root, about })
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
@@ -154,6 +154,8 @@ async function change(request: {
   options: SwitchOptions
   done: string
   undo?: string
+  /** It says when the version was first published, and from what. */
+  about?: string
 }): Promise<void> {
   const { network, name, root, options, done, undo } = request
   const terminal = options.json ? quiet : createTerminal()
@@ -169,6 +171,7 @@ async function change(request: {
   if (options.json) return printJson({ ...changed, receiptFile })
   const { transaction, urls } = changed
   terminal.line(`\n  ${name}: version ${root} ${transaction === undefined ? 'was live already' : done}`)
+  if (request.about !== undefined) terminal.line(`  published ${request.about}`)
   if (transaction !== undefined && undo !== undefined) terminal.line(`  To undo this: ${undo}`)
   printReceipts(terminal, changed, receiptFile)
   printAddresses(terminal, urls, network)
