@@ -184,7 +184,8 @@ describe('the records of a domain, with real tools', () => {
   test('the edges publish a new key, and those of a provider to which the domain moves', async () => {
     await lab.type('inxt zone roll --zone example.com --role zsk && inxt dns sign example.com')
     await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 3,/s, 10_000)
-    await lab.type('inxt zone sign export.zone --zone example.com --keys other --out other.zone')
+    await lab.type('mkdir next && cp export.zone next')
+    await lab.type('inxt zone sign next/export.zone --zone example.com --keys other --out other.zone')
     const words = [
       join(projectRoot, 'cli', 'inxt.mjs'),
       'serve',
