@@ -44,11 +44,7 @@ export function addPayments(program: Command): void {
     .description('change the daily maximum of your account')
     .action(async options => (await import('../commands/account.ts')).accountSet(options))
 
-  example(
-    spending(account.command('allow')),
-    'inxt account allow --count 10',
-    'inxt account allow 203.0.113.7 --cap 0.5',
-  )
+  example(spending(account.command('allow')), 'inxt account allow 203.0.113.7 --cap 0.5')
     .description('choose the edges that may bill your account, from the next period on')
     .argument(
       '[edges...]',
