@@ -159,7 +159,7 @@ export const faultCodes = {
   ],
   'publish/unsupported': [
     'The site would lack these parts of the project, so nothing was sent.',
-    'Change the project as described above, or publish without these parts: --skip-unsupported',
+    'Change the project as described above, or leave these parts out with --skip-unsupported.',
   ],
   'publish/locks-out': [
     'The present links and passphrases would not open this version, so nothing was sent.',
@@ -194,6 +194,9 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'chain/mismatch': [undefined, 'Use an endpoint of the matching chain.'],
   'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
+  'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
+  'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
+  'publish/unsupported': [undefined, 'Change the project as described above.'],
   'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
   'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],
   'publish/too-few-copies': [undefined, 'Try again when more edges work.'],

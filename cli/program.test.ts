@@ -28,7 +28,7 @@ test('the help of every command has a description, one example, and defaults', (
     const name = path.join(' ')
     const text = helpOf(command)
     assert.match(command.description(), /^[a-z]/, name)
-    assert.match(text, new RegExp(`\\nExample:\\n  inxt ${name}( .*)?\\n$`), name)
+    assert.match(text, new RegExp(`\\nExample:\\n  (sudo )?inxt ${name}( .*)?\\n$`), name)
   }
   assert.match(
     helpOf(commands.find(({ path }) => path[0] === 'devnet')!.command),
