@@ -40,6 +40,7 @@ export interface LocalAnswers {
 const localTtlS = 60
 /** Short, because people change their lists when a page does not work. */
 const blockedTtlS = 10
+const wildcardLabel = '\x01*'
 const localhost = parseName('localhost')
 const reverseZones = { 4: parseName('in-addr.arpa'), 16: parseName('ip6.arpa') }
 const missingNames = [
@@ -125,15 +126,17 @@ function blocked(name: Name, type: number, rule: Decision, detail = ''): Resolut
   return localResolution(rcodes.NOERROR, answers, { ttlS: blockedTtlS, source, reason, rule })
 }
 
-function ownRecords(
+/** Returns undefined if the user has no record for the name. */
+export function ownRecords(
   name: Name,
   type: number,
   hosts: BlockedNames['hosts'],
   records: ReadonlyMap<Name, readonly Rrset[]>,
 ): Resolution | undefined {
   if (hosts.size + records.size === 0) return undefined
-  const sets = records.size === 0 ? undefined : (records.get(name) ?? wildcardFor(name, records))
-  const addresses = hosts.get(name)
+  const owner = hosts.has(name) || records.has(name) ? name : (wildcardFor(name, hosts, records) ?? name)
+  const sets = records.get(owner)?.map(set => (owner === name ? set : { ...set, name }))
+  const addresses = hosts.get(owner)
   const host = type === types.PTR && sets === undefined ? hostAt(name, hosts) : undefined
   if (sets === undefined && addresses === undefined && host === undefined) return undefined
   const answers = (sets ?? []).filter(set => set.type === type || set.type === types.CNAME)
@@ -144,11 +147,15 @@ function ownRecords(
   return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source: 'local records' })
 }
 
-/** Returns the records of `*` below the closest name that exists (RFC 4592). */
-function wildcardFor(name: Name, records: ReadonlyMap<Name, readonly Rrset[]>): readonly Rrset[] | undefined {
+/** Returns the name `*` below the closest name that has records (RFC 4592). */
+function wildcardFor(
+  name: Name,
+  hosts: BlockedNames['hosts'],
+  records: ReadonlyMap<Name, readonly Rrset[]>,
+): Name | undefined {
   for (let at = parentOf(name); at !== ''; at = parentOf(at)) {
-    const sets = records.get(`\x01*${at}` as Name)
-    if (sets !== undefined) return sets.map(set => ({ ...set, name }))
+    const wildcard = `${wildcardLabel}${at}` as Name
+    if (records.has(wildcard) || hosts.has(wildcard)) return wildcard
     if (records.has(at)) return undefined
   }
   return undefined
@@ -156,7 +163,8 @@ function wildcardFor(name: Name, records: ReadonlyMap<Name, readonly Rrset[]>): 
 
 /** Returns the first name of a hosts file with the address that a reverse name stands for. */
 function hostAt(name: Name, hosts: BlockedNames['hosts']): Name | undefined {
-  for (const [host, addresses] of hosts) if (addresses.some(bytes => reverseName(bytes) === name)) return host
+  for (const [host, addresses] of hosts)
+    if (!host.startsWith(wildcardLabel) && addresses.some(bytes => reverseName(bytes) === name)) return host
   return undefined
 }
 
