@@ -6,7 +6,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, faultCodes, isFault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import { startInterval } from '../../../base/io/interval.ts'
@@ -273,8 +273,13 @@ export class LocalResolver implements AsyncDisposable {
         this.#fileProblem = null
       } catch (error) {
         if (!isFault(error)) throw error
-        this.#fileProblem = error.message
-        log.warn({ what: error.message }, 'the configuration file is not applied, and the last settings stay')
+        const { message: what, hint, code } = error
+        // The general hint of a code speaks of commands, and adds nothing here.
+        this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
+        log.warn(
+          { what: this.#fileProblem },
+          'the configuration file is not applied, and the last settings stay',
+        )
       }
     })
   }

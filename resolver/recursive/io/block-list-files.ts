@@ -151,7 +151,11 @@ export class BlockLists implements Disposable {
       const text = (own === undefined ? zoneFileContent(file) : Buffer.from(own)).toString('latin1')
       const { records, errors } = readMaster(text, { origin: rootName, file, defaultTtlS: ownTtlS })
       const [error] = errors
-      if (error !== undefined) throw new Fault('config/invalid', `${file}:${error.line}: ${error.message}`)
+      if (error !== undefined) {
+        throw new Fault('config/invalid', `${file}:${error.line}: ${error.message}`, {
+          hint: 'Write a name, a type and its data, such as "nas.lan A 192.168.1.9".',
+        })
+      }
       const rules = createBlockedNames(file)
       return { source, version, rules, records, names: records.length, ignored: 0, firstIgnored: undefined }
     }
@@ -169,12 +173,26 @@ export class BlockLists implements Disposable {
     )
     if (own !== undefined && counts.firstIgnored !== undefined) {
       const { line, text } = counts.firstIgnored
-      throw new Fault('config/invalid', `${file}:${line}: this is not a valid rule: ${text}`, {
-        hint: 'Write a domain, ||domain^, @@||domain^ for an exception, or /expression/.',
-      })
+      throw ruleFault(`${file}:${line}`, text)
     }
     return { ...counts, source, version, rules, records: [] }
   }
+}
+
+/** AdGuard Home and Pi-hole accept these options, so people bring them along. */
+const foreignOptions: readonly (readonly [option: RegExp, hint: string])[] = [
+  [/[$,](client|ctag)=/, 'Put the rule without this option into the rules of an entry of "clients".'],
+  [/[$,]dnsrewrite=/, 'Put an address or an alias into "localRecords", or block the name with ||domain^.'],
+  [/[$,]denyallow=/, 'Write each exception as a rule of its own: @@||domain^.'],
+  [/[$,]dnstype=|;querytype=/, 'A rule applies to all record types. Remove the option or the rule.'],
+]
+
+function ruleFault(place: string, text: string): Fault {
+  const [, hint] = foreignOptions.find(([option]) => option.test(text)) ?? []
+  const what = hint === undefined ? 'this is not a valid rule' : 'an option of this rule is not supported'
+  return new Fault('config/invalid', `${place}: ${what}: ${text}`, {
+    hint: hint ?? 'Write a domain, ||domain^, @@||domain^ for an exception, or /expression/.',
+  })
 }
 
 async function rulesFor(file: string, kind: ListSource['kind']): Promise<BlockedNames> {
