@@ -248,11 +248,17 @@ export const resolverApi = defineRoutes({
   setRule: {
     method: 'POST',
     path: '/rule',
-    summary: 'Blocks or unblocks a domain: for a client that has rules of its own, or else for all.',
+    summary: 'Blocks or unblocks a domain: for the client with this name or address, or without one for all.',
     caller: 'anybody',
     bytesMax,
     body: v.object({ name: line, isBlocked: v.boolean(), client: v.optional(line) }),
-    response: v.object({ rule: v.string() }),
+    response: v.object({
+      rule: v.string(),
+      /** The rule belongs to the client with this name. */
+      client: v.optional(v.string()),
+      /** The own settings of these clients override a common rule. */
+      exceptFor: v.array(v.string()),
+    }),
   },
   setPassword: {
     method: 'POST',

@@ -113,7 +113,7 @@ function addControl(resolver: Command): void {
   example(control('why'), 'inxt resolver why www.example.com AAAA')
     .description('show how a name is answered, and why')
     .argument('<name>', 'name or URL to look up')
-    .option('--client <address>', 'apply the rules for this client')
+    .option('--client <name|address>', 'apply the rules for this client')
     .argument('[type]', 'record type', 'A')
     .action(async (name, type, options) =>
       (await import('../commands/resolver/control.ts')).resolverWhy(name, type, options),
@@ -123,7 +123,7 @@ function addControl(resolver: Command): void {
     example(control(name), `inxt resolver ${name} ads.example`)
       .description(`${name} a domain and the names below it, by a rule in the configuration file`)
       .argument('<name>', 'domain or URL')
-      .option('--client <address>', 'change the rules of this client, if it has its own')
+      .option('--client <name|address>', 'change only the rules of this entry of "clients"')
       .action(async (domain, options) =>
         (await import('../commands/resolver/control.ts')).resolverRule(domain, name === 'block', options),
       )

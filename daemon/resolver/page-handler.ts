@@ -19,11 +19,13 @@ import {
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
 import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { ownRecords } from '../../resolver/recursive/local-answers.ts'
 import { verdictOf } from '../../resolver/recursive/statistics.ts'
-import { parseType, rcodeText, typeText } from '../../resolver/wire/codes.ts'
+import { parseType, rcodeText, types, typeText } from '../../resolver/wire/codes.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import type { LocalResolver } from './io/local-resolver.ts'
+import { isClientAddress } from './io/name-policy.ts'
 import { hashPassword, PageSignIn } from './page-sign-in.ts'
 import { domainOf, type GivenSettings, mergeSettings } from './resolver-settings.ts'
 
@@ -119,6 +121,7 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
     why({ query, client, isAdmitted }) {
       const type = parseType(query.type)
       if (type === undefined) throw new Fault('input/invalid', `"${query.type}" is not a record type`)
+      if (isAdmitted && query.client && !isClientAddress(query.client)) requireClient(resolver, query.client)
       return explain(resolver, hostIn(query.name), type, (isAdmitted && query.client) || client, isAdmitted)
     },
     flush: ({ query }) => ({ removed: resolver.flush(hostIn(query.name)) }),
@@ -166,15 +169,25 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
         ...rules.filter(rule => rule !== wanted && rule !== opposite),
         wanted,
       ]
+      const own = client === '' ? undefined : requireClient(resolver, client)
       await resolver.change(({ rules = [], clients = [] }) => {
-        const own = resolver.policy.clientAt(client)?.name
         if (own === undefined) return { rules: changed(rules) }
         return {
           clients: clients.map(one => (one.name === own ? { ...one, rules: changed(one.rules) } : one)),
         }
       })
       const decision = resolver.decide(name, client)
-      if (decision?.isBlocked === isBlocked) return { rule: wanted }
+      if (isBlocked && ownRecords(name, types.A, resolver.policy.hosts, resolver.policy.records)) {
+        throw new Fault('input/invalid', `The rule ${wanted} is saved, but a local record overrides it.`, {
+          hint: `Remove the record for ${domain}.`,
+        })
+      }
+      if (decision?.isBlocked === isBlocked) {
+        const exceptFor = (own === undefined ? resolver.settings.clients : [])
+          .map(one => one.name)
+          .filter(one => (resolver.decide(name, one)?.isBlocked ?? false) !== isBlocked)
+        return { rule: wanted, client: own, exceptFor }
+      }
       const other = await resolver.policy.lists.lineOf(decision!.source, decision!.line)
       throw new Fault('input/invalid', `The rule ${wanted} is saved, but your rule ${other} overrides it.`, {
         hint: 'Remove that rule.',
@@ -193,6 +206,16 @@ function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
       return {}
     },
   }
+}
+
+/** Returns the name of the entry in `clients`. A rule that is meant for one device must not become a rule for all. */
+function requireClient({ policy, settings }: LocalResolver, text: string): string {
+  const client = policy.clientAt(text)
+  if (client !== undefined) return client.name
+  const names = settings.clients.map(({ name }) => name).join(', ')
+  throw new Fault('input/invalid', `No client has the name or address "${text.slice(0, 100)}".`, {
+    hint: `Add it on the page, or to "clients" in the configuration file.${names && ` The clients are: ${names}.`}`,
+  })
 }
 
 /** The resolver may read files that its users may not, and would show them a line of these. */

@@ -137,7 +137,7 @@ function QueryRow({ row }: { readonly row: Found['queries'][number] }) {
       </td>
       <td class="number optional">{msText(tookMs)}</td>
       <td class="number">
-        <RuleButton name={name} wasBlocked={isBlocked} client={client} />
+        <RuleButton name={name} wasBlocked={isBlocked} client={label && client} />
       </td>
     </tr>
   )

@@ -17,7 +17,7 @@ export interface ControlOptions {
 }
 
 interface ClientOptions extends ControlOptions {
-  /** This is the address of a client. */
+  /** This is the name or the address of a client. */
   readonly client?: string
 }
 
@@ -120,9 +120,13 @@ export async function resolverPause(options: ControlOptions & { minutes: number 
 
 export async function resolverRule(name: string, isBlocked: boolean, options: ClientOptions): Promise<void> {
   const body = { name, isBlocked, client: options.client }
-  const { rule } = await ask(options, resolver => callEdge(resolver, resolverApi.setRule, { body }))
-  if (options.json) return printJson({ rule })
-  createTerminal().line(`  the rule ${rule} is saved and in force`)
+  const saved = await ask(options, resolver => callEdge(resolver, resolverApi.setRule, { body }))
+  if (options.json) return printJson(saved)
+  const { rule, client, exceptFor } = saved
+  const terminal = createTerminal()
+  terminal.line(`  the rule ${rule} is saved and in force${client === undefined ? '' : ` for ${client}`}`)
+  if (exceptFor.length > 0)
+    terminal.line(`  it does not apply to ${exceptFor.join(', ')}; change their own rules with --client`)
 }
 
 export async function resolverPassword(options: ControlOptions & { passphraseFile?: string }): Promise<void> {

@@ -103,6 +103,9 @@ describe('the local resolver', { concurrency: true }, () => {
       ['block: missing.txt', /no such file/],
       ['rules:\n  - *.ads.example', /alias/],
       ['rules: ["a b c"]', /rules:1: this is not a valid rule/],
+      ['rules:\n  - ||ads.example^', /in quotes/],
+      ['rules: ["||a.example^$client=10.0.0.1"]', /not supported.*"clients"/],
+      ['localRecords: [nas.lan 10.0.0.9]', /nas.lan A 192/],
       ['fallback: 9.9.9.9', /encrypted/],
       ['listen: 192.0.2.77:5353', /does not have this address/],
       ['clients: [{ name: a, addresses: [nowhere] }]', /client "a": nowhere/],
@@ -152,6 +155,27 @@ describe('the local resolver', { concurrency: true }, () => {
     assert.deepEqual(await blockedFor('10.0.0.1'), [true, false])
     assert.deepEqual(await blockedFor('192.0.2.1'), [true, true])
     assert.deepEqual(await blockedFor(other), [false, false])
+    assert.deepEqual(await blockedFor('Guests'), [true, true])
+    assert.equal((await call('/why?name=ads.example&client=gusts')).status, 400)
+    for (const client of ['gusts', '10.0.0.1']) {
+      const { what } = await call('/rule', { name: 'ads.example', isBlocked: false, client })
+      assert.match(what, /No client has/)
+    }
+    const saved = await call('/rule', { name: 'ads.example', isBlocked: false, client: 'guests' })
+    assert.equal(saved.client, 'guests')
+    assert.deepEqual(await blockedFor('192.0.2.1'), [false, true])
+    assert.deepEqual(await blockedFor('10.0.0.1'), [true, false])
+    assert.deepEqual((await call('/rule', { name: 'games.example', isBlocked: false })).exceptFor, ['guests'])
+    assert.deepEqual((await call('/rule', { name: 'new.example', isBlocked: true })).exceptFor, ['work'])
+  })
+
+  test('answers wildcards of both formats, and says that a local record overrides a rule', async t => {
+    const localRecords = ['10.0.0.1 *.a.lan', '*.b.lan A 10.0.0.2', '10.0.0.3 x.b.lan', 'x.a.lan A 10.0.0.4']
+    const { call, lookUp } = await open(t, JSON.stringify({ localRecords }))
+    const found = await Promise.all(['y.z.a.lan', 'y.b.lan', 'x.b.lan', 'x.a.lan'].map(lookUp))
+    assert.deepEqual(found, ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4'])
+    assert.deepEqual((await call('/why?name=1.0.0.10.in-addr.arpa&type=PTR')).answers, [])
+    assert.match((await call('/rule', { name: 'x.b.lan', isBlocked: true })).what, /local record overrides/)
   })
 
   test('lets other machines read its state, and do more after a sign-in', async t => {

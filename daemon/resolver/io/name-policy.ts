@@ -16,6 +16,9 @@ type Client = ResolverSettings['clients'][number]
 
 const clientsKept = 10_000
 
+/** A link-local address ends with its interface. */
+export const isClientAddress = (text: string): boolean => isIpAddress(text.replace(/%.*/, ''))
+
 export class NamePolicy implements Disposable {
   readonly lists: BlockLists
   hosts: BlockedNames['hosts'] = new Map()
@@ -59,9 +62,13 @@ export class NamePolicy implements Disposable {
     return this.#clients.length > 0
   }
 
-  /** Returns the entry that names the address itself, or else the first one with its network. */
+  /**
+   * Returns the entry that names the address itself, or else the first one with its network. People may give the name
+   * of an entry in place of an address.
+   */
   clientAt(address: string): Client | undefined {
-    if (this.#clients.length === 0 || !isIpAddress(address.replace(/%.*/, ''))) return undefined
+    if (this.#clients.length === 0) return undefined
+    if (!isClientAddress(address)) return this.#clientNamed(address)
     if (this.#clientsByAddress.has(address)) return this.#clientsByAddress.get(address)
     const matching = this.#clients.filter(({ has }) => has(address)).map(({ client }) => client)
     const client = matching.find(({ addresses }) => addresses.includes(address)) ?? matching[0]
@@ -80,6 +87,14 @@ export class NamePolicy implements Disposable {
 
   [Symbol.dispose](): void {
     this.lists[Symbol.dispose]()
+  }
+
+  #clientNamed(text: string): Client | undefined {
+    const { clients } = this.#settings
+    return (
+      clients.find(({ name }) => name === text) ??
+      clients.find(({ name }) => name.toLowerCase() === text.toLowerCase())
+    )
   }
 
   #combine(): void {
