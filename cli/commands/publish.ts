@@ -189,6 +189,8 @@ async function publishPreview(
     `\n  ${counted(files, 'file')}, ${sizeText(bytes)}, as a preview until ${timeText(expiresAt)}`,
   )
   printServerCode(terminal, preview)
+  if (preview.serverCode?.guardedFiles)
+    terminal.line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
   printStartPage(terminal, startPage, name)
   printAddresses(terminal, urls, request.network)
   printOneAddress(terminal, 'this branch', readerLinks(preview.branchUrls, openedBy), request.network)

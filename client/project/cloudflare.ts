@@ -18,6 +18,7 @@ import {
 
 const exportsHandler =
   /\bexport\s+(?:async\s+)?(?:const|let|var|function)\s+onRequest|\bexport\s*\{[^}]*\bonRequest/
+const readsPassword = /\benv\??\.((?:[A-Z\d]+_)*PASS(?:WORD|WD|PHRASE|CODE)?S?(?:_[A-Z\d]+)*)\b/g
 const everything = { include: ['/*'] }
 
 /** Returns the paths of the modules in `functions/` that export handlers of Cloudflare Pages, within that folder. */
@@ -62,7 +63,9 @@ export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefin
     const entries = functions.map(path => [`${folder}/${path}`, join(draft.root, 'functions', path)] as const)
     const { files } = await bundleModules(draft.root, folder, new Map(entries), bundleOptionsOf(config))
     draft.omit('functions')
-    draft.setFunctions({ ...functionOptionsOf(config), pages: true }, files)
+    const guards = entries.filter(([path]) => /\/_middleware\.\w+$/.test(path)).map(([, file]) => file)
+    const secrets = requiredSecrets(draft, config, guards)
+    draft.setFunctions({ ...functionOptionsOf(config), secrets, pages: true }, files)
     if (config?.images !== undefined)
       draft.refuse(`${config.file}: "images"`, 'Publish the images in their sizes.')
   }
@@ -82,13 +85,36 @@ async function addWorker(draft: SiteDraft, config: Wrangler, main: string): Prom
   draft.omit(main)
   draft.omitted.push(`/${workerName}`, `/${routesFile}`)
   const first = assets?.run_worker_first
-  const options = functionOptionsOf(config)
+  const secrets = requiredSecrets(draft, config, first === true ? [main] : [])
+  const options = { ...functionOptionsOf(config), secrets }
   if (!Array.isArray(first)) return draft.setFunctions(options, code, first ? everything : undefined)
   const exclude = first.filter(path => path.startsWith('!')).map(path => path.slice(1))
   const isApplication = assets?.not_found_handling === 'single-page-application'
   if (isApplication) draft.addFallback()
   const include = first.filter(path => !path.startsWith('!'))
   draft.setFunctions({ ...options, answersRest: !isApplication }, code, { include, exclude })
+}
+
+/**
+ * `guards` are the modules that run before files. The usual password checks admit everybody while their password is
+ * not set, as on a new site and in its previews. The functions therefore wait for it, unless the author lists the secrets.
+ */
+function requiredSecrets(
+  draft: SiteDraft,
+  config: Wrangler | undefined,
+  guards: readonly string[],
+): readonly string[] | undefined {
+  if (config?.secrets?.required !== undefined) return config.secrets.required
+  const values = { ...config?.vars, ...config?.env?.['preview']?.vars, ...config?.previews?.vars }
+  const read = guards.flatMap(file =>
+    Array.from(readFileSync(file, 'utf8').matchAll(readsPassword), ([, name]) => name!),
+  )
+  const names = [...new Set(read)].filter(name => !Object.hasOwn(values, name))
+  for (const name of names)
+    draft.notes.push(
+      `the functions fail until ${name} is set, so that the files behind it stay closed: inxt secret set ${name}, for previews with --preview`,
+    )
+  return names.length === 0 ? undefined : names
 }
 
 /** Returns a program that adds the bindings that edges lack to `env`, and then runs the module `main`. */

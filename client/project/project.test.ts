@@ -143,3 +143,26 @@ test('the configuration of a host is read in any encoding that an editor writes'
     await assert.rejects(refusePrivateValues(await scanFolder(root), { secretFolders: [root] }), /of KEY/)
   }
 })
+
+test('a guard does not run without the password that it reads', async t => {
+  const check = (name: string): string => `({ env, next }) => (env.${name} ? new Response('closed') : next())`
+  const pages = (name: string): Files => ({
+    'functions/_middleware.js': `export const onRequest = ${check(name)}`,
+  })
+  const worker = (first: boolean): Files => ({
+    'wrangler.json': { main: 'main.js', assets: { directory: 'public', run_worker_first: first } },
+    'main.js': `export default { fetch: ${check('PASSWORD')} }`,
+  })
+  const rows: [files: Files, secrets: string[] | undefined][] = [
+    [pages('SITE_PASSWORD'), ['SITE_PASSWORD']],
+    [pages('BYPASS'), undefined],
+    [{ ...pages('PASS'), 'wrangler.json': { vars: { PASS: 'a' } } }, undefined],
+    [{ ...pages('PASS'), 'wrangler.json': { secrets: { required: [] } } }, []],
+    [worker(true), ['PASSWORD']],
+    [worker(false), undefined],
+  ]
+  for (const [files, secrets] of rows) {
+    const { generated } = await (await projectOf(t, { 'public/index.html': '', ...files })).site()
+    assert.deepEqual(JSON.parse(`${Buffer.from(generated!.get('_functions.json')!)}`).secrets, secrets)
+  }
+})
