@@ -61,11 +61,11 @@ export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefin
   if (functions.length > 0) {
     const folder = functionsFolderOf(true)
     const entries = functions.map(path => [`${folder}/${path}`, join(draft.root, 'functions', path)] as const)
-    const { files } = await bundleModules(draft.root, folder, new Map(entries), bundleOptionsOf(config))
+    const code = await bundleModules(draft.root, folder, new Map(entries), bundleOptionsOf(config))
     draft.omit('functions')
     const guards = entries.filter(([path]) => /\/_middleware\.\w+$/.test(path)).map(([, file]) => file)
     const secrets = requiredSecrets(draft, config, guards)
-    draft.setFunctions({ ...functionOptionsOf(config), secrets, pages: true }, files)
+    draft.setFunctions({ ...functionOptionsOf(config), secrets, pages: true }, code)
     if (config?.images !== undefined)
       draft.refuse(`${config.file}: "images"`, 'Publish the images in their sizes.')
   }

@@ -166,3 +166,14 @@ test('a guard does not run without the password that it reads', async t => {
     assert.deepEqual(JSON.parse(`${Buffer.from(generated!.get('_functions.json')!)}`).secrets, secrets)
   }
 })
+
+test('a file of the site that the functions import is named, until it is ignored', async t => {
+  const files = {
+    'vercel.json': {},
+    'index.html': '',
+    'lib/db.js': 'export const key = 1',
+    'api/a.js': "import { key } from '../lib/db.js'\nexport const GET = () => Response.json(key)",
+  }
+  assert.match((await (await projectOf(t, files)).site()).notes.join(), /can download .*: lib\/db\.js$/)
+  assert.deepEqual((await (await projectOf(t, { ...files, '.inxtignore': 'lib/' })).site()).notes, [])
+})

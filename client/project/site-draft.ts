@@ -1,9 +1,11 @@
 // What a project becomes while its configuration is read: generated files, rules, and what cannot be published.
 
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { isAbsolute, join, relative, sep } from 'node:path'
 import { utf8 } from '../../base/bytes.ts'
 import { readOptionalText } from '../../base/io/file.ts'
+import type { Built } from '../../content/io/bundle-functions.ts'
+import { createSelection } from '../../content/io/excluded-files.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseHeaders } from '../../edge/sites/headers.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
@@ -14,6 +16,8 @@ export interface Unsupported {
   /** It says what to do instead. */
   readonly advice: string
 }
+
+const sourcesShown = 10
 
 /** Returns the path of `path` within `folder` with slashes, '' for the folder itself, and undefined outside it. */
 export function pathWithin(folder: string, path: string): string | undefined {
@@ -33,6 +37,7 @@ export class SiteDraft {
   /** Both begin with the lines of the folder's own file. */
   redirects: string[] = []
   headers: string[] = []
+  #sources: readonly string[] = []
 
   private constructor(root: string, folder: string | undefined) {
     this.root = root
@@ -104,16 +109,36 @@ export class SiteDraft {
   /** `paths` are those for which the functions run before the files. */
   setFunctions(
     options: object,
-    code: ReadonlyMap<string, Uint8Array>,
+    code: Built,
     paths?: { readonly include: readonly string[]; readonly exclude?: readonly string[] },
   ): void {
-    for (const [path, bytes] of code) this.generated.set(path, bytes)
+    this.#sources = code.sources
+    for (const [path, bytes] of code.files) this.generated.set(path, bytes)
     this.generated.set(optionsFile, utf8(JSON.stringify(options)))
     if (paths !== undefined) this.generated.set(routesFile, utf8(JSON.stringify(paths)))
   }
 
-  /** Writes the rule files that have changed. */
+  /** Pages may load a module that the functions import, so it stays a file of the site, as at the other hosts. */
+  #noteServedSources(): void {
+    const { folder, omitted } = this
+    if (folder === undefined || this.#sources.length === 0) return
+    const selection = createSelection(folder, { omitted })
+    const served = this.#sources.flatMap(source => {
+      const path = pathWithin(folder, source)
+      if (!path || !existsSync(source) || selection.isOmitted(path) || /(^|\/)\./.test(path)) return []
+      const candidate = { path, target: path, isFolder: false, source, sizeBytes: statSync(source).size }
+      return selection.reasonToSkip(candidate) === undefined ? path : []
+    })
+    if (served.length === 0) return
+    const more = served.length > sourcesShown ? ` and ${served.length - sourcesShown} more` : ''
+    this.notes.push(
+      `visitors can download these files that the functions import, unless you list them in .inxtignore: ${served.slice(0, sourcesShown).join(', ')}${more}`,
+    )
+  }
+
+  /** Writes the rule files that have changed, and adds the last notes. */
   async finish(): Promise<void> {
+    this.#noteServedSources()
     const files = { _redirects: this.redirects, _headers: this.headers }
     for (const [name, lines] of Object.entries(files)) {
       const text = lines.join('\n')

@@ -26,7 +26,11 @@ const workerNames = { chunkNames: workerFolder + shared, assetNames: workerFolde
 const errorsMax = 20
 
 type Esbuild = typeof import('esbuild')
-type Built = Pick<FunctionBundle, 'files' | 'sourcesElsewhere'>
+
+export interface Built extends Pick<FunctionBundle, 'files' | 'sourcesElsewhere'> {
+  /** The bundle contains the files at these absolute paths. Packages are not listed. */
+  readonly sources: readonly string[]
+}
 
 export type BundleOptions = Pick<
   BuildOptions,
@@ -133,7 +137,7 @@ export async function bundleWorker(
   top: string,
   { prelude, main }: { readonly prelude: string; readonly main: string },
   options: BundleOptions = {},
-): Promise<ReadonlyMap<string, Uint8Array>> {
+): Promise<Built> {
   const sources: Record<string, string> = {
     'inxt:prelude': prelude,
     'inxt:main': `import 'inxt:prelude'\n${main}`,
@@ -149,9 +153,8 @@ export async function bundleWorker(
     },
   }
   const entryPoints = { [`${workerFolder}index`]: 'inxt:main' }
-  return withShortName(
-    (await build(top, { ...options, ...workerNames, entryPoints, plugins: [generated] })).files,
-  )
+  const built = await build(top, { ...options, ...workerNames, entryPoints, plugins: [generated] })
+  return { ...built, files: withShortName(built.files) }
 }
 
 /** Only other files, such as WebAssembly, need a folder. */
@@ -198,9 +201,12 @@ async function build(top: string, options: BuildOptions): Promise<Built> {
   const files = (result.outputFiles ?? []).map(({ path, contents }) => {
     return [path.slice(outdir.length + 1).replaceAll('\\', '/'), contents] as const
   })
-  const sources = Object.keys(result.metafile?.inputs ?? {}).filter(path => /^\.\.[/\\]/.test(path))
-  const sourcesElsewhere = sources.filter(path => !path.includes('node_modules')).map(path => join(top, path))
-  return { files: new Map(files), sourcesElsewhere }
+  // Modules of plugins begin with their namespace and a colon.
+  const inputs = Object.keys(result.metafile?.inputs ?? {}).filter(
+    path => !/node_modules|^[\w()]+:/.test(path),
+  )
+  const sourcesElsewhere = inputs.filter(path => /^\.\.[/\\]/.test(path)).map(path => join(top, path))
+  return { files: new Map(files), sources: inputs.map(path => join(top, path)), sourcesElsewhere }
 }
 
 function throwErrors(error: Partial<BuildResult>): never {
