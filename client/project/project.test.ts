@@ -177,3 +177,23 @@ test('a file of the site that the functions import is named, until it is ignored
   assert.match((await (await projectOf(t, files)).site()).notes.join(), /can download .*: lib\/db\.js$/)
   assert.deepEqual((await (await projectOf(t, { ...files, '.inxtignore': 'lib/' })).site()).notes, [])
 })
+
+test('the headers of vercel.json are sent with the responses of functions', async t => {
+  const headers = [
+    { key: 'X-Rule', value: 'rule' },
+    { key: 'X-Own', value: 'rule' },
+  ]
+  const code = "export const GET = () => new Response('', { headers: { 'x-own': 'own' } })"
+  const project = await projectOf(t, {
+    'vercel.json': { headers: [{ source: '/api/a/:rest*', headers }] },
+    'api/a.js': code,
+    'api/b.js': code,
+  })
+  const program = Buffer.from((await project.site()).generated!.get('_worker.js')!).toString('base64')
+  const { default: worker } = await import(`data:text/javascript;base64,${program}`)
+  const fieldsOf = async (path: string): Promise<string> => {
+    const { headers } = await worker.fetch(new Request(`http://site${path}`))
+    return `${headers.get('x-rule')} ${headers.get('x-own')}`
+  }
+  assert.deepEqual([await fieldsOf('/api/a'), await fieldsOf('/api/b')], ['rule own', 'null own'])
+})

@@ -7,7 +7,12 @@ import { type Infer, recordOf } from '../../base/schema.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import { readExports } from './module-exports.ts'
 import type { SiteDraft } from './site-draft.ts'
-import { addWebFunctions, type FunctionRewrite, type WebFunction } from './web-functions.ts'
+import {
+  addWebFunctions,
+  type FunctionHeaders,
+  type FunctionRewrite,
+  type WebFunction,
+} from './web-functions.ts'
 
 export const vercelFiles = ['vercel.json', 'vercel.ts']
 
@@ -90,9 +95,9 @@ export async function addVercel(draft: SiteDraft, config: Vercel): Promise<void>
     )
   }
   const functions = await readFunctions(draft)
-  const rewrites = addRules(draft, config, functions.length > 0)
+  const forFunctions = addRules(draft, config, functions.length > 0)
   const schedules = config.crons.map(({ path, schedule }) => ({ path, cron: schedule }))
-  await addWebFunctions(draft, { host: 'vercel', functions, rewrites, schedules, env: config.env })
+  await addWebFunctions(draft, { host: 'vercel', functions, ...forFunctions, schedules, env: config.env })
 }
 
 async function readFunctions(draft: SiteDraft): Promise<WebFunction[]> {
@@ -123,9 +128,10 @@ async function readFunctions(draft: SiteDraft): Promise<WebFunction[]> {
   return functions
 }
 
-/** Returns the rewrites that lead to functions. */
-function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean): FunctionRewrite[] {
+/** Returns the rules that concern functions. */
+function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
   const rewrites: FunctionRewrite[] = []
+  const headers: FunctionHeaders[] = []
   const sourceOf = (
     kind: string,
     { source }: Vercel['headers'][number] | Vercel['rewrites'][number],
@@ -168,14 +174,12 @@ function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean): Func
   for (const one of config.headers) {
     const what = sourceOf('headers', one)
     const rule = convert(what, one)
-    if (rule)
-      draft.addHeaders(
-        rule.from,
-        one.headers.map(({ key, value }) => [key, value]),
-        what,
-      )
+    if (rule === undefined) continue
+    const fields = one.headers.map(({ key, value }) => [key, value.replace(/\s*\n\s*/g, ' ')] as const)
+    draft.addHeaders(rule.from, fields, what)
+    headers.push({ path: rule.from.replace(/\/\*$/, '{/*}?'), fields })
   }
-  return rewrites
+  return { rewrites, headers }
 }
 
 /** Converts a pattern of path-to-regexp and its target. Returns undefined if `_redirects` cannot express it. */

@@ -23,10 +23,17 @@ export interface FunctionRewrite {
 /** At the times of `cron`, a function is called: that of a path, or that in a file. */
 export type Schedule = { readonly cron: string } & ({ readonly path: string } | { readonly file: string })
 
+/** Responses of functions get these fields, unless they have their own. `path` has the syntax of URLPattern. */
+export interface FunctionHeaders {
+  readonly path: string
+  readonly fields: readonly (readonly [name: string, value: string])[]
+}
+
 export interface WebFunctions {
   readonly host: 'netlify' | 'vercel'
   readonly functions: readonly WebFunction[]
   readonly rewrites: readonly FunctionRewrite[]
+  readonly headers?: readonly FunctionHeaders[]
   readonly schedules: readonly Schedule[]
   readonly env?: Readonly<Record<string, string>> | undefined
 }
@@ -65,7 +72,7 @@ function prefixOf(pattern: string): string {
   return start === pattern ? path : `${path}*`
 }
 
-function routerOf({ host, functions, rewrites, schedules }: WebFunctions): string {
+function routerOf({ host, functions, rewrites, headers = [], schedules }: WebFunctions): string {
   const imports = functions.map(({ file }, i) => `import * as m${i} from ${JSON.stringify(file)}`)
   const table = functions.map(({ paths, excludedPaths = [], methods }) => ({ paths, excludedPaths, methods }))
   const runs = schedules.map(run =>
@@ -140,10 +147,20 @@ async function call({ module, params = {}, query = [] }, sent, ctx) {
   for (const parts of changes) changed.headers.append('Set-Cookie', parts.join('; '))
   return changed
 }
+const headerRules = ${JSON.stringify(headers)}.map(({ path, fields }) => ({ path: compile(path), fields }))
+function withHeaders(response, url) {
+  const fields = headerRules.flatMap(({ path, fields }) => (groupsOf(path, url.pathname) ? fields : []))
+  const added = fields.filter(([name]) => !response.headers.has(name))
+  if (added.length === 0) return response
+  const changed = new Response(response.body, response)
+  for (const [name, value] of added) changed.headers.set(name, value)
+  return changed
+}
 export default {
-  fetch(request, env, ctx) {
-    const route = find(new URL(request.url), request.method)
-    return route ? call(route, request, ctx) : env.ASSETS.fetch(request)
+  async fetch(request, env, ctx) {
+    const url = new URL(request.url)
+    const route = find(url, request.method)
+    return route ? withHeaders(await call(route, request, ctx), url) : env.ASSETS.fetch(request)
   },
   async scheduled({ cron }, env, ctx) {
     for (const { path, position } of ${JSON.stringify(runs)}.filter(run => run.cron === cron)) {

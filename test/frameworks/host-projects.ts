@@ -222,7 +222,7 @@ const vercel: SampleProject = {
   requests: [
     { path: '/', expected: /^200.*x-frame-options: DENY/s },
     { path: '/old/a', expected: /^308.*location: \/new\/a/s },
-    { path: '/hello', expected: /^200.*Hello from Vercel/s },
+    { path: '/hello', expected: /^200.*x-frame-options: DENY.*Hello from Vercel/s },
     { path: '/api/hello', method: 'POST', expected: /^405/ },
     { path: '/api/users/7', expected: /^200.*\n7$/s },
   ],
