@@ -75,11 +75,16 @@ export async function openLocalFunctions(
   })
 }
 
-/** Reads the first of `.dev.vars` and `.env` that exists, in the folder of the site or in the current one. */
+/** Reads `.dev.vars`, or else `.env` and `.env.local`, in the folder of the site or else in the current one. */
 async function readSecrets(folder: string): Promise<SecretValues> {
-  for (const path of [folder, '.'].flatMap(one => ['.dev.vars', '.env'].map(name => join(one, name)))) {
-    const text = await readOptionalText(path)
-    if (text !== undefined) return { version: text, values: parseSecretFile(text, path) }
-  }
+  for (const one of [folder, '.'])
+    for (const names of [['.dev.vars'], ['.env', '.env.local']]) {
+      const files: Record<string, string>[] = []
+      for (const path of names.map(name => join(one, name))) {
+        const text = await readOptionalText(path)
+        if (text !== undefined) files.push(parseSecretFile(text, path))
+      }
+      if (files.length > 0) return { version: JSON.stringify(files), values: Object.assign({}, ...files) }
+    }
   return noSecrets
 }
