@@ -21,6 +21,7 @@ const adapters: Readonly<Record<string, string>> = {
   astro: 'Use the adapter @astrojs/cloudflare, or a static build.',
   'svelte-kit': 'Use @sveltejs/adapter-cloudflare or @sveltejs/adapter-static.',
   nuxt: "Set nitro: { preset: 'cloudflare_pages' }, or build with `nuxt generate`.",
+  hono: 'Name the file that exports the application in wrangler.toml, such as main = "src/index.ts".',
   next: "Set output: 'export' in the configuration of Next.js.",
 }
 /** These route in the browser. */

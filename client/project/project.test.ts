@@ -197,3 +197,8 @@ test('the headers of vercel.json are sent with the responses of functions', asyn
   }
   assert.deepEqual([await fieldsOf('/api/a'), await fieldsOf('/api/b')], ['rule own', 'null own'])
 })
+
+test('a server without a build is told how to name its program', async t => {
+  const project = await projectOf(t, { 'package.json': { dependencies: { hono: '4.0.0' } } })
+  await assert.rejects(project.site(), { hint: /^Name the file .* wrangler\.toml/ })
+})

@@ -183,7 +183,10 @@ export class Project {
       this.#framework.id === undefined
         ? 'Name the folder: inxt init --folder PATH'
         : adviceFor(this.#framework)
-    throw new Fault('input/invalid', what, { hint: `Build the project first. ${advice}` })
+    throw new Fault('input/invalid', what, {
+      meaning: 'There is nothing to publish.',
+      hint: this.build === undefined && output === undefined ? advice : `Build the project first. ${advice}`,
+    })
   }
 
   /** Returns an absolute path, which may not exist. */
