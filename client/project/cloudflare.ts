@@ -97,7 +97,8 @@ async function addWorker(draft: SiteDraft, config: Wrangler, main: string): Prom
 
 /**
  * `guards` are the modules that run before files. The usual password checks admit everybody while their password is
- * not set, as on a new site and in its previews. The functions therefore wait for it, unless the author lists the secrets.
+ * not set, as on a new site and in its previews. The functions therefore wait for it, unless the author
+ * lists the secrets.
  */
 function requiredSecrets(
   draft: SiteDraft,
@@ -112,7 +113,7 @@ function requiredSecrets(
   const names = [...new Set(read)].filter(name => !Object.hasOwn(values, name))
   for (const name of names)
     draft.notes.push(
-      `the functions fail until ${name} is set, so that the files behind it stay closed: inxt secret set ${name}, for previews with --preview`,
+      `without ${name}, the guarded files stay closed: inxt secret set ${name}, and --preview for previews`,
     )
   return names.length === 0 ? undefined : names
 }

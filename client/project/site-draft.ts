@@ -131,8 +131,9 @@ export class SiteDraft {
     })
     if (served.length === 0) return
     const more = served.length > sourcesShown ? ` and ${served.length - sourcesShown} more` : ''
+    const names = served.slice(0, sourcesShown).join(', ') + more
     this.notes.push(
-      `visitors can download these files that the functions import, unless you list them in .inxtignore: ${served.slice(0, sourcesShown).join(', ')}${more}`,
+      `visitors can download these files that the functions import, unless .inxtignore lists them: ${names}`,
     )
   }
 
