@@ -149,7 +149,11 @@ async function compare(
   const asked = [...sets, ...setsOfRecords(scan.records, apex)]
     .filter(set => set.type !== 'SOA' && !isMadeByEdges(set) && !/^_(dnslink|inxt$)/.test(set.name))
     .flatMap(({ name, type }) => (parseType(type) ? [type] : ['A', 'AAAA']).map(type => ({ name, type })))
+  const isLeaving = move.parent.isDelegated && move.parent.otherServers.length === 0
+  // These hosts show the site of the claim without any record.
+  if (isLeaving) asked.push({ name: '@', type: 'A' }, { name: 'www', type: 'A' })
   const questions = [...new Map(asked.map(question => [setKey(question), question])).values()]
+  const there = isLeaving ? 'at the other provider' : 'now'
   const chosen = new Set(
     sets.flatMap(({ name, type, entries }) =>
       !parseType(type) || entries.some(one => choiceText(one)) ? name : [],
@@ -168,13 +172,26 @@ async function compare(
       const isAddress = ['A', 'AAAA', 'CNAME', 'HTTPS'].includes(question.type)
       const isSite = after.length > 0 && after.every(move.isEdge)
       const what = `${hostOf(question.name, domain)} ${question.type}`
-      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== 'no answer')
-        notes.add(`${what} changes as set up, from ${shown(before)}`)
-      else problems.add(`${what} is ${shown(before)} now, and ${shown(after)} at the edges`)
+      const [next, nextServers] = isLeaving ? [before, old] : [after, [edge]]
+      const isLost =
+        question.type === 'A' &&
+        next.length === 0 &&
+        (await answerOf(nextServers, apex, { name: question.name, type: 'AAAA' })).length === 0
+      const difference = `${what} is ${shown(before)} ${there}, and ${shown(after)} at the edges`
+      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== 'no answer' && !isLost)
+        notes.add(isLeaving ? difference : `${what} changes as set up, from ${shown(before)}`)
+      else problems.add(difference)
     }
   })
+  if (isLeaving) {
+    // Resolvers prefer the NS set of the zone to that of the parent, so they would return to the edges.
+    const question = { name: '@', type: 'NS' }
+    const [theirs, ours] = await Promise.all([answerOf(old, apex, question), answerOf(edges, apex, question)])
+    for (const host of theirs.filter(host => ours.includes(host) && host !== 'no answer'))
+      problems.add(`the other provider names the edge ${host} as a name server: remove that NS record there`)
+  }
   if (!scan.isComplete)
-    notes.add('the present servers do not list the zone, so only known and common names were compared')
+    notes.add('the other provider does not list the zone, so only known and common names were compared')
   return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
 }
 

@@ -35,7 +35,22 @@ export function zoneFileOf(
     `@\t3600\tIN\tNS\t${host}.`,
     ...addresses.map(address => `${host}.\t3600\tIN\t${address.includes(':') ? 'AAAA' : 'A'}\t${address}`),
   ])
+  if (hosts.length > 0)
+    hosts.unshift('; At another provider, replace the following records by its NS records.')
   return [`$ORIGIN ${log.id.domain}.`, ...lines, ...hosts, ''].join('\n')
+}
+
+/** Returns what another provider would answer differently. `shown` are the hosts that show the site of the claim. */
+export function exportWarnings(sets: readonly RecordSet[], shown: readonly string[]): string[] {
+  const isSupplied = ({ type }: RecordSet): boolean => type === 'SITE' || type === 'ALIAS'
+  const isChosen = (set: RecordSet): boolean => !isSupplied(set) && set.entries.some(one => choiceText(one))
+  const supplied = [...shown, ...sets.filter(isSupplied).map(({ name }) => name)].join(', ')
+  const chosen = [...new Set(sets.filter(isChosen).map(({ name }) => name))].join(', ')
+  return [
+    supplied && `Edges supply the addresses of ${supplied}. Another provider needs records for these names.`,
+    chosen &&
+      `Edges choose among the servers of ${chosen}. Another provider names them all, also backups and those of weight 0.`,
+  ].filter(Boolean)
 }
 
 function servedSoa(data: string, count: number): string {

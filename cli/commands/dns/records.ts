@@ -2,7 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { changeToUndo, removeRecords, setRecords, undoChange } from '../../../client/domains/edit-records.ts'
-import { sortedSets, zoneFileOf } from '../../../client/domains/export-zone.ts'
+import { exportWarnings, sortedSets, zoneFileOf } from '../../../client/domains/export-zone.ts'
 import { requireMailKept } from '../../../client/domains/guard-domain.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { type Change, checkPattern, type Entry } from '../../../resolver/changes/change.ts'
@@ -167,12 +167,8 @@ export async function dnsExport(domain: string, options: DnsOptions): Promise<vo
   const text = zoneFileOf(log, own, await nameServersFor(session))
   if (options.json) return printJson({ domain: session.domain, zoneFile: text })
   process.stdout.write(text, 'latin1')
-  const special = own.filter(({ type }) => type === 'SITE' || type === 'ALIAS').map(({ name }) => name)
-  const hosts = [...(file ? [] : ['@', 'www'].filter(name => showsClaimedSite(log, name))), ...special]
-  if (hosts.length > 0)
-    printWarning(
-      `Edges supply the addresses of ${hosts.join(', ')}. Another provider needs records for these names.`,
-    )
+  const shown = file ? [] : ['@', 'www'].filter(name => showsClaimedSite(log, name))
+  for (const warning of exportWarnings(own, shown)) printWarning(warning)
 }
 
 export async function dnsHistory(domain: string, options: DnsOptions & { count: number }): Promise<void> {

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { type TestContext, test } from 'node:test'
+import { flagBits } from '../../resolver/wire/header.ts'
+import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { readMaster } from '../../resolver/zone/parse-zone-file.ts'
+import { checkMove } from './check-move.ts'
+import { readExport } from './read-export.ts'
+
+const apex = parseName('example.com')
+const edge = '192.0.2.1'
+
+/** Answers with the records of the name and type. The NSEC record saves the search for common names. */
+async function serve(t: TestContext, text: string) {
+  const { records } = readMaster(`$TTL 60\n@ SOA ns host 1 1 1 1 1\n@ NSEC @ SOA\n${text}`, { origin: apex })
+  const socket = createSocket('udp4', (bytes, { address, port }) => {
+    const query = decodeMessage(bytes)
+    const asked = query.questions[0]!
+    const answers = records.filter(({ name, type }) => name === asked.name && type === asked.type)
+    socket.send(encodeMessage({ ...query, flags: flagBits.QR | flagBits.AA, answers }), port, address)
+  })
+  t.after(() => socket.close())
+  await once(socket.bind(0, '127.0.0.1'), 'listening')
+  return socket.address()
+}
+
+async function problemsOf(t: TestContext, isDelegated: boolean, other: string, edges: string) {
+  const otherServers = isDelegated ? [] : ['127.0.0.1']
+  const { problems } = await checkMove({
+    domain: 'example.com',
+    parent: { isClear: true, hosts: [], ds: [], isDelegated, isServed: true, otherServers },
+    sets: readExport({ file: 'export', text: 'lb ALIAS lb.example.net.\n' }, apex).sets,
+    ownKeys: [],
+    oldServers: [await serve(t, other)],
+    newServers: [await serve(t, edges)],
+    isEdge: address => address === edge,
+  })
+  return problems
+}
+
+test('a provider to which the domain moves needs every host, and name servers of its own', async t => {
+  const edges = `@ NS ns1.token\nwww A ${edge}\nlb A 192.0.2.7\n`
+  assert.deepEqual(await problemsOf(t, true, '@ NS ns1.token\n', edges), [
+    'lb.example.com A is missing at the other provider, and 192.0.2.7 at the edges',
+    'the other provider names the edge ns1.token.example.com. as a name server: remove that NS record there',
+    `www.example.com A is missing at the other provider, and ${edge} at the edges`,
+  ])
+  const complete = '@ NS ns.example.net.\nwww A 192.0.2.9\nlb AAAA 2001:db8::7\n'
+  assert.deepEqual(await problemsOf(t, true, complete, edges), [])
+})
+
+test('an alias may have other addresses at the edges, but it must have one', async t => {
+  assert.deepEqual(await problemsOf(t, false, 'lb A 192.0.2.7\n', 'lb A 192.0.2.8\n'), [])
+  assert.deepEqual(await problemsOf(t, false, 'lb A 192.0.2.7\n', ''), [
+    'lb.example.com A is 192.0.2.7 now, and missing at the edges',
+  ])
+})
