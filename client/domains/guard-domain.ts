@@ -19,11 +19,13 @@ export function requireMailKept(
   domain: string,
   before: readonly RecordSet[],
   after: readonly RecordSet[],
+  advice: { readonly hint?: string } = {},
 ): void {
   const namesOf = (sets: readonly RecordSet[]): Set<string> =>
     new Set(sets.filter(({ type, entries }) => type === 'MX' && entries.length > 0).map(({ name }) => name))
   const lost = [...namesOf(before).difference(namesOf(after))].map(name => hostOf(name, domain))
-  if (lost.length > 0) throw new Fault('dns/drops-mail', `${lost.join(', ')} would lose all MX records`)
+  if (lost.length > 0)
+    throw new Fault('dns/drops-mail', `${lost.join(', ')} would lose all MX records`, advice)
 }
 
 export const hostOf = (name: string, domain: string): string => (name === '@' ? domain : `${name}.${domain}`)
@@ -80,6 +82,7 @@ const usualAuthority = 'letsencrypt.org'
 export function zoneWarnings(domain: string, sets: readonly RecordSet[]): string[] {
   return [
     ...mailWarnings(domain, sets),
+    ...sets.flatMap(set => (set.type === 'TXT' ? policyWarnings(domain, set) : [])),
     ...sets.flatMap(set => (set.type === 'CAA' ? caaWarnings(domain, set) : [])),
   ]
 }
@@ -99,6 +102,16 @@ function mailWarnings(domain: string, sets: readonly RecordSet[]): string[] {
     )
     .filter((name, i, all) => all.indexOf(name) === i && !isCovered(name))
     .map(name => `the mail server ${hostOf(name, domain)} has no address record`)
+}
+
+/** Receivers accept only one policy of each kind (RFC 7208 §4.5, RFC 7489 §6.6.3). */
+function policyWarnings(domain: string, { name, entries }: RecordSet): string[] {
+  return Object.entries({ SPF: /^"v=spf1[ "]/i, DMARC: /^"v=DMARC1[ ;"]/ })
+    .filter(([, start]) => entries.filter(({ data }) => start.test(data)).length > 1)
+    .map(
+      ([kind]) =>
+        `${hostOf(name, domain)} has several ${kind} records, so mail servers accept none: keep one`,
+    )
 }
 
 /** RFC 8659 §4.3: `issuewild` decides for wildcards if there is one, and else `issue`. */

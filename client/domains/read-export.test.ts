@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { exportWarnings } from './export-zone.ts'
 import { requireMailKept, zoneWarnings } from './guard-domain.ts'
 import { readExport } from './read-export.ts'
 
@@ -58,4 +59,25 @@ test('lost mail is refused, and a CAA record that blocks certificates gets a war
   const { sets } = read('@ MX 10 mail\n@ CAA 0 issue "other.example"\n')
   assert.throws(() => requireMailKept('example.com', sets, []), { code: 'dns/drops-mail' })
   assert.match(zoneWarnings('example.com', sets).join(), /mail\.example\.com has no address.*CAA records/)
+})
+
+test('an older export of Cloudflare is known by its notice, and does not mark proxied hosts', () => {
+  const notice = ';; This file is intended for use for informational and archival\n'
+  const { lines, warnings } = read(`${notice}@ 3600 SOA @ root 1 7200 3600 86400 3600\nwww 1 A 192.0.2.1\n`)
+  assert.deepEqual(lines, ['www 300 A 192.0.2.1'])
+  assert.match(warnings.join(), /addresses become public/)
+  assert.doesNotMatch(read(notice + cloudflare).warnings.join(), /become public/)
+})
+
+test('a second mail policy at one name gets a warning', () => {
+  const warnings = (text: string) => zoneWarnings('example.com', read(text).sets).join()
+  assert.equal(warnings('@ TXT "v=spf1 -all"\n@ TXT "other"\nsub TXT "v=spf1 -all"\n'), '')
+  assert.match(warnings('@ TXT "v=spf1 -all"\n@ TXT "v=spf1 mx -all"\n'), /several SPF/)
+  assert.match(warnings('_dmarc TXT "v=DMARC1; p=none"\n_dmarc TXT "v=DMARC1; p=reject"\n'), /several DMARC/)
+})
+
+test('an export names the hosts that another provider would answer differently', () => {
+  const { sets } = read('app A 192.0.2.1\napp A 192.0.2.2 ; inxt backup\nlb ALIAS lb.example.net.\n')
+  assert.match(exportWarnings(sets, ['www']).join(), /addresses of www, lb\..*servers of app\./)
+  assert.deepEqual(exportWarnings(read('app A 192.0.2.1\n').sets, []), [])
 })

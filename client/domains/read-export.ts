@@ -50,6 +50,8 @@ interface Row {
 const automaticTtlS = 300
 /** Route 53 gives an alias the TTL of its target, which is this for its load balancers. */
 const aliasTtlS = 60
+/** Older exports of Cloudflare have its name nowhere, but begin with this notice. */
+const cloudflareNotice = /^;; This file is intended for use for informational and archival/m
 const aliasLine =
   /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)[^;\r]*(.*)/i
 /** `inxt dns export` writes the types that other servers lack in comments. */
@@ -89,11 +91,18 @@ export function readExport(
   })
   const { warnings } = checkZone({ ...master, isWhole: false }, apex)
   const notes = [...master.notes, ...warnings.filter(({ message }) => !/repeated|TTLs of/.test(message))]
+  const hasNotice = cloudflareNotice.test(decodeZoneText(text))
   const imported = new Import(
     apex,
     rows,
     lines.get(file)!.flatMap(line => ownSet(line, apex, file)),
+    hasNotice,
   )
+  const hasHosts = rows.some(({ record }) => record.type === types.A || record.type === types.AAAA)
+  if (hasNotice && hasHosts && !rows.some(({ comment }) => comment.includes('cf-proxied:')))
+    imported.warnings.add(
+      "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
+    )
   return { ...imported.result(), warnings: [...notes.map(diagnosticText), ...imported.warnings] }
 }
 
@@ -157,9 +166,10 @@ class Import {
   readonly #sets: RecordSet[]
   readonly #serial: number | undefined
 
-  constructor(apex: Name, rows: readonly Row[], own: readonly RecordSet[]) {
+  constructor(apex: Name, rows: readonly Row[], own: readonly RecordSet[], hasNotice = false) {
     const soa = rows.find(({ record }) => record.type === types.SOA)?.record.data
     const isCloudflare =
+      hasNotice ||
       rows.some(({ comment }) => comment.includes('cf_tags=')) ||
       (soa?.kind === 'authority' && nameText(soa.primary).includes('cloudflare.com'))
     this.#serial = soa?.kind === 'authority' ? soa.serial : undefined

@@ -101,13 +101,15 @@ export async function domainImport(
   const { claim } = await session.claim()
   const servers = await nameServersFor(session)
   const confirmation = { host: confirmationHost(session.domain), text: claim.token }
+  // A repeated import shows the records that the move still needs.
+  const signing = prepared?.signing ?? (parent.isDelegated ? undefined : zone.log.settings.signing)
   if (options.json) {
-    const signing = prepared && signingJson(session, prepared.signing)
-    return printJson({ ...resultJson(session, result), changed, warnings, servers, confirmation, ...signing })
+    const keys = signing && signingJson(session, signing)
+    return printJson({ ...resultJson(session, result), changed, warnings, servers, confirmation, ...keys })
   }
   terminal.line()
   printOutcome(session, result)
-  if (prepared !== undefined) printSigningSteps(session, parent, prepared.signing)
+  if (signing) printSigningSteps(session, parent, signing)
   if (parent.isDelegated) return terminal.line()
   if (!parent.isServed) {
     terminal.line(

@@ -43,7 +43,9 @@ export async function requireMailMoved(
     fileOnChain(chain, answering, claimed.label),
   )
   if (sets.some(({ type }) => type === 'MX') && (await askParent(answering, log.id)).isDelegated)
-    requireMailKept(log.id.domain, sets, [])
+    requireMailKept(log.id.domain, sets, [], {
+      hint: 'Change the name servers at the registrar first, or use --drop-mx if the domain needs no mail.',
+    })
 }
 
 /** Returns undefined if no edge answers. A claim can be changed with the chain alone. */
