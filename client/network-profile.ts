@@ -87,7 +87,7 @@ export async function readNetwork(folder: string): Promise<Network> {
   const text = await readOptionalText(file)
   if (text !== undefined) return parseProfile(text, file)
   throw new Fault('config/unreadable', `${file}: there is no devnet in this folder`, {
-    hint: 'Start one with `inxt devnet`. For another network, run `inxt network add` and `inxt network use`, or give --network.',
+    hint: 'Start one with `inxt devnet`, or choose another network with `inxt network use` or --network.',
   })
 }
 
