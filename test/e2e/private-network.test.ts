@@ -157,7 +157,9 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
       'the suffix has a certificate',
       180_000,
       async () => (await laptop.run('curl https://cdn.example.org/')).stdout || undefined,
-    )
+    ).catch(async cause => {
+      assert.fail(`${cause}\n${(await laptop.run('curl https://cdn.example.org/')).stderr}\n${await logs()}`)
+    })
     await run(laptop, `${builder} network add cdn.example.org`)
     const options = '--network cdn.example.org --wallet mysite.deploy-key.json'
     await run(laptop, `echo two >site/index.html; ${builder} publish site mysite ${options}`)
