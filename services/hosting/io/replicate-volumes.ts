@@ -71,6 +71,9 @@ export class Volumes {
   /** These record the state of the files at the last copy, and when the next copy is due. */
   readonly #signatures = new Map<string, string>()
   readonly #dueAt = new Map<string, number>()
+  /** These record the copy that is under way, and the time until which none may begin. */
+  readonly #copying = new Map<string, Promise<void>>()
+  readonly #heldUntil = new Map<string, number>()
   /** The next start fills these volumes from an archive of the owner. */
   readonly #imports = new Map<string, Import>()
   /** A pod that is paused cannot be paused again. */
@@ -155,11 +158,21 @@ export class Volumes {
     const { clock } = this.#host
     const { tenure, pod } = running
     const startedAt = clock.now()
-    if (startedAt < (this.#dueAt.get(tenure) ?? 0)) return
+    if (startedAt < Math.max(this.#dueAt.get(tenure) ?? 0, this.#heldUntil.get(tenure) ?? 0)) return
     // The pause makes all files consistent, as after a power failure.
-    await this.#copy(running, this.#nextAt(tenure), action => this.#paused(pod, action))
+    const copying = this.#copy(running, this.#nextAt(tenure), action => this.#paused(pod, action))
+    this.#copying.set(tenure, copying)
+    await copying
     const tookMs = clock.now() - startedAt
     this.#dueAt.set(tenure, startedAt + Math.max(intervalMs, pausePerWork * tookMs))
+  }
+
+  /** No command can start in a paused container. This waits for a pause to end, and delays the next one a little. */
+  async avoidPause(tenure: string): Promise<void> {
+    await this.#copying.get(tenure)?.catch(() => {})
+    const now = this.#host.clock.now()
+    // One command after another must not prevent copies.
+    this.#heldUntil.set(tenure, Math.min(now + intervalMs, (this.#dueAt.get(tenure) ?? now) + intervalMs))
   }
 
   /** Copies the volumes of programs that have ended. Faults: bytes/too-large, app/failed. */

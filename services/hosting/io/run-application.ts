@@ -75,6 +75,7 @@ const checkMs = 3000
 const slowMs = 1000
 /** An instance counts as failing after this many failed checks in a row. */
 const failuresMax = 3
+const pausedTriesMax = 20
 const diskIntervalMs = 10_000
 
 /** Faults app/failed, bytes/malformed. Nothing is left then. */
@@ -258,13 +259,20 @@ function containersOf(
   connect: (service: string, pid: number) => Promise<void>,
 ): Containers {
   const pids = new Map<string, number>()
+  const isAlive = (service: string): boolean => existsSync(`/proc/${pids.get(service)}`)
   return {
     start: async service =>
       void pids.set(service, await podman.start(pod, service, pid => connect(service, pid))),
-    exitOf: async service =>
-      existsSync(`/proc/${pids.get(service)}`) ? undefined : podman.exitOf(pod, service),
-    passes: async (service, { command, timeoutMs }) =>
-      (await podman.execute(pod, service, command, timeoutMs)).code === 0,
+    exitOf: async service => (isAlive(service) ? undefined : podman.exitOf(pod, service)),
+    async passes(service, { command, timeoutMs }) {
+      for (let tries = 0; ; tries++) {
+        const { code, stderr } = await podman.execute(pod, service, command, timeoutMs)
+        // A container is paused while its volumes are copied, which says nothing about its health.
+        if (!stderr.includes('container state improper') || !isAlive(service) || tries >= pausedTriesMax)
+          return code === 0
+        await delay(checkIntervalMs)
+      }
+    },
   }
 }
 

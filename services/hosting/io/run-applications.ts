@@ -113,8 +113,9 @@ export class Runner {
   }
 
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
-  execute(name: string, service: string, command: readonly string[]): Promise<ExecuteResult> {
+  async execute(name: string, service: string, command: readonly string[]): Promise<ExecuteResult> {
     const running = this.#running(name)
+    await this.#volumes.avoidPause(running.tenure)
     return this.#podman.execute(running.pod, serviceOf(running, service), command)
   }
 
@@ -122,8 +123,10 @@ export class Runner {
     const running = this.#running(name)
     if (task.kind === 'command') {
       const service = serviceOf(running, task.service)
-      return session =>
-        runAttached(this.#podman.attach(running.pod, service, task.command, task.hasTerminal), session)
+      return async session => {
+        await this.#volumes.avoidPause(running.tenure)
+        return runAttached(this.#podman.attach(running.pod, service, task.command, task.hasTerminal), session)
+      }
     }
     const [{ kind, volume }, all] = [task, volumesOf(running.application)]
     if (!all.includes(volume))
