@@ -12,6 +12,13 @@ import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 
+export interface Membership {
+  readonly account: string
+  /** A key that was a member before keeps its name. */
+  readonly name: string
+  readonly isNew: boolean
+}
+
 /** A network as a guest sees it. Only the keys in the invitation vouch for what its edges answer. */
 export class InvitingNetwork implements AsyncDisposable {
   readonly addresses: Addresses
@@ -62,7 +69,7 @@ export class InvitingNetwork implements AsyncDisposable {
    * Makes the key in the file a member, unless it is one. A missing key is created. Faults: access/denied,
    * chain/unreachable, and those of the file.
    */
-  async join(keyFile: string, role: Role, name: string): Promise<{ account: string; isNew: boolean }> {
+  async join(keyFile: string, role: Role, name: string): Promise<Membership> {
     const { privateKey, address: account } = await openKeyFile(keyFile)
     const wallet = await createWallet({
       rpc: this.#rpc,
@@ -70,9 +77,10 @@ export class InvitingNetwork implements AsyncDisposable {
       key: { privateKey },
     })
     const members = new Members(wallet, this.addresses)
-    const isNew = !(await members.list()).some(member => member.account === account)
-    if (isNew) await members.join(wallet, this.#invitation, role, name)
-    return { account, isNew }
+    const known = (await members.list()).find(member => member.account === account)
+    if (known !== undefined) return { account, name: known.name, isNew: false }
+    await members.join(wallet, this.#invitation, role, name)
+    return { account, name, isNew: true }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,14 +1,16 @@
 // `inxt network join`: makes this machine a publisher of a private network, and chooses that network for all commands.
 
 import { hostname } from 'node:os'
-import { InvitingNetwork } from '../../../client/io/join-network.ts'
+import { InvitingNetwork, type Membership } from '../../../client/io/join-network.ts'
 import {
   memberKeyFile,
   requireNetworkName,
   saveNetwork,
   useNetwork,
 } from '../../../client/io/network-list.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import type { NetworkEdge } from '../../../client/network-profile.ts'
+import type { Role } from '../../../registry-contract/built-in/invitation.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { readInvitation } from './read-invitation.ts'
 
 interface JoinOptions {
@@ -18,19 +20,38 @@ interface JoinOptions {
 }
 
 export async function networkJoin(typed: string, options: JoinOptions): Promise<void> {
-  await using network = await InvitingNetwork.open(await readInvitation(typed))
+  const invitation = await readInvitation(typed)
+  await using network = await InvitingNetwork.open(invitation)
   const { addresses, edges } = network
   const { suffix } = addresses
   const name = requireNetworkName(options.name ?? suffix)
   const keyFile = memberKeyFile(addresses)
   const member =
     options.as ?? `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
-  const { account, isNew } = await network.join(keyFile, 'publisher', member)
+  const membership = await network.join(keyFile, 'publisher', member)
+  const { account, isNew } = membership
   await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
   await useNetwork(name)
+  for (const warning of joinWarnings(membership, invitation.role, options.as)) printWarning(warning)
   if (options.json) return printJson({ name, suffix, account, keyFile, isNew })
   const { line, paint } = createTerminal()
-  line(isNew ? `\n  You have joined ${suffix} as ${member}.` : `\n  You are a member of ${suffix} already.`)
+  line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${membership.name}.`)
   line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
-  line(`\n  ${paint('cyan', 'inxt publish ./site mysite')} puts a folder at https://mysite.${suffix}/\n`)
+  line(`\n  ${paint('cyan', 'inxt publish ./site mysite')} puts a folder at ${exampleUrl(suffix, edges)}\n`)
+}
+
+export function joinWarnings({ name, isNew }: Membership, invitedAs: Role, wanted?: string): string[] {
+  if (isNew && invitedAs === 'edge') {
+    return [
+      'this invitation is for servers, and you have joined as a publisher. Whoever has it can add a server, ' +
+        'which gets the secrets of all sites. On a server, use `inxt edge join`',
+    ]
+  }
+  return wanted === undefined || wanted === name || isNew
+    ? []
+    : [`--as has no effect: a member keeps its name`]
+}
+
+export function exampleUrl(suffix: string, edges: readonly Pick<NetworkEdge, 'httpsPort'>[]): string {
+  return `${edges.some(({ httpsPort }) => httpsPort !== 0) ? 'https' : 'http'}://mysite.${suffix}/`
 }
