@@ -139,7 +139,10 @@ function checkProfile(text: string, subject: string): Infer<typeof profile> {
   } catch (error) {
     what = isFault(error) ? error.message : `${subject}: it is not JSON`
   }
-  throw new Fault('state/broken', what, { hint: 'Ask the operator of the network for its profile.' })
+  throw new Fault('state/broken', what, {
+    meaning: 'A profile is the JSON text that `inxt network show` prints.',
+    hint: 'Ask the operator of the network for its profile.',
+  })
 }
 
 /** Faults: config/unreadable, state/broken. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -39,6 +39,22 @@ test('finds a devnet that runs in another folder', async t => {
   // No process has this number on Linux.
   await write(2 ** 30)
   await assert.rejects(openDevnet(elsewhere), error => isFault(error, 'config/unreadable'))
+})
+
+test('without a devnet, the error names a network that was added and not chosen', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-networks-'))
+  t.after(() => rm(folder, { recursive: true }))
+  useSettings(t, folder)
+  await mkdir(join(folder, 'inxt', 'networks'), { recursive: true })
+  await writeFile(join(folder, 'inxt', 'networks', 'cdn.example.org.json'), '{}')
+  await assert.rejects(openDevnet(join(folder, 'nothing')), { hint: /inxt network use cdn\.example\.org/ })
+})
+
+test('a profile that cannot be downloaded has a cause, and a way without HTTPS', async () => {
+  await assert.rejects(addNetwork('https://127.0.0.1:1/network.json', {}), {
+    message: /network\.json: \S/,
+    hint: /inxt network show/,
+  })
 })
 
 test('whoever adds a network learns which token its names are paid with', async t => {

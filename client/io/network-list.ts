@@ -54,9 +54,14 @@ export async function openDevnet(folder: string): Promise<Network> {
   } catch (error) {
     const other = (await readTextFile(devnetFile()).catch(() => '')).trim()
     const running = other === '' ? undefined : await readNetwork(other).catch(() => undefined)
-    if (!isFault(error, 'config/unreadable') || running === undefined || !isRunning(running.chainPid))
-      throw error
-    return running
+    if (!isFault(error, 'config/unreadable')) throw error
+    if (running !== undefined && isRunning(running.chainPid)) return running
+    const [added] = await listNetworks()
+    if (added === undefined) throw error
+    throw new Fault('config/unreadable', error.message, {
+      meaning: 'Commands use a devnet until you choose another network.',
+      hint: `Run \`inxt network use ${added}\`, add --network, or start a devnet with \`inxt devnet\`.`,
+    })
   }
 }
 
@@ -177,7 +182,13 @@ async function download(url: string): Promise<string> {
     if (body === undefined) throw new Error('the response is too large')
     return body.toString('utf8')
   } catch (cause) {
-    throw new Fault('net/unreachable', `${url}: ${(cause as Error).message}`, { cause })
+    // A host with several addresses fails with one error for each, and with an empty message.
+    const { message } = (cause instanceof AggregateError ? cause.errors[0] : cause) as Error
+    throw new Fault('net/unreachable', `${url}: ${message}`, {
+      cause,
+      meaning: 'The profile of the network could not be downloaded.',
+      hint: 'Check the address. For a network without HTTPS, add a file with the output of `inxt network show`.',
+    })
   } finally {
     client.close()
   }
