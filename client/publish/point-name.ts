@@ -88,9 +88,11 @@ export async function ownName(
   const { owner, delegate, expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   const isFree = (await chain.reader.now()) * 1000 >= expiresAt
   const isAllowed = [owner, delegate].includes(registrar.address)
+  const isPrivate = isPrivateNetwork(chain.addresses)
+  const signer = isPrivate ? 'key' : 'wallet'
   if (!isFree && !isAllowed)
     throw new Fault('name/taken', `${name} belongs to ${owner}`, {
-      meaning: `The wallet ${registrar.address} is neither the owner of the name nor its deploy key.`,
+      meaning: `The ${signer} ${registrar.address} is neither the owner of the name nor its deploy key.`,
       hint:
         `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt deploy-key new ${name}\`. ` +
         'If the name is not yours, choose another one.',
@@ -101,7 +103,6 @@ export async function ownName(
   const before = isFree ? '0x' : contenthash.toLowerCase()
   const isClearedFirst = clearsFirst && before !== '0x'
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
-  const isPrivate = isPrivateNetwork(chain.addresses)
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
   if ((isFree || isClearedFirst || next !== undefined) && costsMoney && wallet.print === undefined) {
     const expenses = await expensesOf(account, name, {
@@ -114,7 +115,7 @@ export async function ownName(
     limitToShown(wallet, { expenses, gasPrice })
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
-  await steps.step(`${name} ${role} this wallet`, async rename => {
+  await steps.step(`${name} ${role} this ${signer}`, async rename => {
     if (!isFree) return
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
     const registered = `${name} was free and is registered${price}`
@@ -126,7 +127,7 @@ export async function ownName(
       if (!isFault(error)) throw error
       const now = await registrar.record(name)
       if (now.owner !== registrar.address || now.expiresAt === expiresAt) throw error
-      rename(`${name} ${role} this wallet`)
+      rename(`${name} ${role} this ${signer}`)
     }
   })
   return { label: name, contenthash: before, isClearedFirst }

@@ -126,13 +126,14 @@ const laterStartMs = 500
  * Resolves when the registry has caught up with the chain. An edge with names on its disk serves these while endpoints
  * are silent or slow, and catches up meanwhile.
  */
-export async function awaitNames({ log }: EdgeContext, { follower }: ChainPart): Promise<void> {
+export async function awaitNames({ log }: EdgeContext, { follower, builtIn }: ChainPart): Promise<void> {
   const known = follower.registry.head()
   if (known === undefined) return follower.caughtUp(firstStartMs, { whileReading: true })
   try {
     await follower.caughtUp(laterStartMs, { untilFault: true })
   } catch (error) {
     if (!isFault(error) || error.code === 'chain/mismatch') throw error
-    log.warn({ block: known.number }, 'no Ethereum endpoint answers: serving the names of the last run')
+    const cause = builtIn ? 'the chain is not ready' : 'no Ethereum endpoint answers'
+    log.warn({ block: known.number }, `${cause}: serving the names of the last run`)
   }
 }

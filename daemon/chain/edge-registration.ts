@@ -42,6 +42,10 @@ const retried = [
   'access/denied',
 ] as const
 
+/** An edge of a private network has no other usual reason to be without an entry. */
+export const removedHint =
+  'If `inxt network members` lacks this server, it was removed. Stop it, or join anew with an empty data folder.'
+
 /** Registers this edge, or updates its entry, if there is a wallet. Throws Faults of the wallet's file. */
 export async function registerEdge(
   context: EdgeContext,
@@ -127,8 +131,9 @@ async function updateEntry(
       } catch (error) {
         if (!retried.some(code => isFault(error, code))) throw error
         const { message: what, hint } = error as Fault
+        const isRefused = chain.builtIn && !isFault(error, 'chain/unreachable')
         log.error(
-          { what, hint, againInS: retryMs / 1000 },
+          { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },
           'this edge is not registered, so DNS does not name it',
         )
       }

@@ -21,9 +21,11 @@ import { amountText } from '../../../base/text/token-amount.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
+import { removedHint } from '../../../daemon/chain/edge-registration.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
+import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import { nodesFrom } from '../../../registry-contract/io/request-proof.ts'
@@ -291,13 +293,10 @@ const dataHint =
   'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
 
 /** Returns nothing if one of the edge's problems explains why DNS does not name it. */
-function checkNamed({
-  closedPorts = [],
-  isExcluded,
-  serving,
-  address,
-  problems = [],
-}: EdgeStatus): CheckResult[] {
+function checkNamed(
+  { closedPorts = [], isExcluded, serving, address, problems = [] }: EdgeStatus,
+  isPrivate: boolean,
+): CheckResult[] {
   const name = 'reachability'
   if (closedPorts.length > 0)
     return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
@@ -307,11 +306,12 @@ function checkNamed({
     ]
   if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
   if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
-  return [failed(name, 'DNS does not name this edge', 'It must be registered: see funds, and its log.')]
+  const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
+  return [failed(name, 'DNS does not name this edge', hint)]
 }
 
 /** The status of a running edge, as the edge reports it. */
-function checkRunning(status: EdgeStatus): CheckResult[] {
+function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResult[] {
   const { problems = [] } = status
   const { healthy, height } = status.chain
   return [
@@ -322,7 +322,7 @@ function checkRunning(status: EdgeStatus): CheckResult[] {
     ...problems.map(({ kind, what, hint }) =>
       (kind === 'stale' ? warning : failed)(kind, printableText(what), printableText(hint)),
     ),
-    ...checkNamed(status),
+    ...checkNamed(status, isPrivate),
   ]
 }
 
@@ -387,7 +387,9 @@ export async function checkEdge(context: CheckContext): Promise<CheckResult[]> {
   const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
   return [
     checkAddress(context),
-    ...(status === undefined ? await checkPorts(context) : checkRunning(status)),
+    ...(status === undefined
+      ? await checkPorts(context)
+      : checkRunning(status, isEdgeUrls(context.settings['chain.rpc']))),
     ...(isReported('clock') ? [] : [await attempt('clock', () => checkClock(context))]),
     ...(isReported('disk') ? [] : [await attempt('disk', () => checkDisk(context))]),
     ...(delegation === undefined ? [] : [delegationResult(suffix, delegation)]),
