@@ -82,7 +82,7 @@ interface Part {
   readonly item?: Part
   readonly value?: Part
   readonly entries?: Readonly<Record<string, Part>>
-  readonly options?: readonly string[]
+  readonly options?: readonly (string | Part)[]
   readonly literal?: unknown
   readonly default?: unknown
   readonly requirement?: unknown
@@ -125,7 +125,10 @@ function typeText(schema: Part): string {
 function coreText({ type, item, value, options, literal }: Part): string {
   if (item !== undefined) return `list of ${coreText(coreOf(item))}s`
   if (value !== undefined) return `${coreText(coreOf(value))}s by name`
-  if (options !== undefined) return options.map(word => `\`${word}\``).join(', ')
+  if (options !== undefined) {
+    const texts = options.map(one => (typeof one === 'object' ? coreText(coreOf(one)) : `\`${one}\``))
+    return [...new Set(texts)].join(', ')
+  }
   if (type === 'literal') return `\`${literal}\``
   if (type === 'custom') return 'object'
   return type === 'unknown' ? 'value' : type
