@@ -8,8 +8,19 @@ export const purgeBytesMax = 64 * 1024
 /** A purge has at most this many URLs, prefixes and tags each. */
 export const purgedMax = 500
 
+export const purgedUrl = /^(\/|https?:\/\/)/i
+
 const urls = v.pipe(
-  v.array(v.pipe(v.string(), v.regex(/^(\/|https?:\/\/)/i, 'must be a path or a URL'))),
+  v.array(
+    v.pipe(
+      v.string(),
+      v.regex(purgedUrl, 'must begin with "/", "http://" or "https://"'),
+      v.regex(
+        /(?<!\*)$/,
+        'ends in "*", which is no wildcard here: list it under "prefixes" without the star',
+      ),
+    ),
+  ),
   v.maxLength(purgedMax),
 )
 const tags = v.pipe(
@@ -36,7 +47,10 @@ export const proxyApi = defineRoutes({
     isBelowSites: true,
     rate: { perS: 20, burst: 200 },
     bytesMax: purgeBytesMax,
-    body: purge,
+    // A misspelt field would be confirmed, and remove nothing.
+    body: v.strictObject(purge.entries, ({ expected }) =>
+      expected === 'never' ? 'is unknown; use urls, prefixes, tags or all' : 'must be an object',
+    ),
     response: v.object({
       confirmed: about(v.array(v.string()), 'The addresses of the edges that have removed the responses.'),
       unconfirmed: about(

@@ -1,6 +1,6 @@
 // `inxt purge` and `inxt purge-key`: remove cached responses of a site's origins, by a command or from an application.
 
-import type { Purge } from '../../base/api/proxy.ts'
+import { type Purge, purgedUrl } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readGeneration } from '../../client/key-generation.ts'
@@ -33,6 +33,11 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   if (!all && urls.length + prefixes.length + tags.length === 0)
     throw new Fault('input/invalid', 'the purge names nothing', {
       hint: 'Name URLs or paths after the site, or use --prefix, --tag or --all.',
+    })
+  const relative = [...urls, ...prefixes].find(url => !purgedUrl.test(url))
+  if (relative !== undefined)
+    throw new Fault('input/invalid', `${relative} is neither a path nor a URL`, {
+      hint: 'Begin a path with "/", and a URL with https://.',
     })
   const starred = [...urls, ...prefixes].find(url => url.endsWith('*'))
   if (starred !== undefined)
