@@ -1,18 +1,23 @@
 // Applies a cache rule of `_proxy.json` to a request, and the rule's lifetime to the response.
 //
 // What a rule leaves out of the key is also removed from the request, so the origin cannot answer by it. The lifetime
-// applies only to requests whose remaining cookies are all in the key. Any other response may be personal.
+// applies only to requests without credentials whose remaining cookies are all in the key. Any other response may be
+// personal.
 
 import { controlOf } from '../cache/cdn-cache-control.ts'
 import { variantField } from '../cache/response-store.ts'
 import { forbidsStoring, isCookie } from '../cache/storable.ts'
 import type { IngressStep } from '../request-context.ts'
-import { type Field, fieldLines, hasField, type IngressRequest, isNamed } from '../semantics/message.ts'
+import { memoized } from '../semantics/memoized.ts'
+import { type Field, fieldLines, type IngressRequest, isNamed } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
 import type { CacheRule } from '../sites/proxy-file.ts'
 
 /** A request goes to an origin with these changes. */
 export type OriginChanges = Required<Pick<IngressRequest, 'target' | 'fields' | 'proxied'>>
+
+/** Many APIs take credentials in a field of their own, such as X-API-Key or Private-Token, and send no Vary. */
+const isCredential = memoized(name => /auth(?!ority)|token|key|session|secret|password|jwt/i.test(name))
 
 export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: OriginChanges): OriginChanges {
   const cookies = fieldLines(fields, 'cookie')
@@ -23,7 +28,7 @@ export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: Ori
     return { target, fields, proxied: { ...proxied, bypassesCache: true } }
   const keyed = cookies.filter(cookie => isListed(cookie, rule.keyCookies))
   const kept = cookies.filter(cookie => keyed.includes(cookie) || !isListed(cookie, rule.ignoreCookies))
-  const isAnonymous = kept.length === keyed.length && !hasField(fields, 'authorization')
+  const isAnonymous = kept.length === keyed.length && !fields.some(([name]) => isCredential(name))
   const lifetimeS = isAnonymous ? rule.lifetime : undefined
   const replaced = ['cookie', variantField, ...(rule.ignoreReloads ? ['cache-control', 'pragma'] : [])]
   const sent = fields.filter(([name]) => !replaced.includes(name.toLowerCase()))

@@ -50,6 +50,17 @@ describe('cache rules', () => {
     assert.equal((await send('/a?p=1')).isHit, false)
   })
 
+  test('a lifetime does not apply to a request with credentials in any usual field', async t => {
+    const { url: origin } = await startOrigin(t, ({ url, headers }, to) => to.end(headers[url!.slice(1)]))
+    const { send } = await startEdge(t, { origin, cache: [{ path: '/*', lifetime: '1h' }] })
+    for (const name of ['authorization', 'x-api-key', 'apikey', 'private-token', 'x-auth', 'x-session-id'])
+      for (const user of ['ann', '', 'bob']) {
+        const headers = user === '' ? {} : { [name]: user }
+        assert.equal((await send(`/${name}`, { headers })).text, user, name)
+      }
+    assert.equal((await send('/apikey', { headers: { 'x-requested-with': 'fetch' } })).isHit, true)
+  })
+
   test('reloads, cookies that bypass, a key of some parameters, and stale responses for errors', async t => {
     let status = 200
     const { url: origin } = await startOrigin(t, ({ url }, to) =>
