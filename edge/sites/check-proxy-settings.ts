@@ -1,5 +1,7 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
+import { type Pattern, parsePattern, samplePath } from './path-pattern.ts'
+import type { AccessRule } from './proxy-file.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
 
@@ -30,7 +32,23 @@ export function checkProxySettings(
   const secrets = secretNamesOf(proxy)
   if (secrets.length > 0)
     notes.push(`requests fail while a secret is missing: ${secrets.join(', ')} (inxt secret set)`)
-  const exposed = [...files].find(path => !ruleFiles.some(name => name === path) && isRestricted(proxy, path))
+  for (const { place, path } of foldersLeftOpen(proxy)) {
+    const folder = path.replace(/\/+$/, '')
+    const what = `${place}: "${path}" does not protect the paths below it: write "${folder}/*" for those`
+    if (folder === '' || folder === path) notes.push(what)
+    else errors.push(`${what}, or "${folder}" for this page alone`)
+  }
+  notes.push(...overruledCachePaths(proxy))
+  const pages = [...files].filter(path => !ruleFiles.some(name => name === path))
+  const hidden = pages.find(path => {
+    const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
+    return forced?.outcome.kind === 'origin'
+  })
+  if (hidden !== undefined)
+    notes.push(
+      `the origin answers in place of files such as ${hidden}: remove the "!" of its rule in _redirects`,
+    )
+  const exposed = pages.find(path => proxy.accessRulesFor(path.split('/')).some(restricts))
   if (exposed !== undefined)
     notes.push(
       `access rules do not hide published files such as ${exposed}: anybody can read them by their CID`,
@@ -46,7 +64,37 @@ function secretNamesOf({ origins, file }: ProxySettings): string[] {
   return [...new Set(names)].filter(name => name !== undefined)
 }
 
-function isRestricted(proxy: ProxySettings, path: string): boolean {
-  const rules = proxy.accessRulesFor(path.split('/'))
-  return rules.some(({ allow, deny, passwordSecret }) => (allow ?? deny ?? passwordSecret) !== undefined)
+function restricts({ allow, deny, passwordSecret }: AccessRule): boolean {
+  return (allow ?? deny ?? passwordSecret) !== undefined
+}
+
+/** `path` is valid. */
+const sampleOf = (path: string): string[] => samplePath(parsePattern(path) as Pattern)
+
+/** Other servers read "/admin/" as a prefix, and here it is one page. A name with a dot is taken for a file. */
+function foldersLeftOpen(proxy: ProxySettings): { place: string; path: string }[] {
+  return proxy.file.access.flatMap((rule, i) => {
+    const coversBelow = (path: string): boolean =>
+      proxy.accessRulesFor([...sampleOf(path), 'x']).some(({ number }) => number === i + 1)
+    return rule.path
+      .filter(path => restricts(rule) && !/\*|\.[^/]*$/.test(path) && !coversBelow(path))
+      .map(path => ({ place: `access[${i}]`, path }))
+  })
+}
+
+/** At other CDNs the last matching rule wins. A star is tried with one segment and with many. */
+function overruledCachePaths(proxy: ProxySettings): string[] {
+  const { cache } = proxy.file
+  return cache.flatMap((rule, i) =>
+    rule.path.flatMap(path => {
+      const { before, star } = parsePattern(path) as Pattern
+      const short = sampleOf(path)
+      const deep = star && `${star.prefix}${'y/'.repeat(9)}y${star.suffix}`.split('/')
+      const samples = [short, deep ? short.toSpliced(before.length, 1, ...deep) : short]
+      const winner = Math.max(...samples.map(sample => cache.indexOf(proxy.cacheRuleFor(sample) ?? rule)))
+      return winner < i
+        ? `cache[${i}] does not apply to "${path}", because cache[${winner}] matches first: move it up`
+        : []
+    }),
+  )
 }

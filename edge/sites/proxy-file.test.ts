@@ -45,18 +45,40 @@ test('every error names its place', () => {
   assert.match(parseProxyFile(twice).errors[0]!.what, /"access" stands twice/)
 })
 
+function check(file: object, status = '200'): [errors: string, notes: string] {
+  const { rules } = readRules({
+    _redirects: utf8(`/* http://o.example/:splat ${status}`),
+    '_proxy.json': utf8(JSON.stringify(file)),
+  })
+  const { errors, notes } = checkProxySettings(rules, new Set(['_redirects', '_proxy.json', 'team/a.pdf']))
+  return [errors.join(), notes.join()]
+}
+
 test('the file is compared with the rest of the site', () => {
-  const check = (file: object) => {
-    const { rules } = readRules({
-      _redirects: utf8('/* http://o.example/:splat 200'),
-      '_proxy.json': utf8(JSON.stringify(file)),
-    })
-    const { errors, notes } = checkProxySettings(rules, new Set(['_redirects', '_proxy.json', 'team/a.pdf']))
-    return [errors.join(), notes.join()]
-  }
   assert.deepEqual(check({ origins: { 'http://o.example': {} } }), ['', ''])
   assert.match(check({ origins: { 'https://o.example': {} } })[0]!, /no rule of _redirects leads to https/)
   assert.match(check({ origins: { 'http://o.example': { clientCertificate: 'A' } } })[0]!, /has no TLS/)
   const notes = check({ access: [{ path: '/team/*', passwordSecret: 'USERS' }] })[1]!
   assert.match(notes, /secret is missing: USERS.*team\/a.pdf: anybody can read them/)
+})
+
+test('a folder that an access rule leaves open is named', () => {
+  const allow = (path: unknown) => check({ access: [{ path, allow: 'DE' }] })
+  assert.match(allow('/admin/')[0], /^access\[0\].*write "\/admin\/\*" for those, or "\/admin" for this page/)
+  assert.match(allow('/admin')[1], /write "\/admin\/\*"/)
+  assert.deepEqual(allow('/'), [
+    '',
+    'access[0]: "/" does not protect the paths below it: write "/*" for those',
+  ])
+  for (const path of ['/admin/*', '/admin*', '/a.pdf', ['/admin/', '/admin/*']])
+    assert.deepEqual(allow(path), ['', ''], `${path}`)
+  assert.deepEqual(check({ access: [{ path: '/login/', rate: '1/s' }] }), ['', ''])
+})
+
+test('a cache rule or a file that never applies is named', () => {
+  const notesOf = (...paths: string[]) => check({ cache: paths.map(path => ({ path, bypass: true })) })[1]
+  assert.match(notesOf('/*', '/cart/*'), /^cache\[1\] does not apply to "\/cart\/\*", because cache\[0\]/)
+  assert.match(notesOf('/a', '/b/*', '/b/*.js'), /^cache\[2\].*cache\[1\]/)
+  assert.equal(notesOf('/cart/*', '/:page', '/*.js', '/x*', '/*'), '')
+  assert.match(check({}, '200!')[1], /in place of files such as team\/a.pdf: remove the "!"/)
 })
