@@ -36,6 +36,29 @@ test('a password protects every spelling of a path, also when the response is ca
   assert.deepEqual([...statuses], [401, 429])
 })
 
+test('no cache in front of the edge may share a protected response', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) =>
+    to
+      .setHeader('Cache-Control', 'public, max-age=60, s-maxage=600')
+      .setHeader('CDN-Cache-Control', 'max-age=60')
+      .end(),
+  )
+  const access = [
+    { path: '/admin/*', passwordSecret: 'USERS' },
+    { path: '/team/*', allow: ['127.0.0.0/8'] },
+  ]
+  const { send } = await startEdge(t, { origin, access, secrets: { USERS: 'shared' } })
+  // The second response of each path comes from the cache.
+  for (const path of ['/admin/a', '/admin/a', '/team/a', '/team/a']) {
+    const { headers } = await send(path, basic('ann:shared'))
+    assert.deepEqual(
+      [headers['cache-control'], headers['cdn-cache-control']],
+      ['private, max-age=60', undefined],
+    )
+  }
+  assert.match(`${(await send('/open')).headers['cache-control']}`, /^public/)
+})
+
 test('addresses and countries', async t => {
   const countryOf = async (address: string) => ({ '127.0.2.1': 'DE', '127.0.3.1': 'FR' })[address]
   const access = [

@@ -5,6 +5,7 @@
 
 import { hash, timingSafeEqual } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { isInNetworks, networkOf } from '../../base/ip-address.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
@@ -60,11 +61,22 @@ export function accessRules(sources: AccessSources): IngressStep {
     if (sources.atEdge !== undefined) return sources.atEdge(context)
     return guard.refusal(context, rules).then(refusal => {
       if (refusal !== undefined) return refusal
-      if (rules.every(rule => rule.passwordSecret === undefined)) return next(context)
+      if (!rules.some(({ passwordSecret, allow, deny }) => passwordSecret ?? allow ?? deny))
+        return next(context)
+      if (rules.every(rule => rule.passwordSecret === undefined)) return andThen(next(context), asPrivate)
       const fields = context.request.fields.filter(([name]) => !isNamed(name, 'authorization'))
-      return next({ ...context, request: withChanges(context.request, { fields }) })
+      return andThen(next({ ...context, request: withChanges(context.request, { fields }) }), asPrivate)
     })
   }
+}
+
+/** A proxy in front of the edge would give a shared response to visitors whom the rules refuse. */
+function asPrivate(response: IngressResponse): IngressResponse {
+  if (!response.isRelayed) return response
+  const directives = (fieldValue(response.fields, 'cache-control') ?? '').split(',').map(one => one.trim())
+  const kept = directives.filter(one => !/^(public|private|s-maxage=.*|)$/i.test(one))
+  const others = response.fields.filter(([name]) => !/^(cdn-)?cache-control$/i.test(name))
+  return { ...response, fields: [...others, ['Cache-Control', ['private', ...kept].join(', ')]] }
 }
 
 /** The origin may order its own certificate, and an authority asks over plain HTTP. */
