@@ -37,6 +37,8 @@ class Machines extends TestNetwork {
   readonly cannotStart = new Set<number>()
   /** These machines are alive, but answer no question about applications. */
   readonly silent = new Set<number>()
+  /** Programs take this long to end. */
+  stopMs = 0
   /** No machine can fetch a copy. */
   isFetchBroken = false
   readonly #disks = new Map<number, Map<string, Disk>>(numbers.map(number => [number, new Map()]))
@@ -163,7 +165,8 @@ class Machines extends TestNetwork {
       problem: () => '',
       failure: () =>
         build === 'broken' && this.clock.now() > container.changedAt + 2000 ? 'web has ended' : '',
-      async stop(whenStill) {
+      stop: async whenStill => {
+        if (this.stopMs > 0) await new Promise<void>(resolve => this.clock.after(this.stopMs, resolve))
         end()
         await whenStill?.()
       },
@@ -319,6 +322,18 @@ for (const seed of [1, 2, 3])
       assert.deepEqual([machines.container.disk.data, machines.peak], [`row ${i}`, 1], name)
     }
   })
+
+test('an edge waits for its successor also if the programs take long to end', async () => {
+  const machines = await started(withVolume)
+  machines.stopMs = 10_300
+  const { disk } = machines.container
+  machines.clock.after(9000, () => {
+    disk.data = 'written while it ends'
+  })
+  await machines.leave(1)
+  await machines.pass(15_000)
+  assert.partialDeepStrictEqual(machines.container, { machine: 2, disk: { data: 'written while it ends' } })
+})
 
 test('a machine does not start with an old copy while another one has a newer', async () => {
   const machines = await started(withVolume)

@@ -194,12 +194,16 @@ export class Reconciler {
 
   /** Whether a machine could take over, and none has fetched the copy of this one yet. */
   #isAwaited(name: string, { previous, tenure }: Hosted): boolean {
+    const { peers } = this.#host
     const { states, volumes } = this.#options
-    const others = previous?.application.machines.filter(peer => peer !== this.#host.peers.self) ?? []
-    const answers = others.flatMap(peer => states.answerOf(name, peer) ?? [])
+    // An answer may have expired while the programs ended, so a living machine without one counts too.
+    const answers = peers
+      .members()
+      .filter(({ peer }) => peer !== peers.self && previous?.application.machines.includes(peer))
+      .map(({ peer }) => states.answerOf(name, peer))
     const at = volumes.snapshotOf(tenure)?.at ?? 0
     return (
-      answers.some(({ state }) => state !== 'refused') && answers.every(one => (one.snapshot?.at ?? 0) < at)
+      answers.some(one => one?.state !== 'refused') && answers.every(one => (one?.snapshot?.at ?? 0) < at)
     )
   }
 
