@@ -1,19 +1,20 @@
-// `npm run test:tools`: installs the Debian packages that tests need and that are missing. `npm test` runs it first.
+// `npm run test:tools`: installs the programs that tests need and that are missing. `npm test` runs it first.
 //
 // Debian starts and enables the server of a package when it installs it. Tests start their own servers, so here none
 // is started, and those that the installation has enabled are disabled again.
 
 import { spawnSync } from 'node:child_process'
-import { globSync, lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, globSync, lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { hasProgram, missingPackages } from './tools.ts'
+import { condaFolder, hasProgram, missingPackages } from './tools.ts'
 
 /** The scripts of a package start its server with one of these. */
 const starters = ['invoke-rc.d', 'deb-systemd-invoke', 'service', 'systemctl']
 const systemPath = '/usr/sbin:/usr/bin:/sbin:/bin'
 
-const wanted = missingPackages()
+const { debian: wanted, conda } = missingPackages()
+if (conda.length > 0) installFromConda()
 if (wanted.length > 0 && (process.getuid?.() !== 0 || !hasProgram('apt-get'))) {
   console.log(`Some tests need these Debian packages, which only root can install: ${wanted.join(' ')}\n`)
   process.exitCode = 1
@@ -28,6 +29,15 @@ if (wanted.length > 0 && (process.getuid?.() !== 0 || !hasProgram('apt-get'))) {
     for (const link of serviceLinks().difference(linksBefore)) disable(link)
     rmSync(folder, { recursive: true })
   }
+}
+
+function installFromConda(): void {
+  console.log(`Installing packages of conda-forge for the tests: ${conda.join(' ')}`)
+  const verb = existsSync(join(condaFolder, 'conda-meta')) ? 'install' : 'create'
+  const words = [verb, '-qy', '-p', condaFolder, '--override-channels', '-c', 'conda-forge', ...conda]
+  const { error, status } = spawnSync('micromamba', words, { stdio: ['ignore', 'ignore', 'inherit'] })
+  if (error !== undefined) console.log('They need micromamba: https://mamba.readthedocs.io\n')
+  if (status !== 0) process.exitCode = 1
 }
 
 function install(scriptPath: string): void {

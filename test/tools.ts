@@ -54,22 +54,32 @@ const packages = {
   'zonemaster-cli': 'zonemaster-cli',
 } as const
 
-export type Tool = keyof typeof packages
+/** conda-forge's package for each program that Debian lacks. */
+const condaPackages = { ipfs: 'kubo' } as const
+export const condaFolder = join(import.meta.dirname, '..', 'node_modules', '.cache', 'inxt', 'conda')
+
+export type Tool = keyof typeof packages | keyof typeof condaPackages
 
 /** Debian installs servers in /usr/sbin, which only a login as root has in its PATH. */
-export const searchPath = `${process.env['PATH']}${delimiter}/usr/sbin`
+export const searchPath = [process.env['PATH'], '/usr/sbin', join(condaFolder, 'bin')].join(delimiter)
 
 export function hasProgram(program: string): boolean {
   if (program.startsWith('/')) return existsSync(program)
   return searchPath.split(delimiter).some(folder => existsSync(join(folder, program)))
 }
 
-export function missingPackages(tools = Object.keys(packages) as readonly Tool[]): string[] {
-  return [...new Set(tools.filter(tool => !hasProgram(tool)).map(tool => packages[tool]))].sort()
+/** Returns the packages that these programs need and that are not installed. Without a list, it looks for all. */
+export function missingPackages(tools?: readonly Tool[]): { debian: string[]; conda: string[] } {
+  const missingOf = (source: Record<string, string>): string[] => {
+    const wanted = Object.entries(source).filter(([tool]) => tools?.includes(tool as Tool) ?? true)
+    return [...new Set(wanted.filter(([tool]) => !hasProgram(tool)).map(([, name]) => name))].sort()
+  }
+  return { debian: missingOf(packages), conda: missingOf(condaPackages) }
 }
 
 /** Returns the reason for skipping a suite that needs these programs, or false. */
 export function toolsMissing(...tools: readonly Tool[]): false | string {
-  const missing = missingPackages(tools)
-  return missing.length > 0 && `needs Debian's ${missing.join(', ')}`
+  const { debian, conda } = missingPackages(tools)
+  if (debian.length > 0) return `needs Debian's ${debian.join(', ')}`
+  return conda.length > 0 && `needs conda-forge's ${conda.join(', ')}`
 }
