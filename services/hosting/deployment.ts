@@ -1,13 +1,36 @@
 // An application as a machine runs it.
 
 import type { PublishedApplication } from './applications.ts'
-import type { Instance } from './io/run-application.ts'
 
 /** A deployment is a published version together with the owner whose data it uses. */
 export interface Deployment extends PublishedApplication {
   readonly name: string
   /** The owner's data is stored under this key (services/tenures.ts). */
   readonly tenure: string
+}
+
+export interface Instance {
+  /** The application answers HTTP at this Unix socket. */
+  readonly socket: string
+  /** This process is in the network namespace and the user namespace of the application. */
+  readonly pid: number
+  /** It is `starting` until all services are up and the entrance answers. */
+  state(): 'starting' | 'running' | 'failing'
+  /** Names the services that are down now. */
+  problem(): string
+  /** Says why the instance cannot go on. It is empty otherwise. */
+  failure(): string
+  /**
+   * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
+   * `slowMs` if that is more. Measured if `countMax` is set.
+   */
+  load(): number
+  /** Returns how long the state has lasted. */
+  stateMs(): number
+  /** Ends everything but the containers. */
+  detach(): void
+  /** Ends the programs, calls `whenStill` while the volumes can still be read, and removes the containers. */
+  stop(whenStill?: () => Promise<void>): Promise<void>
 }
 
 export interface Running extends Deployment {

@@ -12,6 +12,7 @@ import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
+import type { Engine } from './engine.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
@@ -80,17 +81,22 @@ async function offerMachine(
   const offer = createOfferPublication(peers, own.folder, err =>
     log.warn({ err }, 'the offer of this machine could not be published'),
   )
-  const runner = await Runner.open(host, {
-    ...own,
-    internet: internetOf(host),
-    onFree: free => offer.publish({ ...termsOf(settings), ...free }),
-  }).catch(error => {
+  const onFree: RunnerOptions['onFree'] = free => offer.publish({ ...termsOf(settings), ...free })
+  try {
+    const runner = await Runner.open(host, { ...own, engine: await openEngine(host, own.folder), onFree })
+    onFree(runner.free())
+    return runner
+  } catch (error) {
     if (!isFault(error)) throw error
     log.warn({ what: error.message, hint: error.hint }, 'this machine runs no applications')
     return undefined
-  })
-  if (runner !== undefined) offer.publish({ ...termsOf(settings), ...runner.free() })
-  return runner
+  }
+}
+
+/** Faults: tool/missing, app/failed. */
+async function openEngine(host: Host, folder: string): Promise<Engine> {
+  const { PodmanEngine } = await import('./io/podman-engine.ts')
+  return PodmanEngine.open(host, folder, internetOf(host))
 }
 
 /** Returns undefined unless the operator allows it. The private networks of origins are closed to applications. */

@@ -9,8 +9,8 @@ import type { Host } from '../host.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
 import type { Application, Service } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
+import type { Instance } from './deployment.ts'
 import { createInstanceStates } from './instance-states.ts'
-import type { Instance } from './io/run-application.ts'
 import { Reconciler, type ReconcilerOptions } from './reconciler.ts'
 
 const numbers = [1, 2, 3]

@@ -11,10 +11,9 @@ import { type Application, isApplicationName, needsOf, volumesOf } from './appli
 import type { FindApplication } from './applications.ts'
 import { Autoscaling } from './autoscaling.ts'
 import { autoscalingView } from './autoscaling-view.ts'
-import type { Deployment, Running } from './deployment.ts'
+import type { Deployment, Instance, Running } from './deployment.ts'
 import type { InstanceStates } from './instance-states.ts'
 import type { Holder, Volumes } from './io/replicate-volumes.ts'
-import type { Instance } from './io/run-application.ts'
 import { isChosen, isChosenWriter } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
 

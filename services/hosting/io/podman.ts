@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { access, chown, mkdir, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { FullService } from '../sealed-services.ts'
 import type { Exit } from '../supervisor.ts'
@@ -59,7 +60,7 @@ export interface Podman {
     service: string,
     command: readonly string[],
     timeoutMs?: number,
-  ): Promise<ExecuteResult>
+  ): Promise<CommandResponse>
   /** Starts a command with standard input, and without limits of time and output. */
   attach(
     pod: string,
@@ -82,12 +83,6 @@ export interface Podman {
   removeAll(): Promise<void>
   /** Waits for running commands, and then calls `removeAll`. Later commands fail. */
   close(): Promise<void>
-}
-
-export interface ExecuteResult {
-  readonly code: number
-  readonly stdout: string
-  readonly stderr: string
 }
 
 const commandMs = 120_000
@@ -363,7 +358,7 @@ async function execute(
   [program, ...words]: readonly string[],
   env: NodeJS.ProcessEnv,
   timeoutMs = executeMs,
-): Promise<ExecuteResult> {
+): Promise<CommandResponse> {
   const options = { env, timeout: Math.min(executeMs, timeoutMs || executeMs), maxBuffer: executeBytesMax }
   return run(program!, words, options).then(
     ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),

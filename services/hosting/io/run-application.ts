@@ -10,6 +10,7 @@ import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { type Application, needsOf } from '../application.ts'
+import type { Instance } from '../deployment.ts'
 import type { FullService } from '../sealed-services.ts'
 import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
@@ -18,30 +19,6 @@ import { type Internet, proxyPort, proxyVariables, serveInternet } from './inter
 import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
 import type { Podman } from './podman.ts'
 import { extractCopies } from './sealed-files.ts'
-
-export interface Instance {
-  /** The application answers HTTP at this Unix socket. */
-  readonly socket: string
-  /** This process is in the network namespace and the user namespace of the application. */
-  readonly pid: number
-  /** It is `starting` until all services are up and the entrance answers. */
-  state(): 'starting' | 'running' | 'failing'
-  /** Names the services that are down now. */
-  problem(): string
-  /** Says why the instance cannot go on. It is empty otherwise. */
-  failure(): string
-  /**
-   * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
-   * `slowMs` if that is more. Measured if `countMax` is set.
-   */
-  load(): number
-  /** Returns how long the state has lasted. */
-  stateMs(): number
-  /** Ends everything but the containers. */
-  detach(): void
-  /** Ends the programs, calls `whenStill` while the volumes can still be read, and removes the containers. */
-  stop(whenStill?: () => Promise<void>): Promise<void>
-}
 
 export interface InstanceOptions {
   readonly podman: Podman

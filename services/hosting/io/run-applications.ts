@@ -1,29 +1,24 @@
-// Connects the reconciler to Podman and to the disk: starts containers, measures them, and remembers their names.
+// Connects the reconciler to an engine and to the disk: starts containers, measures them, and remembers their names.
 
-import { once } from 'node:events'
-import { access, mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { AppResponse, SessionRequest } from '../../../base/api/hosting.ts'
+import type { AppResponse, CommandResponse, SessionRequest } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
 import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
+import type { Engine } from '../engine.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
 import { exportFolder } from './export-folder.ts'
-import type { Internet } from './internet-proxy.ts'
-import { type ExecuteResult, openPodman, type Podman } from './podman.ts'
-import { Volumes } from './replicate-volumes.ts'
-import { startInstance } from './run-application.ts'
 import { openFiles } from './sealed-files.ts'
-import type { PrepareSession, Session } from './sessions.ts'
+import type { PrepareSession } from './sessions.ts'
 
 export interface RunnerOptions extends Pick<ReconcilerOptions, 'find' | 'states'> {
   readonly folder: string
-  /** It is undefined if applications may not reach the Internet. */
-  readonly internet: Internet | undefined
+  readonly engine: Engine
   /** Called when the free room has changed. */
   readonly onFree: (free: Room) => void
 }
@@ -34,52 +29,42 @@ const imageFilesMax = 2000
 export class Runner {
   readonly #host: Host
   readonly #options: RunnerOptions
-  readonly #podman: Podman
-  readonly #volumes: Volumes
+  readonly #engine: Engine
+  readonly #volumes: Engine['volumes']
   readonly #reconciler: Reconciler
   #lastImageWork: Promise<unknown> = Promise.resolve()
-  /** Holds the CPU time of each container at the last measurement. Podman counts from the start of a container. */
-  #cpuMs: ReadonlyMap<string, number> = new Map()
   #measuredAt: number
 
-  /** Removes the containers of an earlier run first. Faults: tool/missing, app/failed. */
   static async open(host: Host, options: RunnerOptions): Promise<Runner> {
-    const { folder } = options
+    const { folder, engine } = options
     // The sockets of an earlier run would keep the same application from starting.
     await rm(join(folder, 'sockets'), { recursive: true, force: true })
     await mkdir(join(folder, 'sockets'), { recursive: true })
-    const isUsed = () =>
-      access(join(folder, 'store')).then(
-        () => true,
-        () => false,
-      )
-    const podman = await openPodman(folder)
-    if (await isUsed()) await podman.removeAll()
     const kept = (await readJson(join(folder, 'applications.json'))) as { names?: string[] } | undefined
-    const volumes = await Volumes.open(host, podman, join(folder, 'volumes'))
-    const runner = new Runner(host, options, podman, volumes)
+    const runner = new Runner(host, options)
     for (const name of kept?.names ?? []) runner.#reconciler.learn(name)
     host.beforeLeaving(signal => runner.#reconciler.handOver(signal))
     host.stack.defer(async () => {
       runner.#reconciler.close()
-      if (await isUsed()) await podman.close()
+      await engine.close()
     })
     host.every(usageIntervalMs, 'measuring applications', () => runner.#measure())
     return runner
   }
 
-  private constructor(host: Host, options: RunnerOptions, podman: Podman, volumes: Volumes) {
+  private constructor(host: Host, options: RunnerOptions) {
+    const { engine } = options
     this.#host = host
     this.#options = options
-    this.#podman = podman
-    this.#volumes = volumes
+    this.#engine = engine
+    this.#volumes = engine.volumes
     this.#measuredAt = host.clock.now()
     this.#reconciler = new Reconciler(host, {
       ...options,
-      volumes,
+      volumes: engine.volumes,
       containers: {
         start: (deployment, makeRoom) => this.#exclusively(() => this.#start(deployment, makeRoom)),
-        prune: () => this.#exclusively(() => podman.prune()),
+        prune: () => this.#exclusively(() => engine.prune()),
       },
       async onChange(names, free) {
         await writeWhole(
@@ -113,20 +98,16 @@ export class Runner {
   }
 
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
-  async execute(name: string, service: string, command: readonly string[]): Promise<ExecuteResult> {
+  async execute(name: string, service: string, command: readonly string[]): Promise<CommandResponse> {
     const running = this.#running(name)
-    await this.#volumes.avoidPause(running.tenure)
-    return this.#podman.execute(running.pod, serviceOf(running, service), command)
+    return this.#engine.execute(running, serviceOf(running, service), command)
   }
 
   prepareSession(name: string, task: SessionRequest['task']): ReturnType<PrepareSession> {
     const running = this.#running(name)
     if (task.kind === 'command') {
       const service = serviceOf(running, task.service)
-      return async session => {
-        await this.#volumes.avoidPause(running.tenure)
-        return runAttached(this.#podman.attach(running.pod, service, task.command, task.hasTerminal), session)
-      }
+      return session => this.#engine.attach(running, { ...task, service }, session)
     }
     const [{ kind, volume }, all] = [task, volumesOf(running.application)]
     if (!all.includes(volume))
@@ -155,37 +136,24 @@ export class Runner {
   }
 
   async #start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running> {
-    const { settings, sites, clock, date, log } = this.#host
-    const { folder, internet } = this.#options
-    const { name, tenure, root, application } = deployment
+    const { settings, sites, date, log } = this.#host
+    const { folder } = this.#options
+    const { name, tenure, root } = deployment
     const pod = `${name}-${root.slice(-8).toLowerCase()}`
     const bytesMax = settings['hosting.imageBytesMax']
     const images = await mkdtemp(join(folder, 'images-'))
     try {
       const limits = { bytesMax, filesMax: imageFilesMax }
       await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images, limits)
-      const services = []
-      for (const service of await this.#servicesOf(deployment, images))
-        services.push({
-          ...service,
-          imageId: await this.#podman.importImage(images, service.image, bytesMax),
-        })
-      await makeRoom()
-      const instance = await startInstance({
-        podman: this.#podman,
+      const instance = await this.#engine.start({
+        deployment,
         pod,
-        application,
-        services,
+        services: await this.#servicesOf(deployment, images),
         folder: images,
-        writtenBytesMax: settings['hosting.volumeBytesMax'],
+        stateFolder: join(folder, 'sockets'),
+        makeRoom,
         onBug: err =>
           log.error({ err, application: name }, 'watching an application failed because of a bug'),
-        stateFolder: join(folder, 'sockets'),
-        now: clock.now,
-        volumePrefix: `${tenure}.`,
-        internet,
-        bytesPerSMax: settings['hosting.bytesPerSMax'],
-        prepare: pid => this.#volumes.prepare(deployment, pid),
         onLine: (service, level, text) =>
           sites.logs.add(tenure, { at: date(), level, text: `${service}: ${text}` }),
       })
@@ -217,16 +185,12 @@ export class Runner {
       usage.add({ service: 'hosting', site, unit: 'reserved-byte-hours', amount: memoryBytes * hours })
     }
     await this.#volumes.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
-    const next = new Map<string, number>()
-    for (const { container, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#podman.usage()) {
-      const site = names.get(container.slice(0, container.lastIndexOf('.')))
+    for (const { pod, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#engine.usage()) {
+      const site = names.get(pod)
       if (site === undefined) continue
-      next.set(container, cpuMs)
-      const newMs = Math.max(0, cpuMs - (this.#cpuMs.get(container) ?? 0))
-      usage.add({ service: 'hosting', site, unit: 'cpu-ms', amount: newMs })
+      usage.add({ service: 'hosting', site, unit: 'cpu-ms', amount: cpuMs })
       usage.add({ service: 'hosting', site, unit: 'byte-hours', amount: memoryBytes * hours })
     }
-    this.#cpuMs = next
   }
 }
 
@@ -235,18 +199,4 @@ function serviceOf({ name, application }: Running, service: string): string {
   const found = application.services.find(one => service === '' || one.name === service)
   if (found === undefined) throw new Fault('input/invalid', `${name} has no service ${service}`)
   return found.name
-}
-
-async function runAttached(
-  child: ReturnType<Podman['attach']>,
-  { input, signal, send }: Session,
-): Promise<number> {
-  signal.addEventListener('abort', () => child.kill())
-  input.pipe(child.stdin.on('error', () => {}))
-  const [[code]] = await Promise.all([
-    once(child, 'close'),
-    send('output', child.stdout),
-    send('errorOutput', child.stderr),
-  ])
-  return code ?? 1
 }
