@@ -19,24 +19,24 @@ const sharing = ['main-path', 'https', 'origin', 'proxy', 'browser', 'publishing
 )
 /** The longest files start first, so that no long file runs alone at the end. */
 const longest = [
-  'ansible',
   'main-path',
-  'overlay',
-  'operating',
-  'private-network',
-  'names',
-  'package',
-  'container',
   'hosting',
-  'chaos',
-  'zones',
+  'ansible',
+  'sick-edge',
+  'private-network',
   'home-edge',
-  'certificates',
-  'functions',
-  'restart',
-  'domains',
+  'zones',
+  'operating',
+  'overlay',
+  'chaos',
+  'container',
   'move-domain',
-  'drain',
+  'package',
+  'discovery',
+  'certificates',
+  'names',
+  'domains',
+  'functions',
 ].map(e2eFile)
 
 /**

@@ -13,10 +13,11 @@
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { availableParallelism, cpus } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { run } from 'node:test'
 import { parseArgs } from 'node:util'
+import { delay } from '../base/io/clock.ts'
 import { commitOf } from '../base/io/version.ts'
 import { isBuildCurrent } from '../cli/current-build.mjs'
 import { failedFile, type Kind, kindOf, processesOf, root, soakFile, testFiles } from './groups.ts'
@@ -26,6 +27,8 @@ import { searchPath } from './tools.ts'
 const testMs = 600_000
 /** Most end-to-end tests wait for networks to form. */
 const processesPerCore = 2
+/** One more process for each core starts when the cores are idle for this share of a few seconds. */
+const idleShareMin = 0.15
 const runMs = 45 * 60_000
 /** Up to this many failed files are run a second time. A busy machine does not explain more. */
 const repeatedMax = 3
@@ -79,7 +82,7 @@ async function runGroups(): Promise<number> {
     process.env['INXT_BUILT'] = 'on'
   }
   const processes = [...processesOf(files, 'unit'), ...processesOf(files, 'e2e')]
-  const totals = await runProcesses(processes, processesPerCore * availableParallelism(), signal)
+  const totals = await runProcesses(processes, availableParallelism(), signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
   const isGood = totals.isGood || (processes.length > 1 && (await passesAlone(totals, signal)))
@@ -87,9 +90,10 @@ async function runGroups(): Promise<number> {
   return isGood && !signal.aborted ? 0 : 1
 }
 
+/** With no cores to fill, the processes run one after the other. */
 async function runProcesses(
   processes: readonly (readonly string[])[],
-  atOnce: number,
+  cores: number,
   signal: AbortSignal,
 ): Promise<Totals> {
   const report = createReport(
@@ -101,9 +105,23 @@ async function runProcesses(
   const runNext = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await runOne(next)
   }
+  const runWhenIdle = async (): Promise<void> => {
+    while (waiting.length > 0) {
+      const next = (await idleShare()) >= idleShareMin ? waiting.shift() : undefined
+      if (next !== undefined) await runOne(next)
+    }
+  }
   const soak = processes.filter(([file]) => file === soakFile).map(runOne)
-  await Promise.all([...soak, ...Array.from({ length: Math.ceil(atOnce) }, runNext)])
+  const steady = Array.from({ length: Math.max(1, processesPerCore * cores) }, runNext)
+  await Promise.all([...soak, ...steady, ...Array.from({ length: cores }, runWhenIdle)])
   return report.end(process.env['CI'] === 'true')
+}
+
+async function idleShare(): Promise<number> {
+  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length
+  const [idleBefore, startedAt] = [idleMs(), performance.now()]
+  await delay(3000)
+  return (idleMs() - idleBefore) / (performance.now() - startedAt)
 }
 
 /** Runs the few files that failed beside others again, one after the other. */
@@ -112,7 +130,7 @@ async function passesAlone({ failedFiles, passed, skipped }: Totals, signal: Abo
   console.log(`\nOnce more, without other tests beside them: ${failedFiles.join(', ')}`)
   const alone = await runProcesses(
     failedFiles.map(file => [file]),
-    1,
+    0,
     signal,
   )
   if (!alone.isGood || (process.env['CI'] === 'true' && skipped > 0)) return false

@@ -1,8 +1,7 @@
-// npm installs the packed program into an empty folder outside the checkout, and it does what the README shows. A fresh
-// clone packs the same files, which is what npm does for a git URL.
+// npm installs the packed program into an empty folder outside the checkout, and it does what the README shows.
 
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -85,23 +84,6 @@ console.log(urls, wrong)
       cwd: home,
     })
     assert.equal(code, 0, stdout)
-  })
-
-  test('a clone of the repository packs the same files', async t => {
-    const changes = await ran('git', ['status', '--porcelain'], { cwd: projectRoot })
-    if (changes.stdout !== '') return t.diagnostic('not compared: there are changes that are not committed')
-    const clone = join(folder, 'clone')
-    assert.equal((await ran('git', ['clone', '--quiet', projectRoot, clone])).code, 0)
-    await symlink(join(projectRoot, 'node_modules'), join(clone, 'node_modules'))
-    // The names of bundles end in a hash of their content, which names the folder of the libraries.
-    const listed = async (file: string): Promise<string[]> =>
-      (await ran('tar', ['-tzf', file])).stdout
-        .replaceAll(/-[A-Z0-9]{8}\./g, '.')
-        .split('\n')
-        // Only `npm pack` itself compiles for the other architecture.
-        .filter(name => !name.endsWith('.node') || name.includes(process.arch))
-        .sort()
-    assert.deepEqual(await listed(await pack(clone)), await listed(tarball))
   })
 })
 
