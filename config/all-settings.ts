@@ -15,6 +15,7 @@ import { edgeSettings } from './edge-settings.ts'
 import { functionSettings } from './function-settings.ts'
 import { hostingSettings } from './hosting-settings.ts'
 import { httpSettings } from './http-settings.ts'
+import { ipfsSettings } from './ipfs-settings.ts'
 import { overlaySettings } from './overlay-settings.ts'
 import { paymentSettings } from './payment-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
@@ -32,6 +33,7 @@ export const settingDefinitions = {
   ...hostingSettings,
   ...certificateSettings,
   ...contentSettings,
+  ...ipfsSettings,
   ...overlaySettings,
   ...clientSettings,
   ...domainSettings,

@@ -9,6 +9,7 @@ import * as https from 'node:https'
 import { isIPv6, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { http } from './node-http.ts'
+import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
 export interface HttpClientOptions {
   /** The limit applies to each origin. Further requests wait for a free connection. */
@@ -17,6 +18,8 @@ export interface HttpClientOptions {
   readonly authorities?: string
   /** The client connects to this IP address, whatever host a URL names. */
   readonly address?: string
+  /** The client connects only to addresses that the guard permits. Use it for URLs that strangers choose. */
+  readonly guard?: Guard
   /** Connections are opened from this IP address. By default the kernel chooses. */
   readonly localAddress?: string | undefined
   /** An idle connection is kept for this long, and by default until the server closes it. */
@@ -25,7 +28,7 @@ export interface HttpClientOptions {
 
 /** An absent limit does not apply. */
 export interface HttpRequestOptions {
-  readonly method?: 'GET' | 'HEAD' | 'POST'
+  readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT'
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
   /** The request uses this stream instead of a connection, and closes it. */
@@ -60,13 +63,14 @@ export interface HttpClient {
 }
 
 export function createHttpClient(options: HttpClientOptions): HttpClient {
-  const { connectionsMax, idleConnectionMs, authorities, address, localAddress } = options
+  const { connectionsMax, idleConnectionMs, authorities, address, guard, localAddress } = options
   // An agent keeps the connections of each origin apart, but supports only one scheme.
   const pool = {
     keepAlive: true,
     maxSockets: connectionsMax,
     ...(localAddress !== undefined && { localAddress }),
     ...(idleConnectionMs && { timeout: idleConnectionMs }),
+    ...(guard !== undefined && { lookup: lookupBy(guard) }),
     ...(address !== undefined && { lookup: lookupOf(address) }),
   }
   const plain = { request: http.request, agent: new http.Agent(pool) }
@@ -77,6 +81,9 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
   const running = new Set<ClientRequest>()
   return {
     async request(url, requestOptions) {
+      // For an IP address, the look-up function is not called.
+      const literal = guard && literalOf(new URL(url).hostname)
+      if (literal !== undefined && !guard?.permits(literal)) throw new NotPublic()
       const { request: send, agent } = url.startsWith('https:') ? secure : plain
       const { method = 'GET', headers = {}, stream } = requestOptions
       const way = stream === undefined ? { agent } : { createConnection: () => stream }

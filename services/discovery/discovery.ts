@@ -5,9 +5,9 @@
 //                                  └─► P-Grid ─► edges that start, or missed it
 
 import { join } from 'node:path'
+import { createGuard } from '../../base/io/public-address.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
-import { createGuard } from '../../edge/io/origin/public-address.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'

@@ -5,8 +5,8 @@
 
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
+import { createGuard, lookupBy } from '../../base/io/public-address.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
-import { createGuard, lookupBy } from '../../edge/io/origin/public-address.ts'
 import type { Host, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'

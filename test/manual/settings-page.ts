@@ -19,6 +19,7 @@ const sections: Readonly<Record<string, readonly string[]>> = {
   Certificates: ['certificates'],
   'Origins and their cache': ['origin', 'cache'],
   Content: ['store', 'content'],
+  IPFS: ['ipfs'],
   'Functions and their key-value store': ['functions', 'redis'],
   'Applications and services': ['hosting', 'discovery'],
   Payments: ['payments'],

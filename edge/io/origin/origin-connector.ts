@@ -3,9 +3,9 @@
 import { isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { buildConnector } from 'undici'
+import { type Guard, literalOf, lookupBy, NotPublic } from '../../../base/io/public-address.ts'
 import type { OriginFailure } from '../../proxy/origin-messages.ts'
 import type { ConnectionSettings } from '../../proxy/origin-server.ts'
-import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
 export interface ConnectorOptions extends ConnectionSettings {
   readonly connectMs: number

@@ -1,7 +1,7 @@
 // Decides which servers an edge contacts for a site: as an origin, or for a request of a function or an application.
 
+import { createGuard, type Guard } from '../../../base/io/public-address.ts'
 import { originParts } from '../../proxy/origin-messages.ts'
-import { createGuard, type Guard } from './public-address.ts'
 
 export interface OriginPolicy {
   /** The hosts of sites below this suffix lead to edges. Whether any other name does, only its address tells. */

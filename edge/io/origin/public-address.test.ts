@@ -8,8 +8,8 @@ import type { AddressInfo } from 'node:net'
 import os from 'node:os'
 import { after, test } from 'node:test'
 import fc from 'fast-check'
+import { createGuard, literalOf } from '../../../base/io/public-address.ts'
 import { createOrigin } from './origin-client.ts'
-import { createGuard, literalOf } from './public-address.ts'
 
 const guard = createGuard({
   allowed: ['10.9.0.0/16', 'fd00:9::/32'],

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { literalOf } from '../../../edge/io/origin/public-address.ts'
+import { literalOf } from '../../../base/io/public-address.ts'
 import type { Host } from '../../host.ts'
 
 /** The quickest counts, because one handshake may have met a busy machine. */

@@ -1,0 +1,56 @@
+// A gateway and router of IPFS on loopback, for tests. It can lie or stay silent.
+
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { Block } from '../../dag/block.ts'
+
+export interface SourceOptions {
+  /** The keys are canonical CIDs, as in a `Fixture`. */
+  readonly blocks?: ReadonlyMap<string, Block>
+  /** A lying source answers every request with wrong bytes. */
+  readonly behaviour?: 'honest' | 'lying' | 'silent'
+  /** The keys are IPNS names in base36. */
+  readonly records?: ReadonlyMap<string, Uint8Array>
+  /** These multiaddresses are the providers of every CID. */
+  readonly providers?: readonly string[]
+  /** Every request is redirected to this origin. */
+  readonly redirectTo?: string
+}
+
+export interface TestSource extends Disposable {
+  readonly url: string
+  readonly multiaddr: string
+  /** The paths of all requests so far. */
+  readonly requests: readonly string[]
+}
+
+export async function startSource(options: SourceOptions): Promise<TestSource> {
+  const requests: string[] = []
+  const bodyOf = (path: string): Uint8Array | string | undefined => {
+    const [kind, name = ''] = path.split('/').slice(-2)
+    if (options.behaviour === 'lying') return '<h1>Forged</h1>'
+    if (kind === 'ipfs') return options.blocks?.get(name)?.bytes
+    if (kind === 'ipns') return options.records?.get(name)
+    return JSON.stringify({ Providers: options.providers?.map(address => ({ Addrs: [address] })) ?? null })
+  }
+  const server = createServer((request, response) => {
+    const path = request.url!.replace(/\?.*/, '')
+    requests.push(path)
+    if (options.behaviour === 'silent') return
+    if (options.redirectTo) return void response.writeHead(302, { location: options.redirectTo + path }).end()
+    const body = bodyOf(path)
+    response.writeHead(body === undefined ? 404 : 200).end(body)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  return {
+    url: `http://127.0.0.1:${port}`,
+    multiaddr: `/ip4/127.0.0.1/tcp/${port}/http`,
+    requests,
+    [Symbol.dispose]() {
+      server.close()
+      server.closeAllConnections()
+    },
+  }
+}
