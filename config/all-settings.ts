@@ -12,6 +12,7 @@ import { discoverySettings } from './discovery-settings.ts'
 import { dnsSettings } from './dns-settings.ts'
 import { domainSettings } from './domain-settings.ts'
 import { edgeSettings } from './edge-settings.ts'
+import { ensSettings } from './ens-settings.ts'
 import { functionSettings } from './function-settings.ts'
 import { hostingSettings } from './hosting-settings.ts'
 import { httpSettings } from './http-settings.ts'
@@ -39,6 +40,7 @@ export const settingDefinitions = {
   ...domainSettings,
   ...zoneSettings,
   ...chainSettings,
+  ...ensSettings,
   ...paymentSettings,
 } as const satisfies Record<string, SettingDefinition>
 

@@ -27,17 +27,27 @@ export async function openHeaders(
   { endpoints, addresses }: Pick<ChainPart, 'endpoints' | 'addresses'>,
   network?: BeaconNetwork,
 ): Promise<HeaderSource> {
-  const { settings, folder, log, stack } = edgeContext
-  const urls = [...new Set(settings['chain.beacon'].split(',').filter(Boolean))]
-  if (urls.length === 0) {
-    const depth = isPrivateNetwork(addresses) ? 0 : settings['chain.finalBlocks']
-    const usesTag =
-      knownChain(addresses.chainId).hasFinality && depth === chainSettings['chain.finalBlocks'].default
-    return createQuorumHeaders(usesTag ? { endpoints, tag: 'finalized', depth: 0 } : { endpoints, depth })
-  }
-  const name = networks[addresses.chainId]
+  const { settings } = edgeContext
+  if (settings['chain.beacon'] !== '')
+    return openLightClient(edgeContext, 'chain', endpoints, addresses.chainId, network)
+  const depth = isPrivateNetwork(addresses) ? 0 : settings['chain.finalBlocks']
+  const usesTag =
+    knownChain(addresses.chainId).hasFinality && depth === chainSettings['chain.finalBlocks'].default
+  return createQuorumHeaders(usesTag ? { endpoints, tag: 'finalized', depth: 0 } : { endpoints, depth })
+}
+
+/** `group` is the first word of the settings with the beacon nodes and the checkpoint. */
+export async function openLightClient(
+  { settings, folder, log, stack }: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>,
+  group: 'chain' | 'ens',
+  endpoints: ChainPart['endpoints'],
+  chainId: number,
+  network?: BeaconNetwork,
+): Promise<HeaderSource> {
+  const urls = [...new Set(settings[`${group}.beacon`].split(','))]
+  const name = networks[chainId]
   if (network === undefined && name === undefined) {
-    throw new Fault('config/invalid', `chain.beacon: no beacon chain is known for chain ${addresses.chainId}`)
+    throw new Fault('config/invalid', `${group}.beacon: no beacon chain is known for chain ${chainId}`)
   }
   const [{ createFinality }, { beaconNetwork }, { createBeaconEndpoint }] = await Promise.all([
     import('../../registry-contract/beacon/follow-finality.ts'),
@@ -45,12 +55,12 @@ export async function openHeaders(
     import('../../registry-contract/io/beacon-api.ts'),
   ])
   const file = join(folder, 'checkpoint')
-  const named = settings['chain.checkpoint']
+  const named = settings[`${group}.checkpoint`]
   const earlier = await readCheckpoint(file)
   const isEarlier = earlier !== undefined && (named === '' || named === earlier.named)
   let kept = isEarlier ? earlier.root : named
   if (kept === '') {
-    throw new Fault('config/invalid', 'chain.beacon also needs chain.checkpoint')
+    throw new Fault('config/invalid', `${group}.beacon also needs ${group}.checkpoint`)
   }
   const onWarning = (endpoint: string, what: string): void => log.warn({ endpoint, what }, 'headers')
   const nodes = urls.map(url => createBeaconEndpoint({ url }))

@@ -86,7 +86,7 @@ async function readSources(): Promise<Sources> {
   return sources
 }
 
-async function runCompiler(input: string): Promise<Output> {
+export async function runCompiler(input: string): Promise<Output> {
   const signal = AbortSignal.timeout(deadlineMs)
   const child = spawn(process.execPath, [compilerScript], { stdio: ['pipe', 'pipe', 'ignore'], signal })
   const failed = new Promise<never>((_, reject) => {

@@ -1,0 +1,48 @@
+// Settings of the Ethereum Name Service: where names under .eth are looked up.
+
+import type { SettingDefinition } from './setting-definition.ts'
+
+export const ensSettings = {
+  'ens.rpc': {
+    default: 'https://ethereum-rpc.publicnode.com,https://eth.drpc.org,https://1rpc.io/eth',
+    unit: 'url',
+    pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$/,
+    expected: 'an http or https URL, several joined by commas',
+    description:
+      'JSON-RPC endpoints of the chain that has ENS. With several, a majority must agree on its newest block.',
+    advice:
+      'Use a node of your own, or at least three endpoints of different providers. They learn the names.',
+  },
+  'ens.chainId': {
+    default: 1,
+    unit: 'count',
+    min: 1,
+    max: 2 ** 32,
+    description: 'Chain ID of the endpoints in ens.rpc.',
+    advice: 'Change it for a test network, such as 11155111 for Sepolia.',
+  },
+  'ens.universalResolver': {
+    default: '0xeeeeeeee14d718c2b47d9923deab1335e144eeee',
+    unit: 'address',
+    pattern: /^0x[0-9a-fA-F]{40}$/,
+    expected: 'the address of a contract, 0x and 40 hexadecimal digits',
+    description: 'Address of the Universal Resolver of ENS.',
+    advice: 'The default is its address on Ethereum and on Sepolia.',
+  },
+  'ens.beacon': {
+    default: '',
+    unit: 'url',
+    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
+    expected: 'http or https URLs of beacon nodes, joined by commas, or empty',
+    description: 'Beacon nodes of a light client for ENS. Names are then proved at the last final block.',
+    advice: 'Set it if you do not trust a majority of ens.rpc. Needs ens.checkpoint.',
+  },
+  'ens.checkpoint': {
+    default: '',
+    unit: 'label',
+    pattern: /^(0x[0-9a-f]{64})?$/,
+    expected: 'the root of a beacon block, 0x and 64 lower-case hexadecimal digits, or empty',
+    description: 'Beacon block from which the light client for ENS starts.',
+    advice: 'Get it from a source that you trust, at the first start and after a week offline.',
+  },
+} as const satisfies Record<string, SettingDefinition>
