@@ -35,6 +35,12 @@ export const usageUnits = {
   },
 } as const satisfies Record<string, Record<string, string>>
 
+/**
+ * The details of traffic are kept apart, for this many days. Their units are `hour 13`, `hour-errors 13`, `status 404`,
+ * `result hit`, `path /about`, and `missing /old` for a path with the status 404.
+ */
+export const detailDaysMax = 31
+
 export type UsageService = keyof typeof usageUnits
 
 export interface Usage {

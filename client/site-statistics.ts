@@ -9,6 +9,7 @@ import { isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import {
+  allSites,
   encodeGrant,
   type GrantHolder,
   grantText,
@@ -34,6 +35,25 @@ export interface Traffic {
  */
 export type Countries = Readonly<Record<string, number>>
 
+/** Each list has the most frequent value first. */
+export interface TrafficDetails {
+  /** Only hours with requests are listed, the oldest first. */
+  readonly hours: readonly { readonly at: number; readonly requests: number; readonly errors: number }[]
+  readonly statuses: readonly RequestsBy[]
+  /** The values are those of the request log, such as `file`, `hit` and `miss`. */
+  readonly cacheResults: readonly RequestsBy[]
+  readonly countries: readonly RequestsBy[]
+  /** Edges name frequent paths only. */
+  readonly paths: readonly RequestsBy[]
+  /** These paths had the status 404. */
+  readonly missingPaths: readonly RequestsBy[]
+}
+
+export interface RequestsBy {
+  readonly value: string
+  readonly requests: number
+}
+
 export interface SiteStatistics {
   readonly name: string
   /** The days are in UTC and end with today. */
@@ -44,6 +64,8 @@ export interface SiteStatistics {
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
   /** These are the sums of the services other than traffic. */
   readonly services: readonly { readonly service: string; readonly unit: string; readonly amount: number }[]
+  /** It is there if the request asked for it. */
+  readonly details?: TrafficDetails
 }
 
 export interface StatisticsRequest {
@@ -53,6 +75,7 @@ export interface StatisticsRequest {
   readonly holder?: GrantHolder | undefined
   readonly name: string
   readonly days: number
+  readonly details?: boolean | undefined
   /** This is the system time in ms. */
   readonly now: number
 }
@@ -63,6 +86,8 @@ type Usage = UsageResponse['usage']
 const grantMs = 10 * 60_000
 const dayMs = 86_400_000
 const timeoutMs = 5000
+const concurrentMax = 8
+const listedMax = 100
 
 const units: Readonly<Record<string, keyof Traffic>> = {
   requests: 'requests',
@@ -76,14 +101,38 @@ const none: Traffic = { requests: 0, bytes: 0, cacheHits: 0, functions: 0, error
 
 /** Fault of the first edge if no edge gives figures. */
 export async function siteStatistics(request: StatisticsRequest): Promise<SiteStatistics> {
-  const { wallet, edges, holder, name, days, now } = request
+  return readStatistics(request, await signGrant(request))
+}
+
+/** Asks the wallet once, unless the edges are of an earlier release. Faults as `siteStatistics`. */
+export async function statisticsOfSites(
+  request: Omit<StatisticsRequest, 'name'>,
+  names: readonly string[],
+): Promise<SiteStatistics[]> {
+  const shared = request.holder && (await signGrant({ ...request, name: allSites }))
+  const found: SiteStatistics[] = []
+  const waiting = names.entries()
+  const work = async (): Promise<void> => {
+    for (const [i, name] of waiting)
+      found[i] = await readStatistics({ ...request, name }, shared ?? (await signGrant({ ...request, name })))
+  }
+  await Promise.all(Array.from({ length: concurrentMax }, work))
+  return found
+}
+
+async function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {
   const terms = { name, root: statisticsRoot, untilAt: now + grantMs, holder }
-  const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
+  return encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
+}
+
+async function readStatistics(request: StatisticsRequest, authorization: string): Promise<SiteStatistics> {
+  const { edges, name, days, now } = request
+  const query = { days, details: request.details ? ('yes' as const) : undefined }
   const dates = Array.from({ length: days }, (_, i) => dateOf(now - (days - 1 - i) * dayMs))
   const ask = async (edge: EdgeEndpoint) => {
     const { address } = edge
     try {
-      const call = { params: { name }, query: { days }, authorization, timeoutMs }
+      const call = { params: { name }, query, authorization, timeoutMs }
       const { usage } = await callEdge(edge, publisherApi.usage, call)
       if (!isPlausible(usage, dateOf(now + dayMs))) return { address, why: 'it reports impossible figures' }
       return { address, usage: usage.filter(({ day }) => dates.includes(day)) }
@@ -106,6 +155,7 @@ export async function siteStatistics(request: StatisticsRequest): Promise<SiteSt
     edges: valid.map(({ address, usage }) => ({ address, ...trafficOf(usage) })),
     missingEdges: answers.flatMap(({ address, why }) => (why === undefined ? [] : [{ address, why }])),
     services: servicesOf(all),
+    ...(request.details && { details: detailsOf(all) }),
   }
 }
 
@@ -132,6 +182,39 @@ function countriesOf(usage: Usage): Countries {
     if (country !== undefined) sums.set(country, (sums.get(country) ?? 0) + amount)
   }
   return Object.fromEntries([...sums].sort(([, a], [, b]) => b - a))
+}
+
+function detailsOf(usage: Usage): TrafficDetails {
+  const sumsOf = (
+    kind: string,
+    keyOf = (value: string, _day: string): string => value,
+  ): Map<string, number> => {
+    const sums = new Map<string, number>()
+    for (const { day, service, unit, amount } of usage) {
+      if (service !== 'traffic' || !unit.startsWith(kind)) continue
+      const key = keyOf(unit.slice(kind.length), day)
+      sums.set(key, (sums.get(key) ?? 0) + amount)
+    }
+    return sums
+  }
+  const top = (kind: string): RequestsBy[] =>
+    [...sumsOf(kind)]
+      .map(([value, requests]) => ({ value, requests }))
+      .sort((a, b) => b.requests - a.requests)
+      .slice(0, listedMax)
+  const hourOf = (hour: string, day: string): string => `${day}T${hour.padStart(2, '0')}:00Z`
+  const errors = sumsOf('hour-errors ', hourOf)
+  return {
+    hours: [...sumsOf('hour ', hourOf)]
+      .map(([hour, requests]) => ({ at: Date.parse(hour), requests, errors: errors.get(hour) ?? 0 }))
+      .filter(({ at, requests, errors }) => at > 0 && errors <= requests)
+      .sort((a, b) => a.at - b.at),
+    statuses: top('status '),
+    cacheResults: top('result '),
+    countries: top('requests-'),
+    paths: top('path '),
+    missingPaths: top('missing '),
+  }
 }
 
 function servicesOf(usage: Usage): SiteStatistics['services'] {

@@ -24,6 +24,8 @@ export interface EdgeContext {
 /** The parts that work for the visitors or the owners of sites also report usage. */
 export interface ServiceContext extends EdgeContext {
   readonly usage: UsageStore
+  /** It has a file of its own, so that the paths of visitors never displace what is billed. */
+  readonly trafficDetails: UsageStore
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
 }
 

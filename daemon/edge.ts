@@ -68,7 +68,7 @@ import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
 import { createStatus } from './status.ts'
 import { openCountries } from './usage/io/country-database.ts'
-import { openUsageStore } from './usage/io/usage-store.ts'
+import { openUsageStore, trafficDetailsFile } from './usage/io/usage-store.ts'
 import { openZones } from './zones/open-owner-zones.ts'
 
 export interface Edge {
@@ -108,8 +108,10 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
     const meter = createMeter()
     const usage = await openUsageStore({ ...options, meter })
     stack.defer(() => usage.close())
+    const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter })
+    stack.defer(() => trafficDetails.close())
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
-    const context = { ...options, settings, onReload, beforeLeaving, meter, usage, stack }
+    const context = { ...options, settings, onReload, beforeLeaving, meter, usage, trafficDetails, stack }
     await openAdmin(context, lifecycle, dashboard)
     const { peer, leave } = await start(context, lifecycle)
     lifecycle.phase = 'serving'
@@ -297,10 +299,11 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
   // No term has ended at time 0.
   const tenures = await openTenures(context, label => chain.follower.registry.lookup(label, 0)?.owner)
   tenures.namesChanged()
-  context.usage.separateBy(tenures)
+  const stores = [context.usage, context.trafficDetails]
+  for (const store of stores) store.separateBy(tenures)
   events.on('chain', ({ labels }) => {
     tenures.namesChanged(labels)
-    context.usage.namesChanged(labels)
+    for (const store of stores) store.namesChanged(labels)
   })
   return tenures
 }

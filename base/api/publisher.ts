@@ -138,7 +138,13 @@ export const publisherApi = defineRoutes({
     summary: 'Returns what a site used of this edge, oldest day first. Days without usage are left out.',
     caller: 'publisher',
     grant: 'statistics',
-    query: v.object({ days: v.optional(v.pipe(numberParameter(1, 400), v.integer()), '30') }),
+    query: v.object({
+      days: v.optional(v.pipe(numberParameter(1, 400), v.integer()), '30'),
+      details: about(
+        v.optional(v.picklist(['yes'])),
+        'Adds the requests of the last 31 days by hour, status, cache result and path, in units such as `status 404`.',
+      ),
+    }),
     response: v.object({
       usage: v.array(
         v.object({

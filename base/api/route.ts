@@ -21,7 +21,7 @@ export type Caller = keyof typeof callers
 export type OpenCaller = 'page' | 'anybody'
 
 /** A grant permits one of these. */
-export type GrantPurpose = 'upload' | 'statistics' | 'logs' | 'secrets' | 'command'
+export type GrantPurpose = 'upload' | 'statistics' | 'logs' | 'secrets' | 'values' | 'command'
 
 type Access =
   | { readonly caller: Exclude<Caller, 'publisher'> }

@@ -40,7 +40,7 @@ const usage: UsageReader = {
 }
 
 const honest: Routes = createUsageRoute(
-  { usage },
+  { usage, trafficDetails: { days: () => [], read: () => [] } },
   createGrantCheck(
     {
       access: { network: '1:0xaa', watchScope: async () => () => true },

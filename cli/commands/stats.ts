@@ -3,31 +3,66 @@
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
-import { type SiteStatistics, siteStatistics, type Traffic } from '../../client/site-statistics.ts'
+import {
+  type SiteStatistics,
+  siteStatistics,
+  statisticsOfSites,
+  type Traffic,
+  type TrafficDetails,
+} from '../../client/site-statistics.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../terminal.ts'
-import { counted } from './publication-options.ts'
+import { counted, timeText } from './publication-options.ts'
 
 const daysMax = 400
 const barColumns = 30
+const rowsShown = 20
 
 export async function stats(
-  typed: string | undefined,
-  options: AccountOptions & { json: boolean; days: number },
+  typed: readonly string[],
+  options: AccountOptions & { json: boolean; days: number; details: boolean },
 ): Promise<void> {
-  const { days } = options
+  const { days, details } = options
   if (days < 1 || days > daysMax)
     throw new Fault('input/invalid', `--days must be from 1 to ${daysMax}, not ${days}`)
-  const name = await siteLabel(typed)
+  const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
   const { edges } = await findEdges(options)
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
   await using channel = await PrivateEdges.open(chain)
   const way = await channel.wayTo(edges, printWarning)
-  const found = await siteStatistics({ ...way, wallet, name, days, now: Date.now() })
-  if (options.json) return printJson(found)
-  print(createTerminal(), found)
+  const request = { ...way, wallet, days, details, now: Date.now() }
+  const isOne = names.length === 1
+  const all = isOne
+    ? [await siteStatistics({ ...request, name: names[0]! })]
+    : await statisticsOfSites(request, names)
+  if (options.json) return printJson(isOne ? all[0]! : all)
+  const terminal = createTerminal()
+  for (const found of all) {
+    if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
+    print(terminal, found)
+    if (found.details !== undefined) printDetails(terminal, found.details)
+  }
+}
+
+function printDetails(terminal: Terminal, details: TrafficDetails): void {
+  const hours = details.hours.slice(-24).map(({ at, requests }) => ({ value: timeText(at), requests }))
+  const lists = {
+    hour: hours,
+    status: details.statuses,
+    'cache result': details.cacheResults,
+    country: details.countries.slice(0, rowsShown),
+    path: details.paths.slice(0, rowsShown),
+    'not found': details.missingPaths.slice(0, rowsShown),
+  }
+  for (const [title, rows] of Object.entries(lists).filter(([, rows]) => rows.length > 0)) {
+    terminal.table(
+      [title, 'requests'],
+      rows.map(({ value, requests }) => [value, numberText(requests)]),
+    )
+    terminal.line()
+  }
 }
 
 function print(terminal: Terminal, { name, days, edges, missingEdges, services }: SiteStatistics): void {

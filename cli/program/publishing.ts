@@ -84,9 +84,10 @@ export function addPublishing(program: Command): void {
 
   example(granting(program.command('stats')), 'inxt stats mysite --days 7')
     .description('show requests, bytes and errors of your site by day; its deploy key is enough')
-    .argument(...siteWords)
+    .argument('[names...]', 'names of sites, without suffix (default: the one in inxt.json)')
     .option('--days <count>', 'number of days until today', wholeNumber, 30)
-    .action(async (name, options) => (await import('../commands/stats.ts')).stats(name, options))
+    .option('--details', 'also count by hour, status, cache result and path', false)
+    .action(async (names, options) => (await import('../commands/stats.ts')).stats(names, options))
 
   addVersions(program)
   addReceipts(program)

@@ -9,6 +9,7 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck, UncheckedRequest } from '../../edge/serve-route.ts'
 import {
+  allSites,
   commandRoot,
   decodeGrant,
   type Grant,
@@ -17,6 +18,7 @@ import {
   secretsRoot,
   signerOf,
   statisticsRoot,
+  valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ClientLimits } from './api-rate-limits.ts'
@@ -50,9 +52,10 @@ export function createGrantCheck(
     assert(route.caller === 'publisher', 'only routes for publishers take a grant')
     const authorization = fieldValue(fields, 'authorization')
     const grant = decodeGrant(authorization, now())
-    const publishers = publishersOf(grant.name)
+    const name = grant.name === allSites ? (params['name'] ?? '') : grant.name
+    const publishers = publishersOf(name)
     if (publishers === undefined) {
-      throw new Fault('name/invalid', `the name ${grant.name} is not registered`, {
+      throw new Fault('name/invalid', `the name ${name} is not registered`, {
         meaning: unknownNameMeaning,
         hint: 'If it was registered just now, the edge sees it with the next block: try again.',
       })
@@ -68,24 +71,24 @@ export function createGrantCheck(
     if (!publishers.includes(signer) && (await isOfContract())) signer = owner
     if (signer === 'nobody') throw new Fault('access/denied', 'the grant has no valid signature')
     if (!publishers.includes(signer))
-      throw new Fault('access/denied', `${grant.name} belongs to ${owner}, the grant is signed by ${signer}`)
+      throw new Fault('access/denied', `${name} belongs to ${owner}, the grant is signed by ${signer}`)
     const root = await requiredRoot(route.grant, request, grant)
-    if (grant.name !== (params['name'] ?? grant.name) || root === undefined)
+    if (name !== (params['name'] ?? name) || root === undefined)
       throw new Fault('access/denied', 'the grant is for another name or purpose')
     const { holder } = grant
     if (holder !== undefined && (holder.network !== access.network || holder.key !== peer))
       throw new Fault('access/denied', 'the grant is for another network or holder')
-    if (route.grant !== 'upload' && !(await access.watchScope(grant.name, signer, route.grant))()) {
-      throw new Fault('access/denied', `the deploy key of ${grant.name} lacks the scope "${route.grant}"`, {
-        hint: `The owner sets the scopes with: inxt deploy-key new ${grant.name} --scope SCOPE`,
+    if (route.grant !== 'upload' && !(await access.watchScope(name, signer, route.grant))()) {
+      throw new Fault('access/denied', `the deploy key of ${name} lacks the scope "${route.grant}"`, {
+        hint: `The owner sets the scopes with: inxt deploy-key new ${name} --scope SCOPE`,
       })
     }
-    return { grant: { ...grant, root }, authorization: authorization! }
+    return { grant: { ...grant, name, root }, authorization: authorization! }
   }
   return { caller: 'publisher', check }
 }
 
-const fixedRoots = { statistics: statisticsRoot, logs: logsRoot, secrets: secretsRoot }
+const fixedRoots = { statistics: statisticsRoot, logs: logsRoot, secrets: secretsRoot, values: valuesRoot }
 
 /** Returns the root of the grant if it fits the purpose of the route. Quotas count by the canonical form of a CID. */
 async function requiredRoot(

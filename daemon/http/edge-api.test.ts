@@ -98,6 +98,7 @@ function openEdge() {
       return { names: ++edge.statusReads } as EdgeStatus
     },
     usage: { read: () => assert.fail('nobody asks'), days: () => [] },
+    trafficDetails: { read: () => assert.fail('nobody asks'), days: () => [] },
     functionLog: () => assert.fail('nobody asks'),
     holders: lookUp,
     records: lookUp,

@@ -34,6 +34,7 @@ import type { PaymentPart } from '../payments/payments.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
 import type { CountryOf } from '../usage/io/country-database.ts'
 import { countStorage } from '../usage/storage-usage.ts'
+import { TrafficDetails } from '../usage/traffic-details.ts'
 import { countTraffic, siteOfHost } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
 import { serveApiOverChannel } from './channel-api.ts'
@@ -86,6 +87,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const routes = createRoutes({
     status: sources.status,
     usage: context.usage,
+    trafficDetails: context.trafficDetails,
     functionLog: (site, after) => sources.logs.read(sources.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     records: key => recordsAnswer(network, key),
@@ -246,13 +248,14 @@ async function recordsAnswer({ overlay }: Network, key: string): Promise<Records
 }
 
 function trafficCount(
-  { settings, usage }: ServiceContext,
+  { settings, usage, trafficDetails }: ServiceContext,
   sites: Sites,
   countryOf: HttpSources['countryOfClient'],
   siteOfService: (host: string) => string | undefined,
 ): ReturnType<typeof countTraffic> {
   const siteOf = (host: string) => siteOfHost(host, settings['edge.suffix'], sites, siteOfService)
-  return countTraffic(usage, siteOf, countCountries(usage, countryOf, Date.now, realRandom))
+  const countries = countCountries(usage, countryOf, Date.now, realRandom)
+  return countTraffic(usage, siteOf, countries, new TrafficDetails(trafficDetails, Date.now))
 }
 
 const invitationTimeoutMs = 2000

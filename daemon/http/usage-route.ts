@@ -9,15 +9,18 @@ import type { GrantCheck } from './check-grant.ts'
 
 export interface UsageRouteOptions {
   readonly usage: UsageReader
+  readonly trafficDetails: UsageReader
 }
 
-export function createUsageRoute({ usage }: UsageRouteOptions, granted: GrantCheck): Routes {
-  return serve(publisherApi.usage, granted, ({ params, query }) => ({
-    usage: usage
-      .days()
-      .slice(-query.days)
-      .flatMap(day =>
-        usage.read(day, params.name).map(({ service, unit, amount }) => ({ day, service, unit, amount })),
-      ),
-  }))
+export function createUsageRoute({ usage, trafficDetails }: UsageRouteOptions, granted: GrantCheck): Routes {
+  return serve(publisherApi.usage, granted, ({ params, query }) => {
+    const rowsOf = (reader: UsageReader) =>
+      reader
+        .days()
+        .slice(-query.days)
+        .flatMap(day =>
+          reader.read(day, params.name).map(({ service, unit, amount }) => ({ day, service, unit, amount })),
+        )
+    return { usage: rowsOf(usage).concat(query.details ? rowsOf(trafficDetails) : []) }
+  })
 }

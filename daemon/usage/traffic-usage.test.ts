@@ -39,6 +39,7 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
   let collect = (): void => {}
   const reports: Usage[] = []
   const visits: string[] = []
+  const paths = new Set<string>()
   const usage = {
     add: (report: Usage) => void reports.push(report),
     onCollect(report: () => void) {
@@ -50,10 +51,15 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
     port: 0,
     log: silentLog,
     meter: createMeter(),
-    ingress: ({ target }) => pages[target]!,
-    onResponse: countTraffic(usage, host => siteOfHost(host, 'inxt', sites), {
-      add: (site, client) => void visits.push(`${site} ${client}`),
-    }),
+    ingress: ({ target }) => pages[target.replace(/\?.*/, '')]!,
+    onResponse: countTraffic(
+      usage,
+      host => siteOfHost(host, 'inxt', sites),
+      {
+        add: (site, client) => void visits.push(`${site} ${client}`),
+      },
+      { add: (_site, _response, path) => void paths.add(path) },
+    ),
   })
   t.after(() => server.close(0))
   const request = async (host: string, path: string): Promise<void> => {
@@ -64,7 +70,7 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
     await promise
   }
   for (const host of ['mysite.inxt', 'MYSITE.inxt:8080', 'www.example.org', '127.0.0.1', 'other.inxt', '[x'])
-    await request(host, '/small')
+    await request(host, '/small?token=1')
   for (const path of ['/streamed', '/function', '/missing', '/broken']) await request('mysite.inxt', path)
   // The counts follow the last byte of a response. The next one on a connection begins after them.
   await request('mysite.inxt', '/small')
@@ -78,5 +84,6 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
   assert.ok(requests === 7 || requests === 8, `${requests} requests`)
   assert.equal(bytes, 1500 + (requests - 4) * 10)
   assert.deepEqual(new Set(visits), new Set(['mysite 127.0.0.1']))
+  assert.deepEqual(paths, new Set(Object.keys(pages)))
   assert.deepEqual(others, { 'cache-hits': requests - 3, functions: 1, errors: 2, 'server-errors': 1 })
 })

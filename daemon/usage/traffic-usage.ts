@@ -1,6 +1,7 @@
 // Counts what visitors of each site requested and received, for `inxt stats` and payments.
 //
-// Nothing of a visitor is kept: neither addresses nor paths. visitor-countries.ts counts roughly where visitors are.
+// No address of a visitor is kept. visitor-countries.ts counts roughly where visitors are, and traffic-details.ts what
+// they requested.
 
 import { isFault } from '../../base/fault.ts'
 import type { UsageLog } from '../../base/usage.ts'
@@ -11,6 +12,7 @@ import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
+import type { TrafficDetails } from './traffic-details.ts'
 import type { CountryCount } from './visitor-countries.ts'
 
 interface Counts {
@@ -34,6 +36,7 @@ export function countTraffic(
   usage: Pick<UsageLog, 'add' | 'onCollect'>,
   siteOf: (host: string) => string | undefined,
   countries: CountryCount,
+  details: Pick<TrafficDetails, 'add'>,
 ): OnResponse {
   const counts = new Map<string, Counts>()
   const report = (): void => {
@@ -54,7 +57,8 @@ export function countTraffic(
     counts.clear()
   }
   usage.onCollect(report)
-  return (host, { status, fields, source }, bytes, client) => {
+  return (host, response, bytes, client, path) => {
+    const { status, fields, source } = response
     let count = counts.get(host)
     if (count === undefined) {
       if (counts.size >= hostsMax) report()
@@ -66,6 +70,7 @@ export function countTraffic(
     }
     if (count.site === undefined) return
     countries.add(count.site, client)
+    details.add(count.site, response, path)
     count.requests++
     count.bytes += bytes
     if (status >= 400) count.errors++

@@ -13,7 +13,13 @@ import type { HttpLimits } from './http-limits.ts'
 /** Limits what each client may do in a second. */
 export type ClientRates = Pick<RateLimiter, 'take' | 'setRate'>
 
-export type OnResponse = (host: string, response: IngressResponse, bytes: number, client: string) => void
+export type OnResponse = (
+  host: string,
+  response: IngressResponse,
+  bytes: number,
+  client: string,
+  path: string,
+) => void
 
 /** What all connections of a server share. */
 export interface ServerContext {
@@ -24,7 +30,7 @@ export interface ServerContext {
   readonly meter: Meter
   /**
    * Called when a response has ended, with the `Host` field in lower case, the bytes of the body that were sent,
-   * and the network that limits count the client under.
+   * the network that limits count the client under, and the target without its query.
    */
   readonly onResponse?: OnResponse | undefined
   /** Responses in progress, by host. */

@@ -22,6 +22,7 @@ export class Exchange {
   readonly #context: ServerContext
   readonly #host: string
   readonly #client: string
+  readonly #target: string
   #isCounted = true
   /** An interim response after the final one would be read as that of the next request. */
   #isAnswered = false
@@ -43,6 +44,7 @@ export class Exchange {
     this.begunAt = now
     this.#host = hostOf(request.fields)
     this.#client = client.network
+    this.#target = request.target
     const hasDeadline = request.method === 'GET' || request.method === 'HEAD'
     this.#dueAt = hasDeadline ? now + limits.answerTimeoutMs : Number.POSITIVE_INFINITY
     this.#final = this.#overload(client, now)
@@ -77,8 +79,10 @@ export class Exchange {
   end(): void {
     this.#chunks?.stop()
     if (this.#isCounted) this.#context.responses.release(this.#host)
-    if (this.#final !== undefined)
-      this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client)
+    if (this.#final === undefined) return
+    const queryAt = this.#target.indexOf('?')
+    const path = queryAt < 0 ? this.#target : this.#target.slice(0, queryAt)
+    this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client, path)
   }
 
   #sentBytes(): number {

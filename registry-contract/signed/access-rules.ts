@@ -7,7 +7,7 @@ export const scopeTexts = {
   logs: 'read its logs',
   statistics: 'read its statistics',
   secrets: 'list the names of its secrets',
-  values: 'use its key-value store through Redis',
+  values: 'use its key-value store',
   command: 'run commands in its application',
   purge: 'purge its cached responses',
 } as const

@@ -33,6 +33,10 @@ export const statisticsRoot = 'statistics'
 export const logsRoot = 'functionlogs'
 /** The signer may read the names of the secrets of the name, not their values. */
 export const secretsRoot = 'secretnames'
+/** The signer may read and change the stored values of the name. */
+export const valuesRoot = 'storedvalues'
+/** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
+export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
 export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
@@ -52,13 +56,14 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
   if (grant.root === statisticsRoot) return `INXT statistics\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === logsRoot) return `INXT logs\nname: ${grant.name}\nuntil: ${until}`
   if (grant.root === secretsRoot) return `INXT secret names\nname: ${grant.name}\nuntil: ${until}`
+  if (grant.root === valuesRoot) return `INXT stored values\nname: ${grant.name}\nuntil: ${until}`
   const [, command] = commandPattern.exec(grant.root) ?? []
   if (command !== undefined) return `INXT command\nname: ${grant.name}\ncommand: ${command}\nuntil: ${until}`
   return `INXT upload\nname: ${grant.name}\nroot: ${grant.root}\nuntil: ${until}`
 }
 
 export function isGrantText(text: string): boolean {
-  return /^INXT (upload|statistics|logs|secret names|command)\n/.test(text)
+  return /^INXT (upload|statistics|logs|secret names|stored values|command)\n/.test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -81,7 +86,8 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('is malformed')
   }
   const { name, root, untilAt, holder, signature } = grant
-  if (typeof name !== 'string' || !isLabel(name)) return refuse('has no valid name')
+  const isForAll = name === allSites && root === statisticsRoot
+  if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,100}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
@@ -90,7 +96,8 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (untilAt! > now + grantLifeMsMax * 2)
     return refuse('reaches too far ahead: is one of the two clocks wrong?')
   const terms = { name, root, untilAt: untilAt!, signature }
-  if (holder === undefined) return terms
+  // No earlier release made such grants, so none may be repeated by whoever sees it.
+  if (holder === undefined) return isForAll || root === valuesRoot ? refuse('has no holder') : terms
   if (!isLine(holder?.network) || !isLine(holder.key)) return refuse('has no valid holder')
   return { ...terms, holder: { network: holder.network, key: holder.key } }
 }

@@ -12,6 +12,7 @@ import { openValueFiles } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import type { KeyValues } from './site-keys.ts'
+import { createValueRoutes } from './value-routes.ts'
 import {
   inTenure,
   isFormerSpace,
@@ -44,7 +45,11 @@ export async function openCache(host: Host, protect: (store: ValueStore) => Valu
   const stores = await openStores(host, logs, shared.values)
   await removeFormerValues(host, store, { spaces: logs.spaces, moved, erase: stores.erase })
   await openRedis(host, stores.attach)
-  return { ...shared, keysOf: stores.keysOf, routes: { ...shared.routes, ...stores.routes } }
+  return {
+    ...shared,
+    keysOf: stores.keysOf,
+    routes: { ...shared.routes, ...stores.routes, ...createValueRoutes(host, stores.keysOf) },
+  }
 }
 
 /** Joins the store of this edge with those of the others. `hasMoved` says whether keys are in a store with a leader. */

@@ -3,14 +3,10 @@
 import type { LoggedRequest, RequestLogResponse } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { RequestLog } from '../../edge/pipeline/log-requests.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
-import {
-  fieldLines,
-  fieldValue,
-  type IngressRequest,
-  type IngressResponse,
-} from '../../edge/semantics/message.ts'
+import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
 import type { Host } from '../host.ts'
 
 /** A site is recorded for this long after each read. */
@@ -100,16 +96,4 @@ function shortened(address: string): string {
   if (ipv4 !== undefined) return `${addressText(ipv4.fill(0, 3))}/24`
   const ipv6 = parseIpv6(address)
   return ipv6 === undefined ? '' : `${addressText(ipv6.fill(0, 6))}/48`
-}
-
-/** The last Cache-Status is that of this edge. Its name is in lower case for responses of origins. */
-function cacheResultOf({ status, fields, source, representation }: IngressResponse): string {
-  const text = fieldLines(fields, 'cache-status').at(-1) ?? ''
-  if (source?.()?.from === 'function') return 'function'
-  if (representation !== undefined || text.startsWith('INXT;')) return 'file'
-  if (!text.startsWith('inxt;')) return 'edge'
-  if (text.includes('; hit')) return 'hit'
-  if (/fwd=(bypass|method)/.test(text)) return 'bypass'
-  if (text.includes('fwd=stale; fwd-status=304')) return 'revalidated'
-  return text.includes('fwd=stale; fwd-status=5') && status < 500 ? 'stale' : 'miss'
 }

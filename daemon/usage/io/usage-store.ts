@@ -12,7 +12,7 @@ import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
-import type { Usage, UsageLog, UsageService } from '../../../base/usage.ts'
+import { detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
 import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
 export interface UsageStoreOptions {
@@ -21,7 +21,7 @@ export interface UsageStoreOptions {
   readonly meter: Meter
   /** Returns the system time in ms. */
   readonly now?: () => number
-  /** Smaller limits are for tests. */
+  readonly file?: string
   readonly bytesMax?: number
   readonly daysMax?: number
 }
@@ -32,6 +32,12 @@ export interface UsageStore extends UsageLog {
   /** Writes what was counted for former owners, so that nothing more is added to it. */
   namesChanged(labels: Iterable<string>): void
   close(): void
+}
+
+export const trafficDetailsFile = {
+  file: 'traffic.sqlite',
+  daysMax: detailDaysMax,
+  bytesMax: 128 * 1024 * 1024,
 }
 
 const writeIntervalMs = 10_000
@@ -52,7 +58,7 @@ interface SiteSums {
 export async function openUsageStore(options: UsageStoreOptions): Promise<UsageStore> {
   const { folder, log, meter, now = Date.now } = options
   const database = await openDatabase({
-    path: join(folder, 'usage.sqlite'),
+    path: join(folder, options.file ?? 'usage.sqlite'),
     bytesMax: options.bytesMax ?? bytesMaxDefault,
     schema: `
       CREATE TABLE IF NOT EXISTS usage1 (

@@ -97,9 +97,9 @@ async function listen(request: ListenRequest): Promise<void> {
       log: log as unknown as Log,
       ingress: remote.handlerOf(report.answered),
       requests: new ConcurrentRateLimiter(rates.requests, requestsPerClientPerS, requestsPerClientBurst),
-      onResponse(host, response, bytes, client) {
+      onResponse(host, response, bytes, client, path) {
         remote.release(response)
-        report.response(host, response, bytes, client)
+        report.response(host, response, bytes, client, path)
       },
       ...(isSecure && { secure: secureOptions(request) }),
     })

@@ -59,10 +59,11 @@ export type SentResponse = Pick<
   readonly version: number
 }
 
-/** Responses with the same `Host`, status, source and Cache-Status, for the statistics of sites. */
+/** Responses with the same `Host`, path, status, source and Cache-Status, for the statistics of sites. */
 export interface ResponseCount {
   readonly host: string
   readonly client: string
+  readonly path: string
   readonly status: number
   readonly fields: readonly Field[]
   readonly from: Source['from'] | undefined

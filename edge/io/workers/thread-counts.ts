@@ -8,7 +8,7 @@ import type { OnResponse } from '../client-limits.ts'
 import type { FromThread, Post, ResponseCount } from './messages.ts'
 
 const intervalMs = 100
-/** Hosts, clients and kinds of responses; clients choose the Host field. */
+/** Hosts, clients, paths and kinds of responses; clients choose the Host field. */
 const groupsMax = 1000
 
 export interface Report {
@@ -48,15 +48,15 @@ export function createReport(clock: Clock, post: Post<FromThread>): Report {
   return {
     meter,
     answered: response => countResponse(meter, response),
-    response(host, { status, fields, source }, bytes, client) {
+    response(host, { status, fields, source }, bytes, client, path) {
       const cacheStatus = fieldValue(fields, 'cache-status')
       const from = source?.()?.from
-      const key = `${status} ${from} ${client} ${host} ${cacheStatus ?? ''}`
+      const key = `${status} ${from} ${client} ${host} ${path} ${cacheStatus ?? ''}`
       let count = responses.get(key)
       if (count === undefined) {
         if (responses.size >= groupsMax) send()
         const kept = cacheStatus === undefined ? [] : ([['Cache-Status', cacheStatus]] as const)
-        count = { host, client, status, fields: kept, from, count: 0, bytes: 0 }
+        count = { host, client, path, status, fields: kept, from, count: 0, bytes: 0 }
         responses.set(key, count)
       }
       count.count++

@@ -90,7 +90,7 @@ export class Thread {
         break
       case 'counts':
         for (const [name, by] of Object.entries(message.counts)) meter.count(name, by)
-        for (const { host, client, status, fields, from, count, bytes } of message.responses) {
+        for (const { host, client, path, status, fields, from, count, bytes } of message.responses) {
           const response = {
             status,
             fields,
@@ -98,7 +98,7 @@ export class Thread {
             sizeBytes: undefined,
             source: () => from && { from },
           }
-          for (let i = 0; i < count; i++) onResponse?.(host, response, i === 0 ? bytes : 0, client)
+          for (let i = 0; i < count; i++) onResponse?.(host, response, i === 0 ? bytes : 0, client, path)
         }
         break
       case 'log':

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Usage } from '../../base/usage.ts'
+import { emptyResponse } from '../../edge/semantics/message.ts'
+import { TrafficDetails } from './traffic-details.ts'
+
+function counting() {
+  const clock = { now: Date.UTC(2026, 0, 1, 13, 30) }
+  let sums: Record<string, number> = {}
+  let collect = (): void => {}
+  const usage = {
+    add({ unit, amount }: Usage) {
+      if (amount > 0) sums[unit] = (sums[unit] ?? 0) + amount
+    },
+    onCollect: (report: () => void) => void (collect = report),
+  }
+  const details = new TrafficDetails(usage, () => clock.now)
+  return {
+    clock,
+    visit(path: string, times: number, status = 200, cacheStatus = 'INXT; hit') {
+      for (let i = 0; i < times; i++)
+        details.add('mysite', emptyResponse(status, [['Cache-Status', cacheStatus]]), path)
+    },
+    collected() {
+      sums = {}
+      collect()
+      return sums
+    },
+  }
+}
+
+test('counts by hour, status, cache result and path, and names no path of a single request', () => {
+  const { visit, collected, clock } = counting()
+  visit('/', 3)
+  visit('/reset/token', 1)
+  visit('/gone', 2, 404)
+  visit('/shop', 2, 200, 'origin; hit, inxt; fwd=uri-miss')
+  assert.deepEqual(collected(), {
+    'status 200': 6,
+    'status 404': 2,
+    'hour 13': 8,
+    'hour-errors 13': 2,
+    'result file': 6,
+    'result miss': 2,
+    'path /': 3,
+    'path /shop': 2,
+    'missing /gone': 2,
+  })
+  visit('/', 1)
+  assert.equal(collected()['path /'], 1)
+  clock.now += 86_400_000
+  assert.deepEqual(collected(), {})
+  visit('/reset/token', 1)
+  assert.equal(collected()['path /reset/token'], undefined, 'each day begins anew')
+})
+
+test('a scan adds few rows, and does not hide a page that becomes popular after it', () => {
+  const { visit, collected } = counting()
+  const paths = new Set<string>()
+  for (let round = 0; round < 20; round++) {
+    for (let i = 0; i < 1000; i++) visit(`/scan/${round}/${i}`, 3)
+    for (const unit of Object.keys(collected())) if (unit.startsWith('path ')) paths.add(unit)
+  }
+  assert.equal(paths.size, 20)
+  visit('/news', 50)
+  assert.equal(collected()['path /news'], 50)
+})

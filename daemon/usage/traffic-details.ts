@@ -1,0 +1,134 @@
+// Counts the requests of each site by hour, status, cache result and path. The units are those of base/usage.ts.
+//
+// Visitors choose the paths, so a path is named only after several requests on a day. That number doubles with every
+// twenty names. A scan thus adds few rows, a page that becomes popular in the evening is still named, and an address
+// that is used once, such as one with a token, never reaches the disk.
+
+import type { UsageLog } from '../../base/usage.ts'
+import { cacheResultOf } from '../../edge/cache/cache-result.ts'
+import { detachedString } from '../../edge/semantics/detached-string.ts'
+import type { IngressResponse } from '../../edge/semantics/message.ts'
+
+const requestsMin = 2
+const namesPerDoubling = 20
+const pathLengthMax = 200
+/** A site may have this many paths that are not named yet. Then the rarer half is forgotten. */
+const unnamedMax = 500
+/** All sites together may have this many paths in memory. Further ones are not counted. */
+const pathsMax = 100_000
+const hourMs = 3_600_000
+
+interface PathCount {
+  requests: number
+  isNamed: boolean
+}
+
+interface Paths {
+  readonly counts: Map<string, PathCount>
+  named: number
+}
+
+interface SiteCounts {
+  readonly statuses: Map<number, number>
+  readonly results: Map<string, number>
+  readonly path: Paths
+  readonly missing: Paths
+}
+
+export class TrafficDetails {
+  readonly #usage: Pick<UsageLog, 'add'>
+  readonly #now: () => number
+  readonly #sites = new Map<string, SiteCounts>()
+  #paths = 0
+  #day = 0
+
+  constructor(usage: Pick<UsageLog, 'add' | 'onCollect'>, now: () => number) {
+    this.#usage = usage
+    this.#now = now
+    usage.onCollect(() => this.#report())
+  }
+
+  /** `path` has no query. */
+  add(site: string, response: IngressResponse, path: string): void {
+    const { statuses, results, ...lists } = this.#countsOf(site)
+    // This fixes the owner for whom the requests count, in case the name is sold before the next report.
+    if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
+    const { status } = response
+    const result = cacheResultOf(response)
+    statuses.set(status, (statuses.get(status) ?? 0) + 1)
+    results.set(result, (results.get(result) ?? 0) + 1)
+    this.#countPath(status === 404 ? lists.missing : lists.path, path.slice(0, pathLengthMax))
+  }
+
+  #countsOf(site: string): SiteCounts {
+    let counts = this.#sites.get(site)
+    if (counts === undefined) {
+      const paths = (): Paths => ({ counts: new Map(), named: 0 })
+      counts = { statuses: new Map(), results: new Map(), path: paths(), missing: paths() }
+      this.#sites.set(site, counts)
+    }
+    return counts
+  }
+
+  #countPath(paths: Paths, path: string): void {
+    const count = paths.counts.get(path)
+    if (count !== undefined) count.requests++
+    else {
+      if (paths.counts.size - paths.named >= unnamedMax) this.#forgetRare(paths)
+      if (this.#paths >= pathsMax) return
+      this.#paths++
+      paths.counts.set(detachedString(path), { requests: 1, isNamed: false })
+    }
+  }
+
+  #forgetRare(paths: Paths): void {
+    for (const [path] of unnamedOf(paths).slice(unnamedMax / 2)) {
+      paths.counts.delete(path)
+      this.#paths--
+    }
+  }
+
+  #report(): void {
+    const hours = Math.floor(this.#now() / hourMs)
+    for (const [site, counts] of this.#sites)
+      if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
+    const today = Math.floor(hours / 24)
+    if (today === this.#day) return
+    if (this.#day !== 0) {
+      this.#sites.clear()
+      this.#paths = 0
+    }
+    this.#day = today
+  }
+
+  #reportSite(site: string, counts: SiteCounts, hour: number): void {
+    const add = (unit: string, amount: number): void =>
+      this.#usage.add({ service: 'traffic', site, unit, amount })
+    for (const [status, requests] of counts.statuses) {
+      add(`status ${status}`, requests)
+      add(`hour ${hour}`, requests)
+      if (status >= 400) add(`hour-errors ${hour}`, requests)
+    }
+    for (const [result, requests] of counts.results) add(`result ${result}`, requests)
+    counts.statuses.clear()
+    counts.results.clear()
+    for (const kind of ['path', 'missing'] as const) {
+      const paths = counts[kind]
+      for (const [, count] of unnamedOf(paths)) {
+        if (count.requests < requestsMin * 2 ** Math.floor(paths.named / namesPerDoubling)) break
+        count.isNamed = true
+        paths.named++
+      }
+      for (const [path, count] of paths.counts) {
+        if (!count.isNamed || count.requests === 0) continue
+        add(`${kind} ${path}`, count.requests)
+        count.requests = 0
+      }
+    }
+  }
+}
+
+/** The most frequent path is first. */
+function unnamedOf({ counts }: Paths): [string, PathCount][] {
+  return [...counts].filter(([, { isNamed }]) => !isNamed).sort(([, a], [, b]) => b.requests - a.requests)
+}

@@ -1,0 +1,36 @@
+// The routes by which the owner of a site reads and changes its stored values, without the Redis port.
+
+import { valuesApi } from '../../base/api/values.ts'
+import { Fault } from '../../base/fault.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { Host } from '../host.ts'
+import type { KeyValues } from './site-keys.ts'
+
+export function createValueRoutes(
+  { publishers, tenures }: Pick<Host, 'publishers' | 'tenures'>,
+  keysOf: (tenure: string) => KeyValues,
+): Routes {
+  const keysFor = (label: string): KeyValues => keysOf(tenures.keyOf(label))
+  return {
+    ...serve(valuesApi.list, publishers, async ({ params, body }) => {
+      const { keys, next } = await keysFor(params.name).list(body)
+      return { keys: keys.map(({ key, expiresAt }) => ({ key, expiresAt })), next }
+    }),
+    ...serve(valuesApi.get, publishers, async ({ params, body: { key } }) => {
+      const found = await keysFor(params.name).get(key)
+      if (found === undefined) throw new Fault('input/invalid', `${params.name} has no value with this key`)
+      return { value: Buffer.from(found.value).toString('base64') }
+    }),
+    ...serve(valuesApi.put, publishers, async ({ params, body: { key, value } }) => {
+      const keys = keysFor(params.name)
+      if (value === null) await keys.delete(key)
+      else {
+        const listed = await keys.list({ prefix: key, after: '', countMax: 1 })
+        const { metadata, expiresAt } = listed.keys.find(one => one.key === key) ?? {}
+        await keys.put(key, Buffer.from(value, 'base64'), { metadata, expiresAt })
+      }
+      return {}
+    }),
+  }
+}
