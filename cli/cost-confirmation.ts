@@ -16,6 +16,7 @@ import {
 } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
+import { canAsk, currentCaller } from './command-caller.ts'
 import { createTerminal, quiet, type Terminal } from './terminal.ts'
 
 /** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
@@ -113,7 +114,7 @@ function requireBalance(cost: CostSummary, wei: bigint, inxt: bigint): void {
 }
 
 async function promptForConsent(): Promise<void> {
-  if (!process.stdin.isTTY) {
+  if (!canAsk()) {
     throw new Fault(
       'wallet/refused',
       'Nothing was sent: standard input is not a terminal, so no prompt is possible.',
@@ -128,11 +129,13 @@ async function promptForConsent(): Promise<void> {
 
 /** Asks before a change that costs nothing, but cannot be undone. Fault input/declined. */
 export async function requireConsent(yes: boolean): Promise<void> {
-  if (yes || (process.stdin.isTTY && (await askYesOrNo('  Continue?')))) return
+  if (yes || (canAsk() && (await askYesOrNo('  Continue?')))) return
   throw new Fault('input/declined', 'Nothing was changed.')
 }
 
 export async function askYesOrNo(question: string): Promise<boolean> {
+  const caller = currentCaller()
+  if (caller !== undefined) return caller.ask(question.trim())
   using input = createInterface({ input: process.stdin, output: process.stderr })
   return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
 }

@@ -11,15 +11,17 @@ export interface PrintOptions {
   readonly print?: boolean | undefined
   /** The command acts for this address, and not for that of its wallet. */
   readonly account?: string | undefined
+  /** The dashboard passes the wallet of its visitor. No option of the command line sets this. */
+  readonly openWallet?: OpenWallet | undefined
 }
 
-/** Returns undefined without either option. The wallet in `walletFile` is opened only to sign a text. */
+/** Returns undefined for the wallet file. The wallet in `walletFile` is opened only to sign a text. */
 export function printingWallet(
-  { print, account }: PrintOptions,
+  { print, account, openWallet }: PrintOptions,
   walletFile: string,
   passphrase: (walletFile: string) => Promise<string>,
 ): OpenWallet | undefined {
-  if (!print && account === undefined) return undefined
+  if (!print && account === undefined) return openWallet
   return async (rpc, chainId) => {
     const [{ createPrintingWallet }, { createWallet }, files, { requireAddress }] = await Promise.all([
       import('../registry-contract/io/wallet/printing-wallet.ts'),

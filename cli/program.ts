@@ -4,6 +4,7 @@ import { Argument, Command, type Option } from 'commander'
 import { Fault } from '../base/fault.ts'
 import { versionText } from '../base/io/version.ts'
 import { withoutKeys } from '../base/text/endpoint-url.ts'
+import { acceptCallers } from './command-caller.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDns, addDomains } from './program/domains.ts'
 import { addFunctions } from './program/functions.ts'
@@ -16,7 +17,7 @@ import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing } from './program/publishing.ts'
 import { addResolver } from './program/resolver.ts'
-import { addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
+import { addDeny, addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
 import { addDiscovery, addServices } from './program/services.ts'
 import { addWallet } from './program/wallet.ts'
 import { addZones } from './program/zones.ts'
@@ -86,6 +87,7 @@ addEdge(program)
 addResolver(program)
 addServe(program)
 addDoctor(program)
+addDeny(program)
 
 program.commandsGroup('Networks:')
 addNetworks(program)
@@ -107,3 +109,4 @@ function addJsonErrors(command: Command): void {
 }
 
 program.commands.forEach(addJsonErrors)
+acceptCallers(program)

@@ -8,3 +8,17 @@ export interface CheckResult {
   /** The hint says what to do. It is empty for `ok`. */
   readonly hint: string
 }
+
+export const ok = (name: string, what: string): CheckResult => ({ name, state: 'ok', what, hint: '' })
+export const warning = (name: string, what: string, hint: string): CheckResult => ({
+  name,
+  state: 'warning',
+  what,
+  hint,
+})
+export const failed = (name: string, what: string, hint: string): CheckResult => ({
+  name,
+  state: 'failed',
+  what,
+  hint,
+})

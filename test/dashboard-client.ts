@@ -24,8 +24,16 @@ export function createDashboardClient({ handler }: Dashboard): DashboardClient {
       ['Host', '127.0.0.1:5390'],
       ['Authorization', `Bearer ${token}`],
     ]
+    const { signal } = new AbortController()
     const body = new Blob([content]).stream()
-    const request = { method, target, fields, body, receivedAt: Date.now() } as unknown as IngressRequest
+    const request = {
+      method,
+      target,
+      fields,
+      body,
+      signal,
+      receivedAt: Date.now(),
+    } as unknown as IngressRequest
     const { status, body: answer } = await handler(request)
     return new Response(answer as ConstructorParameters<typeof Response>[0], { status })
   }

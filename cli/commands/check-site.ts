@@ -5,12 +5,13 @@ import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
+import type { CheckResult } from '../../client/check-result.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { collectReceipts } from '../../client/publish/receipts.ts'
+import { copiesNeeded } from '../../client/publish/store-copies.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { CheckResult } from './edge/check-result.ts'
 import { listed } from './publication-options.ts'
 
 const dayMs = 86_400_000
@@ -51,7 +52,7 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
   if (willing.length > 0)
     results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
   if (live.length === 0) return results
-  results.push(await storageResult(live, root, name))
+  results.push(await storageResult(live, root, name, copiesNeeded(edges.length)))
   return [...results, await pageResult(live, `${name}.${network.suffix}`)]
 }
 
@@ -101,13 +102,14 @@ async function storageResult(
   [edge]: readonly NetworkEdge[],
   root: string,
   site: string,
+  needed: number,
 ): Promise<CheckResult> {
   const { holders } = await callEdge(edge!, edgeApi.holders, { params: { cid: root } }).catch(error => {
     if (isFault(error)) return { holders: [] }
     throw error
   })
-  const what = `${holders.length} edges store all files`
-  if (holders.length > 1) return { name: 'storage', state: 'ok', what, hint: '' }
+  const what = holders.length === 1 ? '1 edge stores all files' : `${holders.length} edges store all files`
+  if (holders.length >= needed) return { name: 'storage', state: 'ok', what, hint: '' }
   const state = holders.length === 0 ? 'failed' : 'warning'
   return { name: 'storage', state, what, hint: `Publish the site again: inxt publish FOLDER ${site}` }
 }

@@ -1,21 +1,26 @@
-// `inxt dashboard`: a page with the edges of a network, on this machine or as a site of the network.
+// `inxt dashboard`: a page with your sites and the edges of a network, on this machine or as a site of the network.
 
 import { randomBytes } from 'node:crypto'
+import { withoutFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../dashboard/start.ts'
 import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
+import { edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal } from '../terminal.ts'
+import { requireRoots } from './domain/domain-lookup.ts'
+import { withUsualPaths } from './edge/settings-file.ts'
 
-interface DashboardOptions extends NetworkOptions {
+interface DashboardCommandOptions extends NetworkOptions {
   listen: string
+  roots?: string
   export?: string
   publicRpc?: string
 }
 
-export async function dashboard(options: DashboardOptions): Promise<void> {
+export async function dashboard(options: DashboardCommandOptions): Promise<void> {
   // A wrong network is an error of the command, not of the page.
   const network = await findEdges(options)
   if (options.export !== undefined) {
@@ -26,9 +31,24 @@ export async function dashboard(options: DashboardOptions): Promise<void> {
   }
   const at = parseListenAddress('--listen', options.listen, 5390)
   const signInCode = randomBytes(16).toString('base64url')
-  const server = await startDashboard(at, () => findEdges(options), { ...options, signInCode })
+  requireRoots(options.roots)
+  const own = await edgeOfMachine(options, network.suffix)
+  const server = await startDashboard(at, () => findEdges(options), {
+    ...options,
+    signInCode,
+    roots: options.roots ?? own?.roots,
+    servers: own ? [own] : [],
+  })
   const query = network.addresses?.builtIn ? `?code=${signInCode}` : ''
   createTerminal().line(`\n  http://${at.address}:${server.port}/${query}\n\n  Ctrl-C stops the dashboard.\n`)
   await shutdownSignal()
   await server.close(0)
+}
+
+/** Returns the edge in --data or the service of this machine, if it belongs to the network. */
+async function edgeOfMachine({ data }: NetworkOptions, suffix: string) {
+  const options = withUsualPaths({ ...(data !== undefined && { data }), preset: 'internet', set: [] })
+  const { settings } = (await edgeSettings(options).catch(withoutFault)) ?? {}
+  if (settings?.['edge.suffix'] !== suffix) return undefined
+  return { address: settings['edge.address'], options, roots: settings['domains.roots'] }
 }

@@ -147,7 +147,11 @@ async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promis
 async function openDashboard(plan: DevnetPlan, network: Network, stack: Stack): Promise<string | undefined> {
   const at = { address: plan.resolverAddress, port: dashboardPort }
   try {
-    const server = await startDashboard(at, async () => network, { data: plan.data })
+    const servers = plan.members.map(({ address, folder: data, configFile: config }) => ({
+      address,
+      options: { data, config, preset: 'devnet', set: [] },
+    }))
+    const server = await startDashboard(at, async () => network, { data: plan.data, servers })
     stack.defer(() => server.close(0))
     return `http://${at.address}:${server.port}/`
   } catch (error) {

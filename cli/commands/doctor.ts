@@ -3,16 +3,17 @@
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import type { CheckResult } from '../../client/check-result.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { markFailed } from '../command-caller.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { checkSite, checkSiteWithoutChain } from './check-site.ts'
 import { checkEdge } from './edge/check-machine.ts'
-import type { CheckResult } from './edge/check-result.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
@@ -24,7 +25,7 @@ interface DoctorOptions extends EdgeOptions {
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
   const results =
     site === undefined ? await checkSettings(withUsualPaths(options)) : await checkSiteOf(site, options)
-  if (results.some(({ state }) => state === 'failed')) process.exitCode = 1
+  if (results.some(({ state }) => state === 'failed')) markFailed()
   if (options.json) return printJson({ checks: results })
   printChecks(createTerminal(), results)
 }

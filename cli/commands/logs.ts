@@ -10,6 +10,7 @@ import { openFunctionLog } from '../../client/function-log.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { openRequestLog } from '../../client/proxy/request-log.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
+import { currentCaller } from '../command-caller.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
@@ -109,9 +110,10 @@ function printer<Line extends { readonly edge: string; readonly at: number }>(
 
 async function follow<Line>(read: () => Promise<Line[]>, print: (line: Line) => void): Promise<void> {
   const stop = new AbortController()
-  void shutdownSignal().then(() => stop.abort())
-  while (!stop.signal.aborted) {
-    await delay(pauseMs, stop.signal)
-    if (!stop.signal.aborted) for (const line of await read()) print(line)
+  const signal = currentCaller()?.signal ?? stop.signal
+  if (signal === stop.signal) void shutdownSignal().then(() => stop.abort())
+  while (!signal.aborted) {
+    await delay(pauseMs, signal)
+    if (!signal.aborted) for (const line of await read()) print(line)
   }
 }

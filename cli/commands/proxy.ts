@@ -1,16 +1,22 @@
-// `inxt proxy`: publishes a site that is nothing but its origin.
+// `inxt proxy` and `inxt origin`: publish a site that is nothing but its origin, and change its settings.
 
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
+import { RuleFiles } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
+import { cidOf } from '../../client/publish/point-name.ts'
 import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
-import { findEdges } from '../open-chain.ts'
+import { liveEdges } from '../../client/status.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readInput } from '../command-caller.ts'
+import { findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import {
   counted,
   listed,
@@ -34,24 +40,66 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   if (options.folder !== undefined) await requireEmpty(options.folder)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
-  try {
-    await writeFiles(folder, files)
+  const published = await withFiles(files, async folder => {
     const request = { ...sessionOptions(options, network, terminal), folder, name, isTemporary: true }
     if (!options.replace) await requireNothingLost(request)
     terminal.line()
-    const published = await publishFolder(request)
-    if (options.folder !== undefined) await writeFiles(options.folder, files)
-    warnOfExpiry(name, published)
-    if (options.json) return printJson({ ...published, origin })
-    const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
-    terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
-    printAddresses(terminal, published.urls, network)
-    terminal.line(
-      options.folder === undefined
-        ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
-        : `\n  After a change of ${join(options.folder, '_proxy.json')}: inxt publish ${options.folder} ${name}\n`,
+    return publishFolder({ ...request, source: { message: 'Forward requests to the origin' } })
+  })
+  if (options.folder !== undefined) await writeFiles(options.folder, files)
+  warnOfExpiry(name, published)
+  if (options.json) return printJson({ ...published, origin })
+  const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
+  terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
+  printAddresses(terminal, published.urls, network)
+  terminal.line(
+    options.folder === undefined
+      ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
+      : `\n  After a change of ${join(options.folder, '_proxy.json')}: inxt publish ${options.folder} ${name}\n`,
+  )
+}
+
+interface OriginOptions extends PublishingOptions {
+  readonly url?: string
+  readonly rules?: string
+}
+
+export async function originSettings(typed: string | undefined, options: OriginOptions): Promise<void> {
+  const name = await siteLabel(typed)
+  const network = await findEdges(options)
+  await using chain = await openChainFor(options)
+  using blocks = readBlocksFrom(await liveEdges(network))
+  const { contenthash } = await readName(chain.reader, chain.addresses, name)
+  const live = await RuleFiles.read(blocks.get, cidOf(contenthash))
+  const terminal = options.json ? quiet : createTerminal()
+  if (options.url === undefined && options.rules === undefined) {
+    const { origins, rules } = live.settings
+    if (options.json) return printJson({ name, ...live.settings })
+    // Standard output has the file alone, so that it can be edited and passed to --rules.
+    createTerminal(process.stderr).line(
+      `${name} has ${origins.length === 0 ? 'no origin' : `the origin ${listed(origins)}`}.`,
     )
+    return terminal.line(rules.trimEnd())
+  }
+  const rules =
+    options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
+  const request = { ...sessionOptions(options, network, terminal), name, isTemporary: true }
+  const published = await withFiles(live.changed({ url: options.url, rules }), folder =>
+    publishFolder({ ...request, folder, source: { message: 'Change the origin settings' } }),
+  )
+  for (const note of published.ruleNotes) printWarning(note)
+  if (options.json) return printJson(published)
+  terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
+}
+
+async function withFiles<T>(
+  files: ReadonlyMap<string, string>,
+  use: (folder: string) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
+  try {
+    await writeFiles(folder, files)
+    return await use(folder)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }

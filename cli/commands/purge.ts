@@ -10,6 +10,7 @@ import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { markFailed } from '../command-caller.ts'
 import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
@@ -66,7 +67,7 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   const { confirmed, unconfirmed, unsupported } = result
   const live = [...confirmed, ...unconfirmed, ...unsupported]
   const offline = edges.map(({ address }) => address).filter(address => !live.includes(address))
-  if (unsupported.length > 0) process.exitCode = 1
+  if (unsupported.length > 0) markFailed()
   if (options.json) return printJson({ name, ...result, offline, ms })
   createTerminal().line(
     `Purged at ${confirmed.length} of ${counted(live.length, 'live edge')} in ${durationText(ms)}.`,

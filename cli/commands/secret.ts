@@ -5,7 +5,7 @@ import { isEdgeFailure } from '../../base/api/response.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { fileLimits, readStandardInput, readTextFile } from '../../base/io/file.ts'
+import { readTextFile } from '../../base/io/file.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
 import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
@@ -22,6 +22,7 @@ import {
   secretsPurpose,
   secretText,
 } from '../../services/functions/site-secret.ts'
+import { canAsk, currentCaller, readInput } from '../command-caller.ts'
 import { askYesOrNo } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
@@ -46,9 +47,10 @@ export async function secretSet(
   const name = await siteLabel(typed)
   await change(name, options, async ({ isOpen }) => {
     if (isOpen) await warnOfReaders(name, options)
-    const value = process.stdin.isTTY
-      ? await promptSecret(`Value of ${key}: `)
-      : (await readStandardInput(fileLimits.text)).replace(/\r?\n$/, '')
+    const value =
+      process.stdin.isTTY && currentCaller() === undefined
+        ? await promptSecret(`Value of ${key}: `)
+        : (await readInput()).replace(/\r?\n$/, '')
     requireValue(key, value)
     return { [key]: value }
   })
@@ -86,7 +88,7 @@ async function warnOfReaders(name: string, { yes }: SecretOptions): Promise<void
   const what = `All edges of this network may serve ${name}, so all their operators can read its secrets.`
   line(`${paint('yellow', 'warning')}: ${what}`)
   line('A zone of your own admits only the edges that you choose (docs/publishing/functions.md).')
-  if (yes || !process.stdin.isTTY || (await askYesOrNo('Send the secret?'))) return
+  if (yes || !canAsk() || (await askYesOrNo('Send the secret?'))) return
   throw new Fault('input/declined', 'The secret was not sent.')
 }
 

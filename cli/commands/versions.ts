@@ -3,6 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { resolve, sep } from 'node:path'
 import type { CID } from 'multiformats/cid'
+import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
@@ -24,6 +25,7 @@ import {
   versionsRead,
 } from '../../client/publish/version-history.ts'
 import type { VersionSource } from '../../client/publish/version-notes.ts'
+import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
@@ -190,7 +192,11 @@ export async function history(
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const network = await findNetwork(options)
-  const { versions, previews } = await describeVersions(chain, network.edges, name, options.limit)
+  const described = await describeVersions(chain, network.edges, name, options.limit)
+  const [versions, previews] = await Promise.all([
+    withSizes(network.edges, described.versions),
+    withSizes(network.edges, described.previews),
+  ])
   if (options.json) return printJson(options.previews ? previews : versions)
   const terminal = createTerminal()
   const texts = await sourceTexts([...versions, ...previews])
@@ -200,14 +206,15 @@ export async function history(
   else if (!options.previews) {
     terminal.line()
     terminal.table(
-      ['', 'when', 'block', 'version', 'by', 'address', 'about'],
-      versions.map(({ cid, at, block, by, url, isRollback }, i) => [
+      ['', 'when', 'block', 'version', 'by', 'address', 'size', 'about'],
+      versions.map(({ cid, at, block, by, url, bytes, isRollback }, i) => [
         i === 0 ? 'live' : `${i}`,
         timeText(at),
         `${block}`,
         cid ?? 'no site',
         by,
         address(url),
+        bytes === null ? '' : sizeText(bytes),
         isRollback ? `rollback ${texts[i]}`.trim() : texts[i]!,
       ]),
     )

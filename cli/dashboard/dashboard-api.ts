@@ -5,6 +5,7 @@
 //   GET /why?name=&client=         which edges DNS names for a client
 //   GET /site?name=                the versions of a site, and who stores the live one
 //   GET /sites?owner=              the sites that an account may publish
+//   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
 //   GET /account?address=          balance and bills of an owner; without an address that of the wallet
 //   GET /spending.csv?address=     the bills for a spreadsheet
@@ -20,11 +21,12 @@ import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
 import { errorJson, faultJson, json } from '../../edge/json-response.ts'
 import {
   bytesResponse,
+  fieldValue,
   type Handler,
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import type { LocalWalletOptions } from './local-wallet.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
 import { createPaymentAnswers } from './payments-api.ts'
@@ -36,7 +38,7 @@ export interface Dashboard extends AsyncDisposable {
 
 export function createDashboard(
   findNetwork: () => Promise<Network>,
-  options: LocalWalletOptions,
+  options: DashboardOptions,
   files: PageFiles,
 ): Dashboard {
   const network = new NetworkAnswers(findNetwork, options)
@@ -49,6 +51,7 @@ export function createDashboard(
     '/why': query => network.why(query),
     '/site': query => network.site(query.get('name') ?? ''),
     '/sites': query => network.sitesOf(query.get('owner') ?? ''),
+    '/publications': query => network.publications(query.get('names')?.split(',') ?? []),
     '/domain': query => network.domain(query.get('name') ?? '', query.get('owner') ?? ''),
     '/account': (query, now) => payments.account(query.get('address'), now),
     '/earnings': (query, now) => payments.earnings(query.get('edge') ?? '', now),
@@ -59,7 +62,7 @@ export function createDashboard(
     const url = new URL(target, 'http://localhost')
     const { pathname, searchParams } = url
     if (method === 'GET' || method === 'HEAD') {
-      const file = fileResponse(files, pathname)
+      const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
       if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(searchParams, now))
       if (pathname === '/spending.csv') {

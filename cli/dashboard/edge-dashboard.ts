@@ -3,10 +3,11 @@
 
 import type { Settings } from '../../config/all-settings.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { edgeAccount } from '../read-edge-settings.ts'
+import { type EdgeOptions, edgeAccount } from '../read-edge-settings.ts'
 
-/** `data` is the data folder of the edge. Faults as `readPageFiles` and `createDashboard`. */
-export function dashboardOfEdge(data: string, settings: Settings): Handler {
+/** Faults as `readPageFiles` and `createDashboard`. */
+export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Handler {
+  const { data, config, preset, set } = edge
   const self = {
     number: 1,
     address: settings['edge.address'],
@@ -16,7 +17,14 @@ export function dashboardOfEdge(data: string, settings: Settings): Handler {
     httpsPort: settings['http.tlsPort'],
     overlayPort: 0,
   }
-  const options = { ...edgeAccount(data, settings), knownEdges: [self] }
+  const options = {
+    ...edgeAccount(data, settings),
+    knownEdges: [self],
+    roots: settings['domains.roots'],
+    servers: [
+      { address: self.address, options: { data, preset, set, ...(config !== undefined && { config }) } },
+    ],
+  }
   const open = async (): Promise<Handler> => {
     const [{ findEdges }, { createDashboard }, { readPageFiles }] = await Promise.all([
       import('../open-chain.ts'),

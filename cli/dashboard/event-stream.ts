@@ -3,7 +3,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { ActionEvent, WalletAnswer } from '../../client/dashboard/action-events.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import type { IngressResponse } from '../../edge/semantics/message.ts'
@@ -11,6 +11,9 @@ import { WalletError } from '../../registry-contract/io/wallet/external-wallet.t
 
 /** An action reports to the page that started it, and asks the wallet there. */
 export interface Page {
+  /** It aborts when the page has left, or its visitor has signed out. */
+  readonly signal: AbortSignal
+  readonly emit: (event: ActionEvent) => void
   readonly onProgress: (event: ProgressEvent) => void
   /** Asks the wallet in the browser. Rejects with a WalletError. */
   readonly askWallet: (method: string, params: readonly unknown[]) => Promise<unknown>
@@ -25,7 +28,12 @@ interface Waiting {
 /** EIP-1193: disconnected. */
 const closed = (): WalletError => new WalletError(4900, 'The page was closed.')
 
+const runningMax = 32
+/** A page that leaves this many events unread has left. */
+const unreadMax = 20_000
+
 export class PageRequests {
+  #running = 0
   readonly #waiting = new Map<string, Waiting>()
 
   /** Passes on what the wallet of this account answered. Answers to ended actions are ignored. */
@@ -37,16 +45,24 @@ export class PageRequests {
     else waiting.reject(new WalletError(Number(error.code), String(error.message).slice(0, 300)))
   }
 
-  /** Runs an action for this account; its events are the body. If the page is closed, the wallet no longer answers. */
-  respond(address: string, run: (page: Page) => Promise<unknown>): IngressResponse {
+  /**
+   * Runs an action for this account; its events are the body. After `left` aborts, the wallet no longer answers. Fault
+   * net/limited.
+   */
+  respond(address: string, left: AbortSignal, run: (page: Page) => Promise<unknown>): IngressResponse {
+    if (this.#running >= runningMax)
+      throw new Fault('net/limited', `${runningMax} actions are running already.`)
     const own = new Set<string>()
+    const cancelled = new AbortController()
+    const signal = AbortSignal.any([left, cancelled.signal])
     let isOpen = true
     const start = (controller: ReadableStreamDefaultController<Uint8Array>): void => {
       const emit = (event: ActionEvent): void => {
-        if (isOpen) controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
+        if (controller.desiredSize! < -unreadMax) cancelled.abort()
+        if (!signal.aborted) controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
       }
       const askWallet = async (method: string, params: readonly unknown[]): Promise<unknown> => {
-        if (!isOpen) throw closed()
+        if (signal.aborted) throw closed()
         const id = randomUUID()
         const { promise, resolve, reject } = Promise.withResolvers<unknown>()
         this.#waiting.set(id, { address, resolve, reject })
@@ -54,17 +70,26 @@ export class PageRequests {
         emit({ wallet: { id, method, params } })
         return promise
       }
-      void resultOf(run({ onProgress: progress => emit({ progress }), askWallet })).then(event => {
-        emit(event)
-        if (isOpen) controller.close()
-      })
+      this.#running++
+      void resultOf(run({ signal, emit, onProgress: progress => emit({ progress }), askWallet })).then(
+        event => {
+          this.#running--
+          emit(event)
+          if (isOpen) controller.close()
+          cancelled.abort()
+        },
+      )
     }
-    const cancel = (): void => {
-      isOpen = false
+    const rejectAll = (): void => {
       for (const id of own) {
         this.#waiting.get(id)?.reject(closed())
         this.#waiting.delete(id)
       }
+    }
+    signal.addEventListener('abort', rejectAll, { once: true })
+    const cancel = (): void => {
+      isOpen = false
+      cancelled.abort()
     }
     const fields = [
       ['Content-Type', 'application/x-ndjson'],
@@ -80,6 +105,6 @@ async function resultOf(running: Promise<unknown>): Promise<ActionEvent> {
   } catch (error) {
     if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
     const [what, meaning, hint] = error.responseLines()
-    return { error: { what, meaning, hint } }
+    return { error: { code: error.code, what, meaning, hint } }
   }
 }

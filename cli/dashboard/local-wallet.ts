@@ -13,12 +13,8 @@ import {
   readWalletKey,
   sentFolderFor,
 } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { type AccountOptions, openChainFor } from '../open-chain.ts'
-
-export interface LocalWalletOptions extends AccountOptions {
-  /** On a private network, it takes the place of the passphrase. */
-  readonly signInCode?: string
-}
+import { openChainFor } from '../open-chain.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()
 
@@ -29,7 +25,7 @@ export interface UnlockedWallet {
 }
 
 /** Faults as `openChainFor`, and `wallet/locked` for a wrong passphrase. */
-export async function unlockWallet(options: LocalWalletOptions, passphrase: string): Promise<UnlockedWallet> {
+export async function unlockWallet(options: DashboardOptions, passphrase: string): Promise<UnlockedWallet> {
   await using chain = await openChainFor(options)
   const { chainId, builtIn } = chain.addresses
   const { signInCode } = options
@@ -47,7 +43,7 @@ export async function unlockWallet(options: LocalWalletOptions, passphrase: stri
 }
 
 /** Returns null if this machine has no usable wallet. */
-export async function findLocalWallet(options: LocalWalletOptions): Promise<LocalWallet | null> {
+export async function findLocalWallet(options: DashboardOptions): Promise<LocalWallet | null> {
   await using chain = await openChainFor(options)
   const address = await readWalletAddress(chain.walletFile).catch(() => undefined)
   if (address !== undefined) return { address: address.toLowerCase(), isEncrypted: true }

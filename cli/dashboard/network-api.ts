@@ -1,36 +1,44 @@
 // Answers of the dashboard about edges, sites and domains, which need no sign-in.
 
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
+import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkOverview } from '../../client/dashboard/edge-summaries.ts'
 import {
   type DomainOverview,
+  type ListedSite,
   networkOverview,
   type SiteOverview,
 } from '../../client/dashboard/network-overview.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { type OwnSite, ownSites } from '../../client/own-sites.ts'
-import { siteHistory } from '../../client/publish/version-history.ts'
+import { ownSites } from '../../client/own-sites.ts'
+import { siteUrls } from '../../client/publish/site-urls.ts'
+import { describeVersions, siteHistory } from '../../client/publish/version-history.ts'
+import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
-import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
-import { domainState, requireRoots } from '../commands/domain/domain-lookup.ts'
+import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
+import { answersFor, domainState, requireRoots, securityAt } from '../commands/domain/domain-lookup.ts'
+import { hostRecords } from '../commands/domain/print-servers.ts'
+import { browserUrl } from '../commands/publication-options.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
-import { type NetworkOptions, openChainFor } from '../open-chain.ts'
+import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
 
 const versionsMax = 20
+const namesMax = 50
 /** Several pages share one question to the edges. */
 const keptMs = 1000
 
 export class NetworkAnswers {
   readonly #findNetwork: () => Promise<Network>
-  readonly #options: NetworkOptions
+  readonly #options: DashboardOptions
   #asked: { readonly at: number; readonly overview: Promise<NetworkOverview> } | undefined
 
-  constructor(findNetwork: () => Promise<Network>, options: NetworkOptions) {
+  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions) {
     this.#findNetwork = findNetwork
     this.#options = options
   }
@@ -50,22 +58,49 @@ export class NetworkAnswers {
     const network = await this.#findNetwork()
     const name = await siteLabel(typed)
     await using chain = await openChainFor(this.#options)
-    const versions = await siteHistory(chain, name, versionsMax)
-    const previews = (await listPreviews())
+    const edges = await liveEdges(network)
+    const described = await describeVersions(chain, edges, name, versionsMax)
+    const open = (url: string | null): string | null => (url && browserUrl([url], network)) ?? null
+    const versions = described.versions.map(version => ({ ...version, url: open(version.url) }))
+    // Edges of release 42b76520 list no previews.
+    const ofMachine = (await listPreviews())
       .filter(one => one.name === name && one.suffix === network.suffix)
-      .map(({ cid, publishedAt }) => ({ cid, publishedAt }))
+      .filter(({ cid }) => described.previews.every(preview => preview.cid !== cid))
+      .map(({ cid, publishedAt }) => ({ cid, at: publishedAt, url: null, branchUrl: null }))
+    const previews = [...described.previews, ...ofMachine]
       .filter(({ cid }) => versions.every(version => version.cid !== cid))
+      .map(one => ({ ...one, publishedAt: one.at, url: open(one.url), branchUrl: open(one.branchUrl) }))
     const live = versions[0]?.cid
-    if (!live) return { name, versions, previews, holders: [] }
-    const [edge] = await liveEdges(network)
-    const { holders } = await callEdge(edge!, edgeApi.holders, { params: { cid: live } })
-    return { name, versions, previews, holders: holders.map(({ address }) => address) }
+    const { holders } = live
+      ? await callEdge(edges[0]!, edgeApi.holders, { params: { cid: live } })
+      : { holders: [] }
+    return {
+      name,
+      versions: await withSizes(edges, versions),
+      previews: await withSizes(edges, previews),
+      holders: holders.map(({ address }) => address),
+    }
   }
 
-  async sitesOf(owner: string): Promise<OwnSite[]> {
+  async sitesOf(owner: string): Promise<ListedSite[]> {
     const account = requireAddress(owner, 'an address')
+    const network = await this.#findNetwork()
     await using chain = await openChainFor(this.#options)
-    return await ownSites(chain, account)
+    return (await ownSites(chain, account)).map(site => ({
+      ...site,
+      url: browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network) ?? null,
+    }))
+  }
+
+  /** Returns the time of the last change of each site that has had a version. */
+  async publications(typed: readonly string[]): Promise<Record<string, number>> {
+    if (typed.length > namesMax) throw new Fault('input/invalid', `name at most ${namesMax} sites`)
+    const names = await Promise.all(typed.map(siteLabel))
+    await using chain = await openChainFor(this.#options)
+    const times = names.map(async name =>
+      (await siteHistory(chain, name, 1)).map(({ at }) => [name, at] as const),
+    )
+    return Object.fromEntries((await Promise.all(times)).flat())
   }
 
   /** Says what is missing before a domain shows the site of this account. */
@@ -73,14 +108,21 @@ export class NetworkAnswers {
     const domain = requireDomain(typed)
     const account = requireAddress(owner, 'an address')
     await using chain = await openChainFor(this.#options)
-    const { claims, edges, result } = await domainState(chain, domain, requireRoots(undefined))
+    const { claims, edges, result } = await domainState(chain, domain, requireRoots(this.#options.roots))
     const own = claims.find(({ claim }) => claim.owner === account)
     const isServed = result.kind === 'served' && result.claim.owner === account
+    const isMissing = own !== undefined && !isServed
+    const nameServers = isMissing ? nameServersOf(own.claim, edges) : []
+    const security = isServed ? await securityAt(edges, domain, result.delegation.ds) : undefined
     return {
       domain,
       isServed,
       state: resultText(result),
-      nameServers: own === undefined || isServed ? [] : nameServersOf(own.claim, edges),
+      nameServers,
+      records: isMissing ? hostRecords(own.claim, `${own.label}.${chain.addresses.suffix}`, nameServers) : [],
+      // With several claims, the answer of an edge does not say whose it serves.
+      isConfirmedByText: isMissing && claims.length === 1 && (await answersFor(edges, domain)),
+      securityProblem: (security && securityText(security)) ?? null,
     }
   }
 }

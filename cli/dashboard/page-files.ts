@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { Fault } from '../../base/fault.ts'
 import { bytesResponse, type Field, type IngressResponse } from '../../edge/semantics/message.ts'
 
@@ -51,10 +52,19 @@ export async function readPageFiles(page: 'dashboard' | 'resolver' = 'dashboard'
   return new Map(names.map((name, i) => [`/${name === 'index.html' ? '' : name}`, files[i]!]))
 }
 
+const compressed = new WeakMap<Uint8Array, Uint8Array>()
+
 /** Returns undefined if there is no such file. */
-export function fileResponse(files: PageFiles, path: string): IngressResponse | undefined {
+export function fileResponse(
+  files: PageFiles,
+  path: string,
+  acceptEncoding = '',
+): IngressResponse | undefined {
   const bytes = files.get(path)
   if (bytes === undefined) return undefined
   const type = types[path.slice(1) || 'index.html']!
-  return bytesResponse(200, [['Content-Type', type], ...fileFields], bytes)
+  const fields: Field[] = [['Content-Type', type], ['Vary', 'Accept-Encoding'], ...fileFields]
+  if (!/\bgzip\b(?!;\s*q=0(?![.\d]*[1-9]))/.test(acceptEncoding)) return bytesResponse(200, fields, bytes)
+  if (!compressed.has(bytes)) compressed.set(bytes, gzipSync(bytes))
+  return bytesResponse(200, [...fields, ['Content-Encoding', 'gzip']], compressed.get(bytes)!)
 }

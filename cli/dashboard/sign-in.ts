@@ -21,15 +21,19 @@ export interface Visitor {
   readonly address: string
   /** All times in this file are in ms since the epoch. */
   readonly expiresAt: number
-  /** Opens the wallet file of this machine; undefined for a wallet in the browser. */
+  /** Opens the key that the visitor has unlocked; undefined for a wallet in the browser. */
   readonly openWallet?: OpenWallet | undefined
+  /** The key is the wallet file of this machine. */
+  readonly isLocal?: boolean | undefined
+  /** It aborts at the sign-out, and ends the logs that the visitor follows. */
+  readonly signedOut: AbortController
 }
 
 interface Admission extends Pick<Visitor, 'address' | 'expiresAt'> {
   readonly token: string
 }
 
-interface Prompt extends Visitor {
+interface Prompt extends Pick<Visitor, 'address' | 'expiresAt'> {
   /** These are the host and port of the page that asked. */
   readonly host: string
   readonly text: string
@@ -88,10 +92,10 @@ export class SignIn {
   }
 
   /** A token for a visitor who has proved to have the account. */
-  admit({ address, openWallet }: Omit<Visitor, 'expiresAt'>, now: number): Admission {
+  admit({ address, openWallet, isLocal }: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
     const token = randomBytes(32).toString('hex')
     const expiresAt = now + sessionMs
-    keep(this.#visitors, token, { address, openWallet, expiresAt })
+    keep(this.#visitors, token, { address, openWallet, isLocal, expiresAt, signedOut: new AbortController() })
     return { address, expiresAt, token }
   }
 
@@ -103,6 +107,7 @@ export class SignIn {
   }
 
   signOut(authorization: string | undefined): void {
+    this.#visitors.get(tokenIn(authorization))?.signedOut.abort()
     this.#visitors.delete(tokenIn(authorization))
   }
 }
@@ -117,5 +122,5 @@ function keep<Value>(entries: Map<string, Value>, key: string, value: Value): vo
 }
 
 function refused(what: string): Fault {
-  return new Fault('wallet/refused', what, { hint: 'Sign in again with your wallet.' })
+  return new Fault('wallet/refused', what, { hint: 'Sign in again.' })
 }

@@ -6,14 +6,14 @@ import { createMeter } from '../../base/meter.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { createDashboard } from './dashboard-api.ts'
-import type { LocalWalletOptions } from './local-wallet.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
 import { readPageFiles } from './page-files.ts'
 
 /** Faults: net/port-taken, state/broken without the built page. */
 export async function startDashboard(
   at: ListenAddress,
   findNetwork: () => Promise<Network>,
-  options: LocalWalletOptions,
+  options: DashboardOptions,
 ): Promise<Pick<HttpServer, 'port' | 'close'>> {
   const dashboard = createDashboard(findNetwork, options, await readPageFiles())
   const log = createLog({ name: 'dashboard', level: 'error' })

@@ -12,28 +12,30 @@ import { ignoreFile } from '../../content/io/excluded-files.ts'
 import { json } from '../../edge/json-response.ts'
 import { collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
+import type { Fields } from './action-context.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
-import {
-  findLocalWallet,
-  type LocalWalletOptions,
-  type UnlockedWallet,
-  unlockWallet,
-} from './local-wallet.ts'
+import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
+import { openMemberKey } from './member-key.ts'
+import { serversOf } from './own-servers.ts'
 import { ownEdges } from './owned-edges.ts'
-import { SignIn } from './sign-in.ts'
+import { SignIn, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
-import { actions, type Fields } from './wallet-actions.ts'
+import { actions } from './wallet-actions.ts'
 
 const jsonBytesMax = 100_000
+/** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
+const actionBytesMax = 8 * 1024 * 1024
 const changesShown = 200
 
 export class VisitorRoutes implements AsyncDisposable {
   readonly #findNetwork: () => Promise<Network>
-  readonly #options: LocalWalletOptions
+  readonly #options: DashboardOptions
   readonly #signIn = new SignIn()
   readonly #folders = new ReceivedFolders()
   readonly #requests = new PageRequests()
@@ -42,7 +44,7 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #onAction: () => void
 
   /** `onAction` is called after each action. */
-  constructor(findNetwork: () => Promise<Network>, options: LocalWalletOptions, onAction: () => void) {
+  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
     this.#onAction = onAction
@@ -53,8 +55,8 @@ export class VisitorRoutes implements AsyncDisposable {
     const { method, fields, receivedAt: now, body } = request
     const host = fieldValue(fields, 'host') ?? ''
     const authorization = fieldValue(fields, 'authorization')
-    const sent = async (): Promise<Fields> => {
-      const value = await collectJson(body, jsonBytesMax)
+    const sent = async (bytesMax = jsonBytesMax): Promise<Fields> => {
+      const value = await collectJson(body, bytesMax)
       return typeof value === 'object' && value !== null ? (value as Fields) : {}
     }
     if (method === 'POST' && pathname === '/sign-in/text') {
@@ -74,15 +76,20 @@ export class VisitorRoutes implements AsyncDisposable {
     if (method === 'POST' && pathname === '/sign-in/local') {
       const { passphrase = '' } = await sent()
       const { address, open } = await this.#unlock(`${passphrase}`)
+      return json(200, this.#signIn.admit({ address, openWallet: open, isLocal: true }, now))
+    }
+    if (method === 'POST' && pathname === '/sign-in/member') {
+      const { address, open } = await openMemberKey(this.#options, await sent())
       return json(200, this.#signIn.admit({ address, openWallet: open }, now))
     }
     if (method === 'GET' && pathname !== '/visitor') throw nothingAt(pathname)
-    const { address, openWallet } = this.#signIn.visitorOf(authorization, now)
+    const visitor = this.#signIn.visitorOf(authorization, now)
+    const { address } = visitor
     if (method === 'PUT' && pathname === '/folder') {
       await this.#folders.add(address, searchParams.get('path') ?? '', body)
       return json(200, null)
     }
-    if (method === 'GET') return json(200, await this.#visitor(address))
+    if (method === 'GET') return json(200, await this.#visitor(visitor))
     if (method !== 'POST') throw nothingAt(pathname)
     if (pathname === '/sign-out') {
       this.#signIn.signOut(authorization)
@@ -99,15 +106,16 @@ export class VisitorRoutes implements AsyncDisposable {
     if (pathname === '/plan') return json(200, await this.#plan(address, await sent()))
     const name = pathname.replace(/^\/do\//, '')
     if (!Object.hasOwn(actions, name)) throw nothingAt(pathname)
-    const [given, network] = await Promise.all([sent(), this.#findNetwork()])
+    const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
     const context = {
       network,
       options: this.#options,
-      address,
-      openWallet,
+      visitor,
       folder: () => this.#folders.pathOf(address),
     }
-    return this.#requests.respond(address, page =>
+    const expired = AbortSignal.timeout(Math.ceil(visitor.expiresAt - now))
+    const left = AbortSignal.any([request.signal, visitor.signedOut.signal, expired])
+    return this.#requests.respond(address, left, page =>
       actions[name]!({ ...context, page }, given).finally(this.#onAction),
     )
   }
@@ -123,14 +131,24 @@ export class VisitorRoutes implements AsyncDisposable {
     }
   }
 
-  async #visitor(address: string): Promise<VisitorOverview> {
+  async #visitor(visitor: Visitor): Promise<VisitorOverview> {
+    const { address, isLocal = false } = visitor
     await using chain = await openChainFor(this.#options)
-    const [edges, { eth, inxt }] = await Promise.all([ownEdges(chain, address), chain.balancesOf(address)])
+    const { addresses, reader } = chain
+    const [edges, { eth, inxt }, servers, members] = await Promise.all([
+      ownEdges(chain, address),
+      chain.balancesOf(address),
+      serversOf(visitor, this.#options),
+      addresses.builtIn ? new Members(reader, addresses).list() : [],
+    ])
     return {
       address,
       ethWei: `${eth}`,
       inxtWei: `${inxt}`,
       edges: edges.flatMap(({ addresses: [first] }) => first ?? []),
+      servers: servers.map(server => server.address),
+      isLocal,
+      members: Object.fromEntries(members.map(({ account, name }) => [account, name])),
     }
   }
 

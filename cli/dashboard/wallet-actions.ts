@@ -1,12 +1,13 @@
-// What the page does with the wallet of its visitor: publish, change the live version, pay, claim. The work is done
-// here, by the same functions as the commands; the wallet in the browser only signs.
+// What the page does with the wallet of its visitor: run a command, publish the folder that it has sent, pay, claim.
+// The work is done here, by the same functions as the commands; the wallet in the browser only signs.
+//
+// `make-live`, `statistics` and `claim-domain` are routes of release 42b76520. The page runs commands instead.
 
-import { publicEndpoints } from '../../base/text/endpoint-url.ts'
+import { messageLengthMax } from '../../base/api/publisher.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
-import type { Network } from '../../client/network-profile.ts'
 import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
 import { createSteps, type OnProgress } from '../../client/progress.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
@@ -15,39 +16,27 @@ import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
-import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import {
   claimCall,
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { createExternalWallet } from '../../registry-contract/io/wallet/external-wallet.ts'
 import { requireForeign } from '../commands/domain/domain-lookup.ts'
 import { localUrls, requireVersion } from '../commands/publication-options.ts'
-import { type NetworkOptions, openChainFor } from '../open-chain.ts'
+import { openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { printWarning } from '../terminal.ts'
-import type { Page } from './event-stream.ts'
+import { type ActionContext, type Fields, walletOf } from './action-context.ts'
+import { runCommand } from './page-commands.ts'
 import { PaymentActions } from './payment-actions.ts'
 
-export interface ActionContext {
-  readonly network: Network
-  readonly options: NetworkOptions
-  /** This account has signed in. */
-  readonly address: string
-  /** It opens the wallet file on this machine. Without it, the wallet in the browser signs. */
-  readonly openWallet?: OpenWallet | undefined
-  /** Returns the folder with the files that the page has sent. */
-  readonly folder: () => string
-  readonly page: Page
-}
-
-export type Fields = Readonly<Record<string, unknown>>
 type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
 
 const statisticsDays = 30
 
 export const actions: Readonly<Record<string, Action>> = {
+  command: runCommand,
+
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
       const { root, urls, edges, files, bytes } = await publishFolder(request)
@@ -116,7 +105,7 @@ export const actions: Readonly<Record<string, Action>> = {
     const label = await siteLabel(textOf(name))
     requireForeign(domain, context.network.suffix)
     await using chain = await openChainFor(context.options, walletOf(context))
-    const call = claimCall(chain.addresses, claimOf(chain.addresses, domain, context.address, label))
+    const call = claimCall(chain.addresses, claimOf(chain.addresses, domain, context.visitor.address, label))
     const wallet = await chain.openWallet()
     await createSteps(context.page.onProgress).step(`claim ${domain} for ${label}`, () => wallet.send(call))
     return { domain }
@@ -147,11 +136,15 @@ type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promis
 /** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
-  { name: typed, isEncrypted, makePublic }: Fields,
+  { name: typed, isEncrypted, makePublic, message }: Fields,
   run: FolderAction,
 ): Promise<unknown> {
   const name = await siteLabel(textOf(typed))
   const folder = context.folder()
+  const note = textOf(message)
+    .replace(/\p{Cc}+/gu, ' ')
+    .trim()
+    .slice(0, messageLengthMax)
   const onProgress: OnProgress = event =>
     context.page.onProgress({ ...event, title: event.title.replace(folder, 'the files') })
   const request = {
@@ -161,6 +154,7 @@ async function withFolder(
     folder,
     isTemporary: true,
     makePublic: makePublic === true,
+    ...(note !== '' && { source: { message: note } }),
   }
   if (isEncrypted !== true) return run(request, undefined)
   const key = await readSiteKey(`${name}.${context.network.suffix}`, undefined)
@@ -175,13 +169,4 @@ function sessionOf(context: ActionContext): SessionOptions {
     // The page has shown the cost, and the wallet shows that of each transaction.
     confirm: async () => {},
   }
-}
-
-function walletOf({ network, address, openWallet, page }: ActionContext): OpenWallet {
-  if (openWallet !== undefined) return openWallet
-  // The visitor may be a stranger.
-  const [url = ''] = publicEndpoints(network.rpc).split(',')
-  const chain = { name: `INXT .${network.suffix}`, url: url.trim() }
-  return async (rpc, chainId) =>
-    createExternalWallet({ rpc, chainId, address, chain, request: page.askWallet })
 }

@@ -103,8 +103,11 @@ export function addDomains(program: Command): void {
     .action(async (domain, options) => (await claims()).domainShow(domain, options))
 }
 
+const dryRunOption = ['--dry-run', 'show the difference, and change nothing', false] as const
+
 function naming(command: Command): Command {
   return withKey(command)
+    .option(...dryRunOption)
     .argument('<name>', 'name below the domain, such as www or *; @ is the domain itself')
     .argument('<type>', 'type of the record; SITE shows a site, and ALIAS has the addresses of another host')
 }
@@ -135,6 +138,7 @@ export function addDns(program: Command): void {
 
   example(writing(dns.command('add')), 'inxt dns add example.com @ MX 10 mail.example.com')
     .description('add a record beside those of the same name and type')
+    .option('--instead-of <data>', 'remove the record with this data in the same change')
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsAdd([domain, name, type, data], options),
     )
@@ -164,6 +168,7 @@ export function addDns(program: Command): void {
   example(withKey(dns.command('undo')), 'inxt dns undo example.com')
     .description('take a change of records back')
     .argument('[change]', 'id from the history (default: the latest that is not undone)')
+    .option(...dryRunOption)
     .option(...dropMxOption)
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
 

@@ -1,4 +1,4 @@
-// `inxt logs`, `inxt secret` and `inxt redis`: the functions of a site, and the values that they store.
+// `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
 import { example, granting, onChain, spending, wholeNumber, withWallet } from './options.ts'
@@ -25,7 +25,40 @@ export function addFunctions(program: Command): void {
       false,
     )
     .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))
+  addValues(program)
   addSecrets(program)
+}
+
+function addValues(program: Command): void {
+  const kv = program.command('kv').description('read and change the stored values of a site')
+  const keyWords = ['<key>', 'key of the value'] as const
+  const load = () => import('../commands/kv.ts')
+
+  example(granting(kv.command('list')), 'inxt kv list mysite --prefix user:')
+    .description('list the keys')
+    .argument(...siteWords)
+    .option('--prefix <text>', 'only the keys that begin with this text')
+    .option('--after <key>', 'begin after this key')
+    .option('--limit <count>', 'number of keys', wholeNumber, 100)
+    .action(async (name, options) => (await load()).kvList(name, options))
+
+  example(granting(kv.command('get')), 'inxt kv get visits mysite')
+    .description('print a value')
+    .argument(...keyWords)
+    .argument(...siteWords)
+    .action(async (key, name, options) => (await load()).kvGet(key, name, options))
+
+  example(granting(kv.command('put')), 'inxt kv put greeting mysite < greeting.txt')
+    .description('store standard input as a value; an existing key keeps its metadata and its expiry')
+    .argument(...keyWords)
+    .argument(...siteWords)
+    .action(async (key, name, options) => (await load()).kvPut(key, name, options))
+
+  example(granting(kv.command('delete')), 'inxt kv delete greeting mysite')
+    .description('delete a key')
+    .argument(...keyWords)
+    .argument(...siteWords)
+    .action(async (key, name, options) => (await load()).kvDelete(key, name, options))
 }
 
 function addSecrets(program: Command): void {

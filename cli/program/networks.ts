@@ -53,8 +53,9 @@ export function addNetworks(program: Command): void {
     .action(async options => (await import('../commands/status.ts')).status(options))
 
   example(onNetwork(program.command('dashboard')), 'inxt dashboard')
-    .description('show the edges of a network, their answers and the versions of sites on a local web page')
+    .description('manage your sites, and look at the edges of a network, on a local web page')
     .option('--listen <address:port>', 'address of the page', '127.0.0.1:5390')
+    .option('--roots <addresses>', 'root servers for the check of domains (default: the public ones)')
     .option('--export <folder>', 'write the page to a folder, to publish it as a site of the network')
     .option(...publicRpc)
     .action(async options => (await import('../commands/dashboard.ts')).dashboard(options))

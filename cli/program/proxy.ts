@@ -1,4 +1,4 @@
-// `inxt proxy`, `inxt purge` and `inxt purge-key`: an existing server behind the edges.
+// `inxt proxy`, `inxt origin`, `inxt purge` and `inxt purge-key`: an existing server behind the edges.
 
 import type { Command } from 'commander'
 import { collect, example, onChain, spending, wholeNumber, withWallet } from './options.ts'
@@ -28,6 +28,13 @@ export function addProxy(program: Command): void {
     .action(async (site, origin, options) =>
       (await import('../commands/proxy.ts')).proxy(site, origin, options),
     )
+
+  example(publishing(program.command('origin')), 'inxt origin mysite --url https://new.example.com')
+    .description('print the _proxy.json of a site, or change its origin or that file and keep the rest')
+    .argument(...siteWords)
+    .option('--url <origin>', 'scheme, host and optionally port of the new server')
+    .option('--rules <file>', 'new _proxy.json; - is standard input')
+    .action(async (site, options) => (await import('../commands/proxy.ts')).originSettings(site, options))
 
   example(withWallet(onChain(program.command('purge'))), 'inxt purge mysite /news --prefix /blog/')
     .description('remove cached responses of the origins of a site at all edges')

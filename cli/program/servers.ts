@@ -101,6 +101,29 @@ export function addDoctor(program: Command): void {
     .action(async (site, options) => (await import('../commands/doctor.ts')).doctor(site, options))
 }
 
+export function addDeny(program: Command): void {
+  const deny = program
+    .command('deny')
+    .description('refuse names, domains and CIDs at the edge of this server')
+  const rule = ['<rule>', 'a name, a domain, a CID, or a path such as /ipns/example.com/photos*'] as const
+  const load = () => import('../commands/deny.ts')
+
+  example(withJson(onEdge(deny.command('list'))), 'sudo inxt deny list')
+    .description('list the rules of this edge, and the other lists that it follows')
+    .action(async options => (await load()).denyList(options))
+
+  example(withJson(onEdge(deny.command('add'))), 'sudo inxt deny add badsite --reason phishing')
+    .description('answer requests for this content with status 451, and delete it from this edge')
+    .argument(...rule)
+    .option('--reason <text>', 'note for the operators of this edge')
+    .action(async (typed, options) => (await load()).denyAdd(typed, options))
+
+  example(withJson(onEdge(deny.command('remove'))), 'sudo inxt deny remove badsite')
+    .description('remove a rule')
+    .argument(...rule)
+    .action(async (typed, options) => (await load()).denyRemove(typed, options))
+}
+
 const standalone: typeof servers = [
   ['--standalone', 'run a single server; use `inxt serve` instead'],
   ['--zone <name=file>', 'with --standalone: see `inxt serve dns`', true],

@@ -1,6 +1,8 @@
 // What the dashboard shows of edges, from their reports. Its server and its page both use it.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import type { CheckResult } from '../check-result.ts'
+import { checkRunning } from '../check-running-edge.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface EdgeOverview {
@@ -22,6 +24,11 @@ export interface EdgeFigures {
   readonly memoryBytes: number
   readonly content: Pick<EdgeStatus['content'], 'blocks' | 'bytes' | 'bytesMax'>
   readonly chain: Pick<EdgeStatus['chain'], 'height' | 'healthy' | 'behindMs'>
+  readonly checks: readonly CheckResult[]
+  /** These are the numbers of stored versions, of certificates, and of sites that the operator refuses. */
+  readonly sites: number
+  readonly certificates: number
+  readonly deniedSites: number
   readonly closedPorts: readonly string[]
   /** Other edges received wrong data from it, so DNS does not name it. */
   readonly isExcluded: boolean
@@ -50,20 +57,36 @@ interface EdgeReport {
   readonly status: EdgeStatus | undefined
 }
 
-export function summarizeEdges(suffix: string, reports: readonly EdgeReport[]): NetworkOverview {
-  return { suffix, edges: reports.map(report => overviewOf(report, reports)) }
+export function summarizeEdges(
+  suffix: string,
+  reports: readonly EdgeReport[],
+  isPrivate: boolean,
+): NetworkOverview {
+  const edges = reports.map(report => overviewOf(report, reports, isPrivate))
+  return { suffix, edges, ...(isPrivate && { isPrivate }) }
 }
 
-function overviewOf({ edge, status }: EdgeReport, reports: readonly EdgeReport[]): EdgeOverview {
+function overviewOf(
+  { edge, status }: EdgeReport,
+  reports: readonly EdgeReport[],
+  isPrivate: boolean,
+): EdgeOverview {
   const { number, address, httpPort, httpsPort } = edge
   const others = reports.flatMap(other => (other.edge === edge ? [] : (other.status?.members ?? [])))
   const views = others.filter(({ host }) => host === address)
   const by = reports.filter(other => other.edge !== edge && other.status !== undefined).length
   const alive = views.filter(({ standing }) => standing === 'alive').length
-  return { number, address, httpPort, httpsPort, report: status && figuresOf(status), seen: { alive, by } }
+  return {
+    number,
+    address,
+    httpPort,
+    httpsPort,
+    report: status && figuresOf(status, isPrivate),
+    seen: { alive, by },
+  }
 }
 
-function figuresOf(status: EdgeStatus): EdgeFigures {
+function figuresOf(status: EdgeStatus, isPrivate: boolean): EdgeFigures {
   const {
     version,
     startedAt,
@@ -85,6 +108,10 @@ function figuresOf(status: EdgeStatus): EdgeFigures {
     version,
     startedAt,
     memoryBytes,
+    checks: checkRunning(status, isPrivate),
+    sites: content.holds.length,
+    certificates: status.certificates.held,
+    deniedSites: content.deniedSites ?? 0,
     closedPorts,
     isExcluded,
     content: { blocks: content.blocks, bytes: content.bytes, bytesMax: content.bytesMax },

@@ -1,18 +1,27 @@
 // What the dashboard shows of a network: the reports of its edges in short, and the versions of a site.
 
 import type { Network } from '../network-profile.ts'
+import type { OwnSite } from '../own-sites.ts'
 import type { FileChange } from '../publish/compare-versions.ts'
 import type { PublicationPlan } from '../publish/dry-run.ts'
-import type { SiteVersion } from '../publish/version-history.ts'
+import type { DescribedVersion, SitePreview } from '../publish/version-history.ts'
 import { edgeReports } from '../status.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
+
+export interface ListedSite extends OwnSite {
+  /** A browser of this machine can open it. */
+  readonly url: string | null
+}
+
+/** The size is null if no edge has the version. */
+type Sized<Version> = Version & { readonly bytes: number | null }
 
 export interface SiteOverview {
   readonly name: string
   /** The newest version is first. */
-  readonly versions: readonly SiteVersion[]
-  /** These were published from this machine and were never live. The newest is first. */
-  readonly previews: readonly { readonly cid: string; readonly publishedAt: number }[]
+  readonly versions: readonly Sized<DescribedVersion>[]
+  /** These were never live. The newest is first. */
+  readonly previews: readonly Sized<SitePreview & { readonly publishedAt: number }>[]
   /** The edges at these addresses store all of the live version. */
   readonly holders: readonly string[]
 }
@@ -25,6 +34,12 @@ export interface DomainOverview {
   readonly state: string
   /** The owner enters these at the registrar of the domain. */
   readonly nameServers: readonly { readonly host: string; readonly addresses: readonly string[] }[]
+  /** With these records instead, the domain stays at its DNS provider. */
+  readonly records: readonly { readonly name: string; readonly type: string; readonly data: string }[]
+  /** The edges answer for the domain, because such records confirm the claim. */
+  readonly isConfirmedByText: boolean
+  /** It says what is wrong with DNSSEC, and continues the same sentence. */
+  readonly securityProblem: string | null
 }
 
 /** The wallet file of the machine that serves the dashboard. */
@@ -43,6 +58,12 @@ export interface VisitorOverview {
   readonly inxtWei: string
   /** The account owns or runs the edges at these addresses. */
   readonly edges: readonly string[]
+  /** The visitor may check and change the edges at these addresses, which run on the machine of the dashboard. */
+  readonly servers: readonly string[]
+  /** The visitor has signed in with the wallet file of that machine. */
+  readonly isLocal: boolean
+  /** A private network has names for the accounts of its members. */
+  readonly members: Readonly<Record<string, string>>
 }
 
 /** The changes and the cost of a publication, before anything is spent. */
@@ -63,6 +84,5 @@ export interface PlanOverview {
 }
 
 export async function networkOverview(network: Network): Promise<NetworkOverview> {
-  const overview = summarizeEdges(network.suffix, await edgeReports(network))
-  return network.addresses?.builtIn ? { ...overview, isPrivate: true } : overview
+  return summarizeEdges(network.suffix, await edgeReports(network), network.addresses?.builtIn !== undefined)
 }

@@ -50,7 +50,7 @@ export class PublicNetwork {
   }
 
   async edges(): Promise<NetworkOverview> {
-    const { suffix, askEdge } = this.#sources
+    const { suffix, addresses, askEdge } = this.#sources
     const [status, registered] = await Promise.all([this.#ask(edgeApi.status, {}), this.#registered()])
     const reports = await Promise.all(
       registered.map(async (edge, i) => {
@@ -64,9 +64,12 @@ export class PublicNetwork {
         return { edge: { number: i + 1, address: edge.addresses[0]!, httpPort, httpsPort }, status: answer }
       }),
     )
-    const overview = summarizeEdges(suffix, reports)
+    const overview = summarizeEdges(suffix, reports, addresses.builtIn !== undefined)
     if (askEdge !== undefined) return overview
-    return { suffix, edges: overview.edges.map(edge => ({ ...edge, isUnread: edge.report === undefined })) }
+    return {
+      ...overview,
+      edges: overview.edges.map(edge => ({ ...edge, isUnread: edge.report === undefined })),
+    }
   }
 
   why(query: URLSearchParams): Promise<WhyResponse> {

@@ -15,14 +15,18 @@ export interface ProxySite {
   readonly shield?: boolean | undefined
 }
 
+/** Returns the origin as `_redirects` has it. Fault input/invalid. */
+export function requireOrigin(text: string): string {
+  const url = originNameOf(text)
+  if (url !== undefined) return url
+  throw new Fault('input/invalid', 'the origin must be a scheme, a host and optionally a port', {
+    hint: 'Write it like https://origin.example.com, without a path, a user name or a password.',
+  })
+}
+
 /** Returns the text of each file by its name. Fault input/invalid. */
 export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<string, string> {
-  const url = originNameOf(origin)
-  if (url === undefined) {
-    throw new Fault('input/invalid', 'the origin must be a scheme, a host and optionally a port', {
-      hint: 'Write it like https://origin.example.com, without a path, a user name or a password.',
-    })
-  }
+  const url = requireOrigin(origin)
   // An origin that is reached by HTTPS takes every visitor for one of HTTPS. Its cookies would not reach the others.
   const file = { httpsOnly: url.startsWith('https:'), origins: { [url]: settings }, cache: [], access: [] }
   const json = `${JSON.stringify(file, null, 2)}\n`

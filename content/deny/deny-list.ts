@@ -12,6 +12,9 @@ import { CID } from 'multiformats/cid'
 import { decode as decodeMultihash } from 'multiformats/hashes/digest'
 import { Fault } from '../../base/fault.ts'
 
+/** An edge reads this file of its data folder after all other lists. */
+export const ownDenyFile = 'own.deny'
+
 const rulesMax = 2_000_000
 const ruleLengthMax = 2048
 /** The rules with "*" for one name or CID are compared one by one. */

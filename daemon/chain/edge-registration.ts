@@ -10,6 +10,7 @@ import { delay, realClock } from '../../base/io/clock.ts'
 import { passphraseVariable } from '../../base/io/environment-variables.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { configuredPassphrase } from '../../base/io/passphrase.ts'
+import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { EdgePlace, SignByEdge } from '../../registry-contract/io/wallet/edge-transactions.ts'
@@ -43,9 +44,6 @@ const retried = [
 ] as const
 
 /** An edge of a private network has no other usual reason to be without an entry. */
-export const removedHint =
-  'If `inxt network members` lacks this server, it was removed. Stop it, or join anew with an empty data folder.'
-
 /** Registers this edge, or updates its entry, if there is a wallet. Throws Faults of the wallet's file. */
 export async function registerEdge(
   context: EdgeContext,

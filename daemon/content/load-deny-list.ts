@@ -3,6 +3,7 @@
 // If a list cannot be read later, the previous rules stay in force. The copy of a downloaded list is kept in the data
 // folder, so that its rules hold from the first request after a restart.
 
+import { existsSync } from 'node:fs'
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileText } from '../../base/bytes.ts'
@@ -12,7 +13,7 @@ import { isUrl, type ListDownloads, openListDownloads } from '../../base/io/down
 import { unreadable } from '../../base/io/file.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { DenyList } from '../../content/deny/deny-list.ts'
+import { DenyList, ownDenyFile } from '../../content/deny/deny-list.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 const bytesMax = 64 * 1024 * 1024
@@ -24,18 +25,28 @@ export async function loadDenyList(
   apply: (list: DenyList) => Promise<void>,
 ): Promise<void> {
   const copies = join(folder, 'deny-lists')
+  const own = join(folder, ownDenyFile)
   const serialise = createKeyedMutex()
   let downloads: ListDownloads | undefined
-  let sources: readonly string[] = []
+  let sources: readonly string[] | undefined
+  let hasOwn = existsSync(own)
   let watcher: Disposable | undefined
   stack.defer(() => {
     downloads?.[Symbol.dispose]()
     watcher?.[Symbol.dispose]()
   })
 
+  /** The watcher is slower while it has no file, so it gets this one only once it exists. */
+  const ownFiles = (): string[] => {
+    if (!hasOwn && existsSync(own)) {
+      hasOwn = true
+      reload()
+    }
+    return hasOwn ? [own] : []
+  }
   const load = async (): Promise<void> => {
     const wanted = settings['content.denyLists'].split(',').filter(Boolean)
-    if (wanted.join() !== sources.join()) {
+    if (wanted.join() !== sources?.join()) {
       if (wanted.some(isUrl)) await mkdir(copies, { recursive: true })
       const opened = await openListDownloads(wanted, copies, log, renewMs)
       downloads?.[Symbol.dispose]()
@@ -43,20 +54,21 @@ export async function loadDenyList(
       sources = wanted
       // The watcher must know the files before they are read and before the first download ends.
       watcher?.[Symbol.dispose]()
-      watcher = await watchFiles(wanted.map(opened.fileOf), reload, log)
+      watcher = await watchFiles(() => wanted.map(opened.fileOf).concat(ownFiles()), reload, log)
     }
     const list = new DenyList()
-    for (const source of sources) {
+    const all = wanted.concat(existsSync(own) ? own : [])
+    for (const source of all) {
       // The rest of a URL may contain a key.
       const name = isUrl(source) ? `the list from ${URL.parse(source)?.host}` : source
       const [rules, errors] = [list.size, list.errors.length]
-      await runInSlices(list.add(await readList(downloads!.fileOf(source)), name))
+      await runInSlices(list.add(await readList(source === own ? own : downloads!.fileOf(source)), name))
       if (list.size === rules && list.errors.length > errors)
         throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)
     }
     for (const what of list.errors) log.error({ what }, 'a line of a deny list is invalid and has no effect')
     await apply(list)
-    if (sources.length > 0) log.info({ rules: list.size }, 'the deny list is in force')
+    if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in force')
   }
   const reload = (): void => {
     serialise('', load).catch(error =>

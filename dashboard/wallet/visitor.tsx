@@ -90,7 +90,7 @@ export function useVisitorState(): VisitorState {
       if ('progress' in event) onProgress(event.progress)
       else if ('wallet' in event) void answer(event.wallet)
       else if ('error' in event) throw new Error(`${event.error.what}\n${event.error.hint}`)
-      else {
+      else if ('result' in event) {
         refresh()
         return event.result as never
       }

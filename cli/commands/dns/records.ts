@@ -20,14 +20,7 @@ import { printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../zone/open-keyring.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { recordsOf, zoneOpener } from './served-records.ts'
-import {
-  changeZone,
-  type DnsOptions,
-  openSession,
-  printDifference,
-  printResult,
-  type Session,
-} from './session.ts'
+import { carryOut, type DnsOptions, openSession, printDifference, type Session } from './session.ts'
 
 export interface RecordOptions extends DnsOptions {
   readonly ttl?: number
@@ -35,6 +28,7 @@ export interface RecordOptions extends DnsOptions {
   readonly check?: string
   readonly backup: boolean
   readonly near?: string
+  readonly insteadOf?: string
 }
 
 export type RecordWords = readonly [domain: string, name: string, type: string, data: readonly string[]]
@@ -47,24 +41,24 @@ export async function dnsAdd(words: RecordWords, options: RecordOptions): Promis
   await using session = await openSession(words[0], options)
   const { name, type, entries } = await typedSet(session, words, options)
   const begin = await zoneOpener(session)
-  const result = await changeZone(session, 'add', draft => {
+  const { insteadOf } = options
+  await carryOut(session, 'add', options, draft => {
     begin(draft)
+    if (insteadOf !== undefined) removeRecords(draft, name, type, typedData(type, insteadOf, draft.log.apex))
     // Without --ttl, a record joins its set as it is.
     const ttlS = options.ttl ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
   })
-  printResult(session, result, options)
 }
 
 export async function dnsSet(words: RecordWords, options: RecordOptions): Promise<void> {
   await using session = await openSession(words[0], options)
   const set = await typedSet(session, words, options)
   const begin = await zoneOpener(session)
-  const result = await changeZone(session, 'set', draft => {
+  await carryOut(session, 'set', options, draft => {
     begin(draft)
     setRecords(draft, set)
   })
-  printResult(session, result, options)
 }
 
 export async function dnsRemove([domain, ...words]: RecordWords, options: DnsOptions): Promise<void> {
@@ -74,10 +68,9 @@ export async function dnsRemove([domain, ...words]: RecordWords, options: DnsOpt
   const all =
     words[2].length === 0 ? [undefined] : dataWords(type, words[2]).map(text => typedData(type, text, apex))
   await zoneOpener(session)
-  const result = await changeZone(session, 'remove', draft => {
+  await carryOut(session, 'remove', options, draft => {
     for (const data of all) removeRecords(draft, name, type, data)
   })
-  printResult(session, result, options)
 }
 
 /** Several addresses are several records. The data of every other type may have spaces. */
@@ -200,9 +193,8 @@ export async function dnsUndo(
 ) {
   await using session = await openSession(domain, options)
   const change = changeToUndo(session.zone.log, id)
-  const result = await changeZone(session, `undo ${change.id.slice(0, 8)}`, draft => {
+  await carryOut(session, `undo ${change.id.slice(0, 8)}`, options, draft => {
     undoChange(draft, change)
     if (!options.dropMx) requireMailKept(session.domain, draft.log.recordSets(), draft.recordSets())
   })
-  printResult(session, result, options)
 }

@@ -15,7 +15,7 @@ import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import type { LogId } from '../../../resolver/changes/change.ts'
 import { type Author, keyAlgorithm, keyAuthor } from '../../../resolver/changes/change-key.ts'
-import { differenceLines } from '../../../resolver/changes/draft.ts'
+import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
 import type { TsigKey } from '../../../resolver/transfer/tsig.ts'
 import { parseTsigKeys } from '../../../resolver/transfer/tsig-key-file.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
@@ -23,6 +23,7 @@ import { createTerminal, printJson, printWarning, quiet, type Terminal } from '.
 
 export interface DnsOptions extends AccountOptions {
   readonly key?: string
+  readonly dryRun?: boolean
   readonly json: boolean
 }
 
@@ -129,6 +130,27 @@ export async function changeZone(session: Session, note: string, edit: Edit): Pr
     if (!known.includes(warning)) printWarning(warning)
   warnOfUnconfirmed(result)
   return result
+}
+
+/** Makes a change and prints it. With --dry-run, it prints the difference and the warnings only. */
+export async function carryOut(
+  session: Session,
+  note: string,
+  options: DnsOptions,
+  edit: Edit,
+): Promise<void> {
+  if (!options.dryRun) return printResult(session, await changeZone(session, note, edit), options)
+  const { zone, domain, terminal } = session
+  const draft = new Draft(zone.log)
+  await edit(draft)
+  draft.requireValid()
+  const known = zoneWarnings(domain, zone.log.recordSets())
+  for (const warning of zoneWarnings(domain, draft.recordSets()))
+    if (!known.includes(warning)) printWarning(warning)
+  const difference = differenceLines(draft.writes())
+  if (options.json) return printJson({ domain, change: null, difference })
+  printDifference(terminal, difference, true)
+  terminal.line('  Nothing was changed.')
 }
 
 export function warnOfUnconfirmed({ unconfirmed }: ChangeResult): void {

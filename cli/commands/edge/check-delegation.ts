@@ -3,8 +3,8 @@
 import { edgeApi } from '../../../base/api/edge.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import type { CheckResult } from '../../../client/check-result.ts'
 import { checkDelegation, type DelegationCheck } from '../network/delegation.ts'
-import type { CheckResult } from './check-result.ts'
 
 /**
  * Compares the parent zone with the edges that a running edge knows, so it needs no chain. Returns undefined for a

@@ -18,10 +18,11 @@ import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
+import { checkRunning, openHint } from '../../../client/check-running-edge.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
-import { removedHint } from '../../../daemon/chain/edge-registration.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
@@ -39,7 +40,6 @@ import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { openSandbox } from '../../../services/functions/io/sandbox.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
 import { delegationOf, delegationResult } from './check-delegation.ts'
-import type { CheckResult } from './check-result.ts'
 import { registerGas } from './register.ts'
 import { openTrialListeners } from './trial-listeners.ts'
 
@@ -57,20 +57,6 @@ export interface CheckContext {
 }
 
 type ChainContext = CheckContext & { readonly chain: OpenChain }
-
-const ok = (name: string, what: string): CheckResult => ({ name, state: 'ok', what, hint: '' })
-const warning = (name: string, what: string, hint: string): CheckResult => ({
-  name,
-  state: 'warning',
-  what,
-  hint,
-})
-const failed = (name: string, what: string, hint: string): CheckResult => ({
-  name,
-  state: 'failed',
-  what,
-  hint,
-})
 
 /** Other machines cannot reach it from outside its network. */
 function isLocalAddress(address: string): boolean {
@@ -211,8 +197,6 @@ function portsOf(settings: Settings): PortNumbers {
   return { tcp: tcp.filter(port => port !== 0), dns: settings['dns.port'] }
 }
 
-const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
-
 const takenHint =
   'Stop the program that uses it, which `ss -lnptu` names, or let it listen at another address.'
 const resolvedHint =
@@ -287,43 +271,6 @@ export async function checkPorts({
   if (seen === settings['edge.address']) return [local, ok('reachability', `another edge reaches ${all}`)]
   const hint = `Set edge.address to ${seen}, unless the edge announces another address on purpose.`
   return [local, warning('reachability', `other edges see this machine as ${seen}`, hint)]
-}
-
-const dataHint =
-  'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
-
-/** Returns nothing if one of the edge's problems explains why DNS does not name it. */
-function checkNamed(
-  { closedPorts = [], isExcluded, serving, address, problems = [] }: EdgeStatus,
-  isPrivate: boolean,
-): CheckResult[] {
-  const name = 'reachability'
-  if (closedPorts.length > 0)
-    return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
-  if (isExcluded)
-    return [
-      failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint),
-    ]
-  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
-  if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
-  const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
-  return [failed(name, 'DNS does not name this edge', hint)]
-}
-
-/** The status of a running edge, as the edge reports it. */
-function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResult[] {
-  const { problems = [] } = status
-  const { healthy, height } = status.chain
-  return [
-    ok('edge', `runs, version ${status.version}`),
-    healthy
-      ? ok('chain', `block ${height}`)
-      : warning('chain', `not followed since block ${height}`, 'The edge serves the names that it knows.'),
-    ...problems.map(({ kind, what, hint }) =>
-      (kind === 'stale' ? warning : failed)(kind, printableText(what), printableText(hint)),
-    ),
-    ...checkNamed(status, isPrivate),
-  ]
 }
 
 async function checkFunctions({ settings }: CheckContext): Promise<CheckResult> {

@@ -40,7 +40,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
       settings,
       folder: data,
       log,
-      dashboard: dashboardOfEdge(data, settings),
+      dashboard: dashboardOfEdge({ ...options, data }, settings),
     }).catch(async error => {
       await unlock()
       throw error

@@ -1,0 +1,30 @@
+// What every action of the page works with: the network, the visitor, and the wallet that signs for the visitor.
+
+import { publicEndpoints } from '../../base/text/endpoint-url.ts'
+import type { Network } from '../../client/network-profile.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { createExternalWallet } from '../../registry-contract/io/wallet/external-wallet.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
+import type { Page } from './event-stream.ts'
+import type { Visitor } from './sign-in.ts'
+
+export interface ActionContext {
+  readonly network: Network
+  readonly options: DashboardOptions
+  readonly visitor: Visitor
+  /** Returns the folder with the files that the page has sent. */
+  readonly folder: () => string
+  readonly page: Page
+}
+
+export type Fields = Readonly<Record<string, unknown>>
+
+/** Returns the key that the visitor has unlocked, or else the wallet in the browser. */
+export function walletOf({ network, visitor: { address, openWallet }, page }: ActionContext): OpenWallet {
+  if (openWallet !== undefined) return openWallet
+  // The visitor may be a stranger.
+  const [url = ''] = publicEndpoints(network.rpc).split(',')
+  const chain = { name: `INXT .${network.suffix}`, url: url.trim() }
+  return async (rpc, chainId) =>
+    createExternalWallet({ rpc, chainId, address, chain, request: page.askWallet })
+}

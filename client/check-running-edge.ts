@@ -1,0 +1,65 @@
+// The checks of `inxt doctor` that need nothing but the status of an edge. Browsers load this file too.
+
+import type { EdgeStatus } from '../base/api/edge.ts'
+import { printableText } from '../base/text/printable-text.ts'
+import { removedHint } from '../registry-contract/built-in/removed-hint.ts'
+import { type CheckResult, failed, ok, warning } from './check-result.ts'
+
+const fullShare = 0.9
+const certificatesShown = 5
+
+export const openHint = 'Open these ports in the firewall, and forward them at the router or cloud provider.'
+
+const dataHint =
+  'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
+
+/** Returns nothing if one of the edge's problems explains why DNS does not name it. */
+function checkNamed(
+  { closedPorts = [], isExcluded, serving, address, problems = [] }: EdgeStatus,
+  isPrivate: boolean,
+): CheckResult[] {
+  const name = 'reachability'
+  if (closedPorts.length > 0)
+    return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
+  if (isExcluded)
+    return [
+      failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint),
+    ]
+  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin')) return []
+  if (serving.includes(address)) return [ok(name, 'DNS names this edge')]
+  const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
+  return [failed(name, 'DNS does not name this edge', hint)]
+}
+
+/** The status of a running edge, as the edge reports it. */
+export function checkRunning(status: EdgeStatus, isPrivate: boolean): CheckResult[] {
+  const { problems = [] } = status
+  const { healthy, height } = status.chain
+  return [
+    ok('edge', `runs, version ${status.version}`),
+    healthy
+      ? ok('chain', `block ${height}`)
+      : warning('chain', `not followed since block ${height}`, 'The edge serves the names that it knows.'),
+    ...problems.map(({ kind, what, hint }) =>
+      (kind === 'stale' ? warning : failed)(kind, printableText(what), printableText(hint)),
+    ),
+    ...checkNamed(status, isPrivate),
+    ...checkStore(status),
+    ...status.certificates.problems
+      .slice(0, certificatesShown)
+      .map(({ host, what }) =>
+        warning('certificate', printableText(`${host}: ${what}`), 'The edge orders it again by itself.'),
+      ),
+  ]
+}
+
+function checkStore({ content: { bytes, bytesMax } }: EdgeStatus): CheckResult[] {
+  if (bytes <= fullShare * bytesMax) return []
+  return [
+    warning(
+      'store',
+      'the store is nearly full',
+      'Raise store.bytesMax, or the edge cannot store more sites.',
+    ),
+  ]
+}

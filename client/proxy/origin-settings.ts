@@ -1,0 +1,91 @@
+// Reads and changes the origin settings of a published site, without its folder.
+
+import { Fault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { decodeNode } from '../../content/dag/decode-node.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { parseRedirects } from '../../edge/sites/redirects.ts'
+import { readSiteFile } from '../io/read-blocks-from-edges.ts'
+import { requireOrigin } from './proxy-site.ts'
+
+export interface OriginSettings {
+  /** The rules of `_redirects` forward requests to these servers. */
+  readonly origins: readonly string[]
+  /** This is the text of `_proxy.json`. It is empty if the site has none. */
+  readonly rules: string
+  /** The site has nothing but files with rules. Any other site is changed in its project. */
+  readonly isEditable: boolean
+}
+
+export interface OriginChange {
+  readonly url?: string | undefined
+  readonly rules?: string | undefined
+}
+
+const ruleFiles = ['_redirects', proxyFileName, '_headers', '_edges']
+const fileBytesMax = 1024 * 1024
+
+export class RuleFiles {
+  readonly settings: OriginSettings
+  readonly #files: ReadonlyMap<string, string>
+
+  private constructor(files: ReadonlyMap<string, string>, hasOthers: boolean) {
+    const { origins } = parseRedirects(files.get('_redirects') ?? '').redirects
+    this.#files = files
+    this.settings = {
+      origins,
+      rules: files.get(proxyFileName) ?? '',
+      isEditable: !hasOthers && origins.length > 0,
+    }
+  }
+
+  /** `root` is undefined for a name without a site. Faults: content/*, bytes/too-large. */
+  static async read(get: GetBlock, root: string | undefined): Promise<RuleFiles> {
+    const files = new Map<string, string>()
+    if (root === undefined) return new RuleFiles(files, false)
+    const cid = parseCid(root)
+    const node = decodeNode(cid, await get(cid))
+    for (const name of ruleFiles) {
+      const bytes = await readSiteFile(get, cid, name, fileBytesMax)
+      if (bytes !== undefined) files.set(name, Buffer.from(bytes).toString())
+    }
+    return new RuleFiles(files, node.kind !== 'directory' || node.links.length > files.size)
+  }
+
+  /** Returns the text of each file by its name. All other rules stay as they are. Fault input/invalid. */
+  changed({ url, rules }: OriginChange): ReadonlyMap<string, string> {
+    const { origins, isEditable } = this.settings
+    if (!isEditable)
+      throw new Fault(
+        'input/invalid',
+        origins.length === 0 ? 'the site has no origin' : 'the site has files too',
+        {
+          meaning: 'Only a site that is nothing but its origin can be changed without its folder.',
+          hint: `Edit _redirects and ${proxyFileName} in its folder and publish that, or use \`inxt proxy\`.`,
+        },
+      )
+    const files = new Map(this.#files)
+    if (rules !== undefined) files.set(proxyFileName, rules)
+    if (url !== undefined) this.#moveOrigin(files, requireOrigin(url))
+    const { errors } = parseProxyFile(files.get(proxyFileName) ?? '{}')
+    if (errors.length === 0) return files
+    throw new Fault('input/invalid', errors.map(({ what }) => `${proxyFileName}: ${what}`).join('\n'))
+  }
+
+  #moveOrigin(files: Map<string, string>, url: string): void {
+    const [before, ...others] = this.settings.origins
+    const mention = new RegExp(`${before!.replace(/\W/g, '\\$&')}(?![\\w.:-])`, 'g')
+    for (const name of ['_redirects', proxyFileName])
+      if (files.has(name))
+        files.set(
+          name,
+          files.get(name)!.replace(mention, () => url),
+        )
+    const after = parseRedirects(files.get('_redirects')!).redirects.origins
+    if (others.length === 0 && after.length === 1 && after[0] === url) return
+    throw new Fault('input/invalid', `_redirects has several origins, or spells ${before} in another way`, {
+      hint: 'Edit the file in the folder of the site, and publish that.',
+    })
+  }
+}

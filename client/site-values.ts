@@ -1,0 +1,77 @@
+// The stored values of a site, for its owner.
+
+import type { JsonRoute } from '../base/api/response.ts'
+import { isEdgeFailure } from '../base/api/response.ts'
+import type { ResponseOf } from '../base/api/route.ts'
+import { valueBytesMax, valuesApi } from '../base/api/values.ts'
+import { Fault } from '../base/fault.ts'
+import { callEdge, type EdgeCall, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import { readName } from '../registry-contract/io/read-name.ts'
+import { encodeGrant, grantText, valuesRoot } from '../registry-contract/signed/upload-grant.ts'
+import { admittedEdges } from './edges-of-site.ts'
+import type { PrivateEdges } from './io/private-edges.ts'
+import type { NetworkEdge } from './network-profile.ts'
+import { cidOf } from './publish/point-name.ts'
+import type { OpenChain } from './wallet/chain-access.ts'
+
+export type ListedValues = ResponseOf<typeof valuesApi.list>
+
+const grantMs = 10 * 60_000
+const timeoutMs = 15_000
+
+/** All methods throw the Faults of the edges. */
+export class SiteValues {
+  readonly #name: string
+  readonly #edges: readonly EdgeEndpoint[]
+  readonly #authorization: string
+
+  private constructor(name: string, edges: readonly EdgeEndpoint[], authorization: string) {
+    this.#name = name
+    this.#edges = edges
+    this.#authorization = authorization
+  }
+
+  /** Only edges that the owner admits get the requests. Faults: chain/*, wallet/*, net/unreachable. */
+  static async open(chain: OpenChain, channel: PrivateEdges, live: readonly NetworkEdge[], name: string) {
+    const { zonehash } = await readName(chain.reader, chain.addresses, name)
+    const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))
+    const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+    const signature = await (await chain.openWallet()).sign(grantText(terms))
+    const encrypted = edges.map(({ addresses: [address = ''], httpPort }) =>
+      channel.encrypted({ address, httpPort }),
+    )
+    return new SiteValues(name, encrypted, encodeGrant({ ...terms, signature }))
+  }
+
+  list(range: { prefix: string; after: string; countMax: number }): Promise<ListedValues> {
+    return this.#ask(valuesApi.list, range)
+  }
+
+  async get(key: string): Promise<Buffer> {
+    return Buffer.from((await this.#ask(valuesApi.get, { key })).value, 'base64')
+  }
+
+  async put(key: string, value: Uint8Array): Promise<void> {
+    if (value.length > valueBytesMax)
+      throw new Fault('bytes/too-large', `a value has at most ${valueBytesMax} bytes, not ${value.length}`)
+    await this.#ask(valuesApi.put, { key, value: Buffer.from(value).toString('base64') })
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#ask(valuesApi.put, { key, value: null })
+  }
+
+  async #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
+    const call = { params: { name: this.#name }, body, authorization: this.#authorization, timeoutMs }
+    let last: unknown
+    for (const edge of this.#edges) {
+      try {
+        return await callEdge(edge, route, ...([call] as never))
+      } catch (error) {
+        if (!isEdgeFailure(error)) throw error
+        last = error
+      }
+    }
+    throw last
+  }
+}
