@@ -1,9 +1,11 @@
 // `npm run frameworks [NAME ...]`: publishes sample projects unchanged to a devnet, and uses each in Chromium.
 //
 // The installed and built projects stay in a folder outside the repository, and are built again only after a change.
+// `--install-only` does the part that needs npm's registry.
 
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -18,7 +20,10 @@ import { checkPublished, type SampleProject, writeFiles } from './sample-project
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { folder: { type: 'string', default: join(cacheFolder(), 'frameworks') } },
+  options: {
+    folder: { type: 'string', default: join(cacheFolder(), 'frameworks') },
+    'install-only': { type: 'boolean' },
+  },
 })
 const timeoutMs = 1_200_000
 for (const name of ['NEXT', 'ASTRO', 'NUXT']) process.env[`${name}_TELEMETRY_DISABLED`] = '1'
@@ -29,21 +34,27 @@ function outputOf({ code, stdout, stderr }: Ran): string {
   return stdout
 }
 
-/** Returns the root of the site. */
-async function publish({ name, files }: SampleProject, data: string): Promise<string> {
+/** Writes a project that is new or has changed, and installs its packages. */
+async function install({ name, files }: SampleProject): Promise<void> {
   const cwd = join(values.folder, name)
-  const [stampFile, stamp] = [`${cwd}.built`, hash('sha256', JSON.stringify(files))]
-  const isBuilt = (await readOptionalText(stampFile)) === stamp
-  if (!isBuilt) {
-    await rm(cwd, { recursive: true, force: true })
-    await writeFiles(cwd, files)
-    if ('package.json' in files)
-      outputOf(await ran('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs }))
-  }
+  const [stampFile, stamp] = [`${cwd}.installed`, hash('sha256', JSON.stringify(files))]
+  if ((await readOptionalText(stampFile)) === stamp) return
+  for (const path of [cwd, `${cwd}.built`]) await rm(path, { recursive: true, force: true })
+  await writeFiles(cwd, files)
+  if ('package.json' in files)
+    outputOf(await ran('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs }))
+  await writeFile(stampFile, stamp)
+  console.log(`installed ${name}`)
+}
+
+/** Returns the root of the site. */
+async function publish({ name }: SampleProject, data: string): Promise<string> {
+  const cwd = join(values.folder, name)
+  const isBuilt = existsSync(`${cwd}.built`)
   outputOf(await inxt(['init', name, '--force'], { cwd }))
   const words = ['publish', '--data', data, '--json', ...(isBuilt ? ['--no-build'] : [])]
   const { root } = JSON.parse(outputOf(await inxt(words, { cwd, timeoutMs })))
-  await writeFile(stampFile, stamp)
+  await writeFile(`${cwd}.built`, '')
   return root
 }
 
@@ -59,6 +70,8 @@ async function visit(project: SampleProject, browser: Browser, { localhostPort }
 const projects = [...frameworkProjects, ...hostProjects].filter(
   ({ name }) => positionals.length === 0 || positionals.includes(name),
 )
+for (const project of projects) await install(project)
+if (values['install-only']) process.exit()
 await using stack = new AsyncDisposableStack()
 const place = stack.adopt(await reservePlace(1), one => one.remove())
 const devnet = stack.adopt(await startDevnet(place), async one => void (await one.stop()))
