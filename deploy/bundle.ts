@@ -4,10 +4,11 @@
 //   npm run bundle -- [--arch x64|arm64] [--out FOLDER]
 
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { installPinned } from '../base/io/optional-packages.ts'
 import packageJson from '../package.json' with { type: 'json' }
 
 const { values } = parseArgs({
@@ -34,9 +35,11 @@ try {
   const target = ['--os=linux', `--cpu=${arch}`, '--libc=glibc']
   const quiet = ['--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts']
   execFileSync('npm', ['install', ...target, ...quiet, join(work, tarball)], { cwd: home, stdio: 'inherit' })
-  // Only the devnet needs an Ethereum node, and only a compiler the headers of Node.js.
-  for (const unused of ['@foundry-rs', join(`node-linux-${arch}`, 'include')])
-    rmSync(join(home, 'node_modules', unused), { recursive: true, force: true })
+  // Only a compiler needs the headers of Node.js.
+  rmSync(join(home, 'node_modules', `node-linux-${arch}`, 'include'), { recursive: true, force: true })
+  // An edge must run functions without npm and its registry.
+  await installPinned([`@cloudflare/workerd-linux-${arch === 'x64' ? '64' : arch}`], join(work, 'runtime'))
+  renameSync(join(work, 'runtime', 'node_modules', '@cloudflare'), join(home, 'node_modules', '@cloudflare'))
   const start = join(home, 'bin', 'inxt')
   writeFileSync(
     start,

@@ -2,12 +2,15 @@
 //
 // npm drops packages of other platforms if a registry lacks them, after which `npm ci` fails elsewhere. It never adds a
 // missing hash to an entry either. So incomplete entries are removed, and npm adds them again.
+//
+// It also copies the hashes of the packages that commands install on demand (base/io/optional-packages.ts).
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 interface Entry {
+  readonly version?: string
   readonly integrity?: string
   readonly inBundle?: boolean
   readonly link?: boolean
@@ -20,6 +23,9 @@ interface Lock {
 
 const root = join(import.meta.dirname, '..')
 const file = join(root, 'package-lock.json')
+const pinnedFile = join(root, 'base', 'io', 'pinned-packages.json')
+const onDemand =
+  /^node_modules\/(esbuild$|@(esbuild\/|cloudflare\/workerd-|foundry-rs\/anvil-)(linux|darwin|win\w+)-(x|amd|arm)?64$)/
 
 function readLock(): Lock {
   return JSON.parse(readFileSync(file, 'utf8')) as Lock
@@ -43,11 +49,20 @@ export function incompleteEntries(): readonly string[] {
   return [...missing, ...withoutHash(lock)]
 }
 
+/** Returns what pinned-packages.json must contain. */
+export function packagesToPin(): Record<string, Entry> {
+  const pinned = Object.entries(readLock().packages).flatMap(([path, { version, integrity }]) =>
+    onDemand.test(path) ? [[path.replace('node_modules/', ''), { version, integrity }]] : [],
+  )
+  return Object.fromEntries(pinned)
+}
+
 if (import.meta.main) {
   const lock = readLock()
   for (const path of withoutHash(lock)) delete lock.packages[path]
   writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`)
   execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts'], { cwd: root, stdio: 'inherit' })
+  writeFileSync(pinnedFile, `${JSON.stringify(packagesToPin(), null, 2)}\n`)
   const left = incompleteEntries()
   if (left.length > 0) {
     console.error(`The registry lacks ${left.join(', ')}. Use another one: npm run lock --registry URL`)

@@ -5,7 +5,8 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
-import { incompleteEntries } from './lock.ts'
+import pinnedPackages from '../base/io/pinned-packages.json' with { type: 'json' }
+import { incompleteEntries, packagesToPin } from './lock.ts'
 
 const root = join(import.meta.dirname, '..')
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
@@ -188,6 +189,7 @@ describe('rules of the source', () => {
     const missing = incompleteEntries().map(path => `${path} is incomplete: npm run lock`)
     const lock = readFileSync(join(root, 'package-lock.json'), 'utf8')
     expectNone([...missing, ...(lock.includes('"resolved"') ? ['package-lock.json names a host'] : [])])
+    assert.deepEqual(pinnedPackages, packagesToPin(), 'the pinned packages are outdated: npm run lock')
   })
 
   test('a page of documentation has one title', () => {

@@ -31,5 +31,5 @@ jobs:
         with: { name: package }
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install -y bubblewrap
-      - run: npm install --prefix installed --omit=optional ./inxt-*.tgz
+      - run: npm install --prefix installed ./inxt-*.tgz
       - run: node test/frameworks/platform.ts installed/node_modules/inxt/cli/inxt.mjs

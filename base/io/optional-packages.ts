@@ -1,45 +1,55 @@
 // The large packages that not every user needs: the chain of a devnet, the runtime of functions, and the bundler.
 //
-// npm installs them with this program on Linux, where edges run. Elsewhere, and after `--omit=optional`, the first
-// command that needs one installs it into the user's cache folder.
+// A checkout has them all, and the release archive has the runtime. Otherwise the first command that needs one lets npm
+// install it, with the user's settings for registry and proxy. npm refuses a package that lacks the hash in
+// pinned-packages.json, which `npm run lock` writes.
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../fault.ts'
 import { cacheFolder } from './environment-variables.ts'
+import pinnedPackages from './pinned-packages.json' with { type: 'json' }
 import { thisPlatform } from './platform.ts'
 
-/** A test compares the versions with those in package.json. */
-export const optionalPackages = {
-  anvil: { name: thisPlatform.anvilPackage, version: '1.7.1', purpose: 'the chain of a devnet' },
-  workerd: {
-    name: thisPlatform.workerdPackage,
-    version: '1.20261211.1',
-    purpose: 'the runtime of functions',
-  },
-  esbuild: { name: 'esbuild', version: '0.28.2', purpose: 'the bundler of functions' },
+/** The first name is that of the package that is used. */
+const optionalPackages = {
+  anvil: { names: [thisPlatform.anvilPackage], purpose: 'the chain of a devnet' },
+  workerd: { names: [thisPlatform.workerdPackage], purpose: 'the runtime of functions' },
+  esbuild: { names: ['esbuild', thisPlatform.esbuildPackage], purpose: 'the bundler of functions' },
 } as const
 
 type OptionalPackage = keyof typeof optionalPackages
 
+const pinned: Readonly<Record<string, { readonly version: string } | undefined>> = pinnedPackages
+export const runtimeVersion = pinnedPackages['@cloudflare/workerd-linux-64'].version
+
+/** A service cannot read the home folder of root. Unlike the folder of the program, this one outlasts an upgrade. */
+const systemFolder = '/usr/local/lib/inxt'
+const userFolder = (): string => join(cacheFolder(), 'packages')
 const installMs = 600_000
+const npmFlags =
+  `--prefix=. --ignore-scripts --no-audit --no-fund --no-update-notifier --no-bin-links --prefer-offline
+  --fetch-retries=0 --loglevel=error --global=false --dry-run=false --package-lock`.split(/\s+/)
 
-const prefixOf = (which: OptionalPackage): string =>
-  join(cacheFolder(), 'packages', `${which}-${optionalPackages[which].version}-${process.arch}`)
+function prefixIn(folder: string, which: OptionalPackage): string {
+  return join(folder, `${which}-${pinned[optionalPackages[which].names[0]]?.version}-${process.arch}`)
+}
 
-/** Returns the folder of the package, or undefined if it is not installed. */
-export function findPackage(which: OptionalPackage): string | undefined {
-  const { name } = optionalPackages[which]
+/** A project that depends on this program may have another version of the package for other tools. */
+function findPackage(which: OptionalPackage, folders = [systemFolder, userFolder()]): string | undefined {
+  const [name] = optionalPackages[which].names
+  const require = createRequire(import.meta.url)
   try {
-    return dirname(createRequire(import.meta.url).resolve(`${name}/package.json`))
+    if (require(`${name}/package.json`).version === pinned[name]?.version)
+      return dirname(require.resolve(`${name}/package.json`))
   } catch {
-    const cached = join(prefixOf(which), 'node_modules', name)
-    return existsSync(cached) ? cached : undefined
+    // It was not installed with the program.
   }
+  return folders.map(folder => join(prefixIn(folder, which), 'node_modules', name)).find(existsSync)
 }
 
 /** Returns the path of the program, or undefined if it is not installed. */
@@ -48,42 +58,79 @@ export function findProgram(which: 'anvil' | 'workerd'): string | undefined {
   return folder && join(folder, 'bin', which + thisPlatform.programEnding)
 }
 
-/** Installs the package unless it is there, and returns its folder. Fault tool/missing. */
+/** Installs the package for this user unless it is there, and returns its folder. Fault tool/missing. */
 export async function installPackage(which: OptionalPackage): Promise<string> {
-  const found = findPackage(which)
-  if (found !== undefined) return found
-  const { name, version, purpose } = optionalPackages[which]
-  process.stderr.write(`  installing ${purpose} once: ${name}@${version}\n`)
-  try {
-    await install(`${name}@${version}`, prefixOf(which))
-  } catch (cause) {
-    const { stderr, message } = cause as Error & { stderr?: string }
-    const reason = (stderr?.trim() || message).split('\n').slice(0, 3).join('\n')
-    throw new Fault('tool/missing', `${purpose} is missing, and npm cannot install ${name}:\n${reason}`, {
-      hint: 'Check that npm reaches its registry, and run the command again.',
+  return findPackage(which) ?? install(which, userFolder())
+}
+
+/** Installs the package for all users unless it is there. It needs root. Fault tool/missing. */
+export async function installForService(which: OptionalPackage): Promise<void> {
+  if (findPackage(which, [systemFolder]) !== undefined) return
+  const umask = process.umask(0o022)
+  await install(which, systemFolder).finally(() => process.umask(umask))
+}
+
+async function install(which: OptionalPackage, folder: string): Promise<string> {
+  const { names, purpose } = optionalPackages[which]
+  if (names.some(name => pinned[name] === undefined))
+    throw new Fault('tool/missing', `${purpose} does not exist for ${process.platform} on ${process.arch}`)
+  process.stderr.write(`  installing ${purpose} once: ${names[0]}@${pinned[names[0]]!.version}\n`)
+  const prefix = prefixIn(folder, which)
+  await installPinned(names, prefix)
+  return join(prefix, 'node_modules', names[0])
+}
+
+/** Creates `prefix/node_modules`. Fault tool/missing. */
+export async function installPinned(names: readonly string[], prefix: string): Promise<void> {
+  await runNpm(names, prefix).catch(cause => {
+    const [reason, hint] = explain(cause, dirname(prefix))
+    throw new Fault('tool/missing', `${names[0]} cannot be installed: ${reason}`, {
+      meaning: "The package is large, so it is downloaded from npm's registry at its first use.",
+      hint: `${hint} Then run the command again.`,
       cause,
     })
-  }
-  return findPackage(which)!
+  })
+}
+
+/** Returns the reason and the hint. */
+function explain(
+  { syscall, stderr, message }: NodeJS.ErrnoException & { stderr?: string },
+  folder: string,
+): [string, string] {
+  const code = /^npm (?:error|ERR!) code (\w+)/m.exec(stderr ?? '')?.[1]
+  const checkRegistry = 'Check `npm config get registry`.'
+  if (syscall === 'spawn npm') return ['npm is not in PATH', 'Install npm.']
+  if (syscall !== undefined) return [message, `Check that ${folder} can be written.`]
+  if (code === 'EINTEGRITY') return ['the download does not have the expected hash', checkRegistry]
+  if (/^E(AI_|NOTFOUND|NOTCACHED|CONN|NET|HOST|TIMEDOUT)/.test(code ?? ''))
+    return [`the registry cannot be reached (${code})`, 'Go online, or give npm a proxy or a mirror.']
+  return [(stderr?.trim() || message).split('\n').slice(0, 3).join('\n'), checkRegistry]
 }
 
 /** The folder gets its name when it is complete, so an interrupted installation is never used. */
-async function install(specifier: string, prefix: string): Promise<void> {
+async function runNpm(names: readonly string[], prefix: string): Promise<void> {
   await mkdir(dirname(prefix), { recursive: true })
   const draft = await mkdtemp(`${prefix}-draft-`)
   try {
-    await writeFile(join(draft, 'package.json'), '{}')
-    const flags =
-      '--prefix=. --include=optional --ignore-scripts --no-audit --no-fund --force --loglevel=error'
-    const command = `npm install ${flags} ${specifier}`
-    const [program, ...words] = thisPlatform.needsShellForNpm ? [command] : command.split(' ')
-    await promisify(execFile)(program!, words, {
+    const project = { dependencies: Object.fromEntries(names.map(name => [name, pinned[name]!.version])) }
+    const packages = Object.fromEntries([
+      ['', project],
+      ...names.map(name => [`node_modules/${name}`, pinned[name]]),
+    ])
+    await writeFile(join(draft, 'package.json'), JSON.stringify(project))
+    await writeFile(join(draft, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }))
+    const words = ['npm', 'ci', ...npmFlags]
+    const [program, ...rest] = thisPlatform.needsShellForNpm ? [words.join(' ')] : words
+    await promisify(execFile)(program!, rest, {
       cwd: draft,
       shell: thisPlatform.needsShellForNpm,
       timeout: installMs,
     })
-    // Another command may have been faster.
-    if (!existsSync(prefix)) await rename(draft, prefix)
+    await chmod(draft, 0o755)
+    await rename(draft, prefix).catch(error => {
+      // Another command may have been faster.
+      if (!existsSync(prefix)) throw error
+    })
   } finally {
     await rm(draft, { recursive: true, force: true })
   }

@@ -15,6 +15,7 @@ export const thisPlatform = {
   programEnding: isWindows ? '.exe' : '',
   /** Windows on ARM runs the programs for x64, and there are no others. */
   anvilPackage: `@foundry-rs/anvil-${platform}-${arch === 'x64' || isWindows ? 'amd64' : arch}`,
+  esbuildPackage: `@esbuild/${platform}-${arch}`,
   workerdPackage: isWindows
     ? '@cloudflare/workerd-windows-64'
     : `@cloudflare/workerd-${platform}-${arch === 'x64' ? '64' : arch}`,

@@ -6,7 +6,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
@@ -111,7 +111,9 @@ async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promis
   if (await endOrphan(plan.data)) terminal.line('  stopped the chain of an earlier devnet that was killed')
   await terminal.step('ports are free', () => requireFree(endpointsOf(plan)))
   await installPackage('anvil')
-  await installPackage('workerd').catch(withoutFault)
+  await installPackage('workerd').catch(({ message }: Error) =>
+    terminal.line(`  functions will not run: ${message}`),
+  )
   const { addressesFile } = plan
   await createAuthority(plan)
   const chain = await openChain(plan, terminal, stack)

@@ -8,7 +8,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
@@ -108,7 +108,11 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
       ['index.html', optionsFile].some(name => scan.files.has(name)) || rules.redirects.rules.length > 0
     if (!hasStart) log.warn({ folder: selection.folder }, noStartPage)
     options.onNotes?.(hasStart ? rules.notes : [...rules.notes, noStartPage])
-    if (scan.files.has(optionsFile) && options.reachesLocalhost) await installPackage('workerd')
+    if (scan.files.has(optionsFile) && settings['functions.run'] !== 'off') {
+      // A server goes on with the files, and logs why it runs no functions.
+      const installing = installPackage('workerd')
+      await (options.reachesLocalhost ? installing : installing.catch(withoutFault))
+    }
     if (rules.notes.length > 0)
       log.warn({ notes: rules.notes }, 'some rules of the site are skipped or ambiguous')
     const { skipped } = scan

@@ -52,7 +52,7 @@ export async function installPackage(folder: string): Promise<string> {
   }
   await npm('pack', '--ignore-scripts', '--pack-destination', folder)
   const tarball = (await readdir(folder)).find(name => name.endsWith('.tgz'))!
-  // The optional packages are large, and only functions and the devnet need them.
+  // The optional packages are large, and the servers have Node.js.
   const quick = [
     '--omit=optional',
     '--ignore-scripts',
@@ -67,6 +67,7 @@ export async function installPackage(folder: string): Promise<string> {
   await link(process.execPath, join(bin, 'node')).catch(() => copyFile(process.execPath, join(bin, 'node')))
   const scripts = {
     systemctl,
+    npm: '#!/bin/sh\necho npm error code ENOTFOUND >&2; exit 1\n',
     sudo: '#!/bin/sh\nexec "$@"\n',
     inxt: '#!/bin/sh\nexec /usr/local/node_modules/.bin/inxt "$@"\n',
   }

@@ -1,6 +1,7 @@
 // npm installs the packed program into an empty folder outside the checkout, and it does what the README shows.
 
 import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -64,7 +65,19 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.ok(count < 60, stdout)
   })
 
-  test('publishes a site to its own devnet', () => tryOut(installed))
+  test('installs the chain and the runtime at their first use, and publishes a site to its own devnet', async () => {
+    for (const scope of ['@foundry-rs', '@cloudflare'])
+      assert.ok(!existsSync(join(installed, '..', scope)), scope)
+    // The devnet has no route out, so only its npm gets to the registry.
+    const bin = await mkdtemp(join(folder, 'bin-'))
+    const words = withRegistries('env', [`PATH=${process.env['PATH']}`, 'npm']).flat()
+    await writeFile(join(bin, 'npm'), `#!/bin/sh\nexec '${words.join("' '")}' "$@"\n`, { mode: 0o755 })
+    const before = { ...process.env }
+    Object.assign(process.env, { PATH: `${bin}:${before['PATH']}`, XDG_CACHE_HOME: join(folder, 'cache') })
+    await tryOut(installed).finally(() => (process.env = before))
+    const packages = await readdir(join(folder, 'cache', 'inxt', 'packages'))
+    assert.deepEqual(packages.map(name => name.split('-')[0]).sort(), ['anvil', 'workerd'])
+  })
 
   test('the library has types', async () => {
     const home = join(folder, 'home')

@@ -17,6 +17,7 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { installForService } from '../../../base/io/optional-packages.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
@@ -155,6 +156,10 @@ export class ServerSetup {
     if (this.#isService && settings['redis.engine'] === 'auto' && !(await installEngine()))
       printWarning(
         'install bubblewrap and Valkey or Redis 7: without them, the stores of sites have no transactions',
+      )
+    if (this.#isService && settings['functions.run'] !== 'off')
+      await installForService('workerd').catch(({ message }: Fault) =>
+        printWarning(`${message}. Until it is there, this edge passes requests for functions to other edges`),
       )
     const { key } = await openIdentity(join(this.data, 'identity.pem'))
     const own = {

@@ -17,10 +17,7 @@ export function foundryBinary(program: 'anvil' | 'forge'): string {
     const folder = dirname(createRequire(import.meta.url).resolve(`${name}/package.json`))
     return join(folder, 'bin', process.platform === 'win32' ? `${program}.exe` : program)
   } catch (cause) {
-    const hint = {
-      anvil: 'Run `npm install` without --omit=optional, or give another chain with --rpc.',
-      forge: 'Run `npm install` without --omit=optional and --omit=dev.',
-    }[program]
+    const hint = 'Run `npm install` without --omit=optional and --omit=dev.'
     throw new Fault('tool/missing', `The package ${name} is not installed.`, { cause, hint })
   }
 }

@@ -9,7 +9,7 @@ import type { Readable, Writable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
-import { optionalPackages } from '../../../base/io/optional-packages.ts'
+import { runtimeVersion } from '../../../base/io/optional-packages.ts'
 import { bubblewrap } from '../../io/bubblewrap.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
@@ -50,7 +50,7 @@ export interface ProcessOptions {
 }
 
 /** The version of workerd contains the newest date that it knows. */
-const compatibilityDate = optionalPackages.workerd.version.replace(/^\d+\.(\d{4})(\d\d)(\d\d).*/, '$1-$2-$3')
+const compatibilityDate = runtimeVersion.replace(/^\d+\.(\d{4})(\d\d)(\d\d).*/, '$1-$2-$3')
 const filterFile = 'system-calls'
 const configFile = 'config.capnp'
 const unmeasured: ProcessUsage = { cpuMs: 0, memoryBytes: 0 }

@@ -3,6 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay, oncePerTurn, realClock } from '../../../base/io/clock.ts'
+import { installPackage } from '../../../base/io/optional-packages.ts'
 import type { Content, FunctionVersion, SiteFunctions } from '../../../edge/dependencies.ts'
 import { createOrigin, loadClient } from '../../../edge/io/origin/origin-client.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
@@ -292,7 +293,13 @@ export class FunctionRunner implements SiteFunctions {
     if (this.#sandbox === undefined) void removeLeftovers().catch(() => {})
     const open = settings['functions.sandbox'] === 'required' ? openSandbox : openSandboxIfPossible
     this.#sandbox ??= open().catch((error: Fault) => {
-      if (!this.#hasWarned) log.warn({ what: error.message, hint: error.hint }, 'this edge runs no functions')
+      const warn = ({ message: what, hint }: Fault): void =>
+        log.warn({ what, hint }, 'this edge runs no functions')
+      if (!this.#hasWarned) {
+        warn(error)
+        // An upgrade with npm may need another runtime than the one that the setup installed.
+        installPackage('workerd').catch(warn)
+      }
       this.#hasWarned = true
       // The next attempt finds what was installed meanwhile.
       this.#sandbox = undefined

@@ -102,7 +102,10 @@ async function tryNamespaces(): Promise<void> {
 export function requireRuntime(): string {
   const binary = findProgram('workerd')
   if (binary !== undefined) return binary
-  throw unavailable('workerd is not installed', 'Install inxt without --omit=optional.')
+  throw unavailable(
+    'workerd is not installed',
+    'An edge installs it with npm when a function is first called. The release archive contains it.',
+  )
 }
 
 function unavailable(what: string, hint: string): Fault {
