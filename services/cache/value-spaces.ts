@@ -14,17 +14,15 @@ export const labelOfSpace = (space: string): string => labelOfTenure(tenureOfSpa
 export const isSpaceOf = (kind: SpaceKind, space: string): boolean => space.endsWith(` ${kind}`)
 
 /** Only the edges that the owner trusts store such a space, and they encrypt it. */
-export const isSecretSpace = (space: string): boolean => isSpaceOf('secrets', space) || isOfName(space)
-
-/** Such a space begins with the bare label, and stays the same for all owners. */
-const isOfName = (space: string): boolean => isSpaceOf('code-keys', space)
+export const isSecretSpace = (space: string): boolean =>
+  isSpaceOf('secrets', space) || isSpaceOf('code-keys', space)
 
 export const isFormerSpace = (tenures: Pick<Tenures, 'isCurrent'>, space: string): boolean =>
-  !isOfName(space) && !tenures.isCurrent(tenureOfSpace(space))
+  !tenures.isCurrent(tenureOfSpace(space))
 
 /** Returns the space of the same kind in another tenure. */
 export const inTenure = (tenure: string, space: string): string =>
-  (isOfName(space) ? labelOfTenure(tenure) : tenure) + space.slice(tenureOfSpace(space).length)
+  tenure + space.slice(tenureOfSpace(space).length)
 
 /** Returns the name that is the same at all edges and for all owners. Edges send it, and choose homes by it. */
 export const sharedNameOf = (space: string): string => inTenure(labelOfSpace(space), space)

@@ -1,5 +1,5 @@
-// The keys that open the private files of versions. They are stored and passed on as secrets are, but belong to the
-// name and not to its owner, so that a site still works after a transfer. A key needs no signature: its id is its hash.
+// The keys that open the private files of versions. They are stored and passed on as secrets are. They belong to the
+// tenure, so the next owner of a name gets them only by a hand-over. A key needs no signature: its id is its hash.
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -9,14 +9,16 @@ import { serve } from '../../edge/serve-route.ts'
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
 import { spaceOf } from '../cache/value-spaces.ts'
 import type { Host } from '../host.ts'
+import { labelOfTenure } from '../tenures.ts'
 
 /** Faults: function/unavailable if this edge may not read the key, function/failed if no edge has it. */
 export async function readCodeKey(
   values: ReplicatedValues,
-  label: string,
+  tenure: string,
   keyId: string,
 ): Promise<Uint8Array> {
-  const found = await values.get(spaceOf(label, 'code-keys'), keyId).catch(cause => {
+  const label = labelOfTenure(tenure)
+  const found = await values.get(spaceOf(tenure, 'code-keys'), keyId).catch(cause => {
     if (!isFault(cause)) throw cause
     throw new Fault('function/unavailable', `this edge cannot read the key of the code of ${label}`, {
       cause,
@@ -24,11 +26,12 @@ export async function readCodeKey(
   })
   if (found?.value !== undefined && keyIdOf(found.value) === keyId) return found.value
   throw new Fault('function/failed', `no edge has the key of this version of ${label}`, {
-    hint: 'Its owner must publish it again.',
+    hint: 'Its owner must publish it again. After a transfer of the name, only a hand-over keeps the key.',
   })
 }
 
-export function codeKeyRoutes({ sites, peers, publishers }: Host, values: ReplicatedValues): Routes {
+export function codeKeyRoutes({ sites, peers, publishers, tenures }: Host, values: ReplicatedValues): Routes {
+  const spaceFor = (label: string): string => spaceOf(tenures.keyOf(label), 'code-keys')
   const requireAdmitted = (label: string): void => {
     if (!sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self))
       throw new Fault('secret/refused', `the owner of ${label} does not admit this edge`)
@@ -39,12 +42,12 @@ export function codeKeyRoutes({ sites, peers, publishers }: Host, values: Replic
       const key = peers.open(await bytes(), codeKeyPurpose)
       if (key.length !== codeKeyBytes) throw new Fault('bytes/malformed', `a key has ${codeKeyBytes} bytes`)
       const lasting = { metadata: undefined, expiresAt: undefined }
-      await values.put(spaceOf(grant.name, 'code-keys'), keyIdOf(key), key, lasting)
+      await values.put(spaceFor(grant.name), keyIdOf(key), key, lasting)
       return {}
     }),
     ...serve(publisherApi.hasCodeKey, publishers, async ({ caller: { grant }, params }) => {
       requireAdmitted(grant.name)
-      return { isStored: (await values.get(spaceOf(grant.name, 'code-keys'), params.id)) !== undefined }
+      return { isStored: (await values.get(spaceFor(grant.name), params.id)) !== undefined }
     }),
   }
 }

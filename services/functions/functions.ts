@@ -58,7 +58,7 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
     ownerOf: label => sites.ownerOf(label) ?? label,
     tenureOf,
     secretsOf: secrets.of,
-    codeKeyOf: (label, keyId) => readCodeKey(values, label, keyId),
+    codeKeyOf: (tenure, keyId) => readCodeKey(values, tenure, keyId),
     labelOf: sites.labelOf,
     countryOf: host.countryOfClient,
     keysOf: space => (space === tenureOfSpace(space) ? ownKeysOf(space) : keysOf(values, space)),

@@ -17,7 +17,7 @@ import type { Content } from '../../edge/dependencies.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface PrivateVersion {
-  readonly label: string
+  readonly tenure: string
   readonly root: string
   readonly keyId: string
 }
@@ -38,16 +38,16 @@ const keyOf = ({ key }: PrivateEntry): Buffer => Buffer.from(key, 'base64url')
 const idOf = ({ key }: PrivateEntry): string => mark + hash('sha256', `file ${key}`)
 
 /** Returns the text that stands for the root of a version together with its guarded files. */
-export const privateRootOf = ({ label, root, keyId }: PrivateVersion): string =>
-  [root, label, keyId].join(mark)
+export const privateRootOf = ({ tenure, root, keyId }: PrivateVersion): string =>
+  [root, tenure, keyId].join(mark)
 
 export class PrivateVersions {
   readonly #files: SiteFiles
-  readonly #keyOf: (label: string, keyId: string) => Promise<Uint8Array>
+  readonly #keyOf: (tenure: string, keyId: string) => Promise<Uint8Array>
   readonly #opened = new LRUCache<string, Opened>({ maxSize: indexBytesMax })
   readonly #openings = createSingleFlight<Opened>()
 
-  constructor(files: SiteFiles, keyOf: (label: string, keyId: string) => Promise<Uint8Array>) {
+  constructor(files: SiteFiles, keyOf: (tenure: string, keyId: string) => Promise<Uint8Array>) {
     this.#files = files
     this.#keyOf = keyOf
   }
@@ -112,8 +112,8 @@ export class PrivateVersions {
   }
 
   async #load(privateRoot: string, signal: AbortSignal): Promise<Opened> {
-    const [root, label, keyId] = privateRoot.split(mark) as [string, string, string]
-    const key = await this.#keyOf(label, keyId)
+    const [root, tenure, keyId] = privateRoot.split(mark) as [string, string, string]
+    const key = await this.#keyOf(tenure, keyId)
     const encrypted = await this.#read(root, privateIndexFile, privateIndexBytesMax, signal)
     const { code, guarded } = openIndex(encrypted, key)
     const folders = new Set<string>()

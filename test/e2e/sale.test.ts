@@ -39,7 +39,7 @@ describe('a sale', { skip: toolsMissing('bwrap') }, () => {
     return ran
   }
 
-  test('the buyer gets values, cached responses, logs and statistics only by a hand-over', async t => {
+  test('the buyer gets code, values, cached responses, logs and statistics only by a hand-over', async t => {
     const { data, folder, network } = shared
     let answers = 0
     const origin = createServer((_, response) =>
@@ -77,6 +77,15 @@ describe('a sale', { skip: toolsMissing('bwrap') }, () => {
       })
       assert.equal(requests > 0, isGiven, `${requests} requests`)
       assert.equal((await command('logs', name, ...wallet)).stdout.includes('order of Ann'), isGiven)
+      if (!isGiven) {
+        assert.match(await get('/order'), /no edge has the key of this version/)
+        await command('publish', folder, name, ...wallet)
+        await until(
+          'the functions run again',
+          60_000,
+          async () => (await get('/order'))[0] === '[' || undefined,
+        )
+      }
       assert.equal(await get('/order'), isGiven ? '["Ann","Ann"]' : '[null,null]')
       assert.equal((await get('/pulled')) === pulled, isGiven)
     }

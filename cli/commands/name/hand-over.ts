@@ -67,7 +67,7 @@ export async function nameHandOver(
       ? [`The next owner of ${label} gets none of its data.`]
       : [
           `If ${to} owns ${label} before ${dayText(untilAt)}, that account gets`,
-          'its stored values, cached responses, logs, statistics and volumes, but not its secrets.',
+          'its server code, stored values, cached responses, logs, statistics and volumes, but not its secrets.',
           `Next: inxt name transfer ${label} ${to}`,
         ]
   createTerminal().line(`\n  ${lines.join('\n  ')}\n`)

@@ -213,8 +213,9 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
     // Standard error, so that the notice also appears with --json.
     createTerminal(process.stderr).line(
       `\n  The new owner gets the content and the zone of ${label}, and none of its secrets.` +
+        '\n  Its encrypted functions, and the files that they guard, fail until the new owner publishes.' +
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
-        `\n  deleted later, unless you have run: inxt name hand-over ${label} ${to}`,
+        `\n  deleted later. This applies unless you have run: inxt name hand-over ${label} ${to}`,
     )
     // A private network has no cost to confirm.
     if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)

@@ -41,7 +41,7 @@ export interface FunctionSources extends Pick<Host, 'settings' | 'meter' | 'log'
   /** Returns the values that functions read in `env`, beside those in their files. */
   readonly secretsOf: (label: string, isPreview?: boolean) => SecretValues | Promise<SecretValues>
   /** Returns the key of the private files of a version. Faults: function/*. */
-  readonly codeKeyOf: (label: string, keyId: string) => Promise<Uint8Array>
+  readonly codeKeyOf: (tenure: string, keyId: string) => Promise<Uint8Array>
   /** Returns the site of a host. Without it, functions reach their own site as any other server. */
   readonly labelOf?: (host: string) => string | undefined
   readonly countryOf?: (client: string) => string | undefined
@@ -309,11 +309,11 @@ export class FunctionRunner implements SiteFunctions {
   }
 
   /** Returns the program with its code, and the root under which the pipeline finds all its files. */
-  async #programOf({ label, root }: FunctionSite): Promise<{ program: Program; filesRoot: string }> {
+  async #programOf({ label, tenure, root }: FunctionSite): Promise<{ program: Program; filesRoot: string }> {
     const known = (await this.#tableOf(root, neverAborted))?.program
     if (known === undefined) throw new Fault('function/failed', `${label} has no functions`)
     if (known.options.private === undefined) return { program: known, filesRoot: root }
-    const version = { label, root, keyId: known.options.private.keyId }
+    const version = { tenure, root, keyId: known.options.private.keyId }
     const code = this.#private.codeOf(version)
     const opened = await loadProgram(code, stripTypes, root, neverAborted.signal).catch(error => {
       const isOfAuthor = isFault(error, 'config/invalid') || isFault(error, 'bytes/too-large')
