@@ -17,6 +17,7 @@ export interface PublishingOptions extends AccountOptions {
   json: boolean
   makePublic?: boolean
   dropEarlier?: boolean
+  allowEarlierEdges?: boolean
 }
 
 export function sessionOptions(
@@ -33,6 +34,7 @@ export function sessionOptions(
     openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
+    allowEarlierEdges: options.allowEarlierEdges,
     confirm: cost =>
       confirmCost(cost, createTerminal(options.json ? process.stderr : process.stdout), options.yes),
   }

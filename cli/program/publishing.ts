@@ -24,6 +24,11 @@ export function publishing(command: Command): Command {
   return spending(command)
     .option(...copiesOption)
     .option(...makePublicOption)
+    .option(
+      '--allow-earlier-edges',
+      'go live although edges of an earlier release ignore access rules',
+      false,
+    )
     .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
 }
 

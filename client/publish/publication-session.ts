@@ -10,6 +10,7 @@ import { addressesOf, type Network, type NetworkEdge } from '../network-profile.
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
 import { type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { awaitBlock, awaitRoot, type Resolution } from './confirm-by-dns.ts'
+import { edgesIgnoringRules } from './earlier-edges.ts'
 import { type Account, type ConfirmCost, type OwnedName, pointName, requirePointed } from './point-name.ts'
 import { collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
@@ -33,6 +34,8 @@ export interface SessionOptions {
   readonly makePublic?: boolean | undefined
   /** The earlier versions of the site lose their addresses. */
   readonly dropEarlier?: boolean | undefined
+  /** A version goes live although edges of an earlier release ignore its access rules. */
+  readonly allowEarlierEdges?: boolean | undefined
 }
 
 export interface Session extends AsyncDisposable {
@@ -47,6 +50,7 @@ export interface Session extends AsyncDisposable {
   readonly deadlineMs: number
   readonly copies: number
   readonly confirm: ConfirmCost
+  readonly allowsEarlierEdges: boolean
 }
 
 const defaultDeadlineMs = 120_000
@@ -75,6 +79,7 @@ export async function openSession(options: SessionOptions, edges: readonly Netwo
     deadlineMs,
     copies,
     confirm,
+    allowsEarlierEdges: options.allowEarlierEdges === true,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   }
 }
@@ -101,11 +106,13 @@ export interface LiveVersion extends Receipts {
   readonly versionUrls: readonly string[]
   /** The earlier versions have lost their addresses: on request, or because they lack a guard of this one. */
   readonly droppedEarlier: boolean
+  /** The edges at these addresses run an earlier release, and ignore the `_proxy.json` of this version. */
+  readonly edgesWithoutRules: readonly string[]
 }
 
 /**
  * Points the name to `root`, and returns when every live edge answers with it. Faults: publish/conflict,
- * publish/timeout, chain/*, net/unreachable.
+ * publish/discloses, publish/timeout, chain/*, net/unreachable.
  */
 export async function goLive(
   session: Session,
@@ -114,6 +121,7 @@ export async function goLive(
   keeping: Omit<NextLiveVersion, 'root'> = {},
 ): Promise<LiveVersion> {
   const { account, monitor, edges, steps, deadlineMs } = session
+  const edgesWithoutRules = await edgesIgnoringRules(session, root)
   const kept = await keepVersions(session, name, { ...keeping, root: formatCid(root) })
   const ownHost = versionHost(formatCid(root), name.label, session.suffix)
   const change = await steps.step(`${name.label} points to the new content`, () =>
@@ -137,5 +145,6 @@ export async function goLive(
     urls: siteUrls(host, live),
     versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
     droppedEarlier: kept.droppedEarlier,
+    edgesWithoutRules,
   }
 }
