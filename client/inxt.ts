@@ -23,7 +23,7 @@ export type { Publication } from './publish/publish.ts'
 export type { EdgeReport } from './status.ts'
 
 export interface PublishOptions
-  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted'> {
+  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'> {
   /** What edges cannot run is left out of a project of another host, instead of stopping the publication. */
   readonly skipUnsupported?: boolean
   /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */

@@ -139,8 +139,8 @@ async function publishLive(
   const done = { ...published, urls: readerLinks(published.urls, openedBy) }
   warnOfExpiry(done.name, done)
   const receiptFile = await keepReceipts(done, request.network.suffix)
-  const startPage = await startPageOf(request, done)
-  if (options.json) return printJson({ ...done, receiptFile, startPage })
+  const pages = await requestPages(request, done)
+  if (options.json) return printJson({ ...done, receiptFile, ...pages })
   printNotes(terminal, done)
   terminal.line()
   terminal.table(
@@ -163,7 +163,7 @@ async function publishLive(
   terminal.line(`  root  ${done.root}`)
   printReceipts(terminal, done, receiptFile)
   printServerCode(terminal, done)
-  printStartPage(terminal, startPage, done.name)
+  printPages(terminal, pages, done.name)
   printAddresses(terminal, done.urls, request.network)
   printOneAddress(terminal, 'this version', done.versionUrls, request.network)
   if (done.droppedEarlier)
@@ -182,8 +182,8 @@ async function publishPreview(
   const preview = { ...published, urls, ...(openedBy && { url: urls[0]! }) }
   const { name, cid, expiresAt, files, bytes } = preview
   await rememberPreview({ suffix: request.network.suffix, name, cid, publishedAt: Date.now() })
-  const startPage = await startPageOf(request, published)
-  if (options.json) return printJson({ ...preview, startPage })
+  const pages = await requestPages(request, published)
+  if (options.json) return printJson({ ...preview, ...pages })
   printNotes(terminal, { ...preview, failedEdges: [] })
   terminal.line(
     `\n  ${counted(files, 'file')}, ${sizeText(bytes)}, as a preview until ${timeText(expiresAt)}`,
@@ -191,23 +191,46 @@ async function publishPreview(
   printServerCode(terminal, preview)
   if (preview.serverCode?.guardedFiles)
     terminal.line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
-  printStartPage(terminal, startPage, name)
+  printPages(terminal, pages, name)
   printAddresses(terminal, urls, request.network)
   printOneAddress(terminal, 'this branch', readerLinks(preview.branchUrls, openedBy), request.network)
   terminal.line(`\n  ${name} is unchanged. To make the preview its live version:`)
   terminal.line(`  inxt promote ${name}\n`)
 }
 
-/** The edge that received the upload is asked, so that no other one fetches the site for this request. */
-async function startPageOf(
-  { network }: PublishRequest,
-  { urls, holders }: Pick<Publication, 'urls' | 'holders'>,
-): Promise<StartPage | undefined> {
-  const edge = network.edges.find(({ address }) => address === holders[0])
-  return edge && urls[0] !== undefined ? requestStartPage(edge, new URL(urls[0]).hostname) : undefined
+interface RequestedPages {
+  readonly startPage?: StartPage
+  /** A visitor without credentials gets this answer for one of the guarded files. */
+  readonly guardedPage?: StartPage & { readonly path: string }
 }
 
-function printStartPage(terminal: Terminal, page: StartPage | undefined, name: string): void {
+/** The edge that received the upload is asked, so that no other one fetches the site for these requests. */
+async function requestPages(
+  { network }: PublishRequest,
+  { urls: [url], holders, serverCode }: Pick<Publication, 'urls' | 'holders' | 'serverCode'>,
+): Promise<RequestedPages> {
+  const edge = network.edges.find(({ address }) => address === holders[0])
+  if (edge === undefined || url === undefined) return {}
+  const { hostname } = new URL(url)
+  const startPage = await requestStartPage(edge, hostname)
+  const path = serverCode?.guardedPath
+  if (path === undefined) return { startPage }
+  return {
+    startPage,
+    guardedPage: { path, ...(path === '/' ? startPage : await requestStartPage(edge, hostname, path)) },
+  }
+}
+
+function printPages(
+  terminal: Terminal,
+  { startPage: page, guardedPage }: RequestedPages,
+  name: string,
+): void {
+  if (guardedPage?.status === 200)
+    terminal.line(
+      `  ${terminal.paint('yellow', 'note')} a function runs before ${guardedPage.path}, ` +
+        'and answers visitors without credentials with 200',
+    )
   if (page === undefined) return
   const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
   if (page.status !== null && page.status < 400) terminal.line(`  start page  ${text}`)

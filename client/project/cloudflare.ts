@@ -1,12 +1,18 @@
 // Turns a project for Cloudflare into a site: a Worker with its assets, the output of an adapter, or a Pages project.
 
-import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { existsSync, globSync, readFileSync, realpathSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
-import { type BundleOptions, bundleModules, bundleWorker } from '../../content/io/bundle-functions.ts'
+import {
+  type Built,
+  type BundleOptions,
+  bundleModules,
+  bundleWorker,
+} from '../../content/io/bundle-functions.ts'
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
 import { firstExisting } from './config-files.ts'
+import { valuesOfGuard } from './guard-secrets.ts'
 import type { SiteDraft } from './site-draft.ts'
 import {
   checkWrangler,
@@ -18,7 +24,6 @@ import {
 
 const exportsHandler =
   /\bexport\s+(?:async\s+)?(?:const|let|var|function)\s+onRequest|\bexport\s*\{[^}]*\bonRequest/
-const readsPassword = /\benv\??\.((?:[A-Z\d]+_)*PASS(?:WORD|WD|PHRASE|CODE)?S?(?:_[A-Z\d]+)*)\b/g
 const everything = { include: ['/*'] }
 
 /** Returns the paths of the modules in `functions/` that export handlers of Cloudflare Pages, within that folder. */
@@ -47,14 +52,13 @@ export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefin
   if (config?.assets?.not_found_handling === 'single-page-application') draft.addFallback()
   const worker = draft.folder && firstExisting(draft.folder, [`${workerName}/index.js`, workerName])
   if (worker) {
-    const code = await bundleWorker(
-      draft.root,
-      entryOf(join(draft.folder!, worker), config),
-      bundleOptionsOf(config),
-    )
+    const main = join(draft.folder!, worker)
+    const code = await bundleWorker(draft.root, entryOf(main, config), bundleOptionsOf(config))
     draft.omitted.push(`/${workerName}`, `/${workerName}.map`, '/nitro.json')
-    // Without _routes.json, Pages sends every request to the worker.
-    draft.setFunctions(functionOptionsOf(config), code, draft.has(routesFile) ? undefined : everything)
+    // Without _routes.json, which frameworks write, Pages sends every request to the worker.
+    const isFirst = !draft.has(routesFile)
+    const options = await optionsWithSecrets(draft, config, code, isFirst ? [main] : [])
+    draft.setFunctions(options, code, isFirst ? everything : undefined)
     return
   }
   const functions = pagesFunctionsOf(draft.root)
@@ -63,9 +67,8 @@ export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefin
     const entries = functions.map(path => [`${folder}/${path}`, join(draft.root, 'functions', path)] as const)
     const code = await bundleModules(draft.root, folder, new Map(entries), bundleOptionsOf(config))
     draft.omit('functions')
-    const guards = entries.filter(([path]) => /\/_middleware\.\w+$/.test(path)).map(([, file]) => file)
-    const secrets = requiredSecrets(draft, config, guards)
-    draft.setFunctions({ ...functionOptionsOf(config), secrets, pages: true }, code)
+    const guards = entries.map(([, file]) => file).filter(mayGuard)
+    draft.setFunctions({ ...(await optionsWithSecrets(draft, config, code, guards)), pages: true }, code)
     if (config?.images !== undefined)
       draft.refuse(`${config.file}: "images"`, 'Publish the images in their sizes.')
   }
@@ -85,8 +88,9 @@ async function addWorker(draft: SiteDraft, config: Wrangler, main: string): Prom
   draft.omit(main)
   draft.omitted.push(`/${workerName}`, `/${routesFile}`)
   const first = assets?.run_worker_first
-  const secrets = requiredSecrets(draft, config, first === true ? [main] : [])
-  const options = { ...functionOptionsOf(config), secrets }
+  const coversFiles = (path: string): boolean => path.startsWith('/') && draft.has(path.split('*', 1)[0]!)
+  const isGuard = Array.isArray(first) ? first.some(coversFiles) : first === true
+  const options = await optionsWithSecrets(draft, config, code, isGuard ? [main] : [])
   if (!Array.isArray(first)) return draft.setFunctions(options, code, first ? everything : undefined)
   const exclude = first.filter(path => path.startsWith('!')).map(path => path.slice(1))
   const isApplication = assets?.not_found_handling === 'single-page-application'
@@ -95,27 +99,41 @@ async function addWorker(draft: SiteDraft, config: Wrangler, main: string): Prom
   draft.setFunctions({ ...options, answersRest: !isApplication }, code, { include, exclude })
 }
 
-/**
- * `guards` are the modules that run before files. The usual password checks admit everybody while their password is
- * not set, as on a new site and in its previews. The functions therefore wait for it, unless the author
- * lists the secrets.
- */
-function requiredSecrets(
+/** A function for all paths of a folder acts as middleware if it passes requests on. */
+function mayGuard(file: string): boolean {
+  const name = basename(file)
+  return (
+    name.startsWith('_middleware.') ||
+    (name.startsWith('[[') && /\bnext\(|\bASSETS\b/.test(readFileSync(file, 'utf8')))
+  )
+}
+
+/** `guards` are the modules that run before files. They wait for their values, unless the author lists secrets. */
+async function optionsWithSecrets(
   draft: SiteDraft,
   config: Wrangler | undefined,
+  { importsOf }: Built,
   guards: readonly string[],
-): readonly string[] | undefined {
-  if (config?.secrets?.required !== undefined) return config.secrets.required
-  const values = { ...config?.vars, ...config?.env?.['preview']?.vars, ...config?.previews?.vars }
-  const read = guards.flatMap(file =>
-    Array.from(readFileSync(file, 'utf8').matchAll(readsPassword), ([, name]) => name!),
+): Promise<object> {
+  const options = functionOptionsOf(config)
+  if (options.secrets !== undefined) return options
+  const read = await Promise.all(guards.map(file => valuesOfGuard(importsOf(realpathSync(file)))))
+  const { env = {}, previewEnv = env, kv = [] } = options
+  const bindings = new Set([
+    ...kv,
+    config?.assets?.binding,
+    config?.images?.binding,
+    config?.version_metadata?.binding,
+  ])
+  const isSet = (name: string): boolean => bindings.has(name) || (name in env && name in previewEnv)
+  const secrets = [...new Set(read.flat())].filter(name => !isSet(name))
+  if (secrets.length === 0) return options
+  draft.notes.push(
+    `a guard reads ${secrets.join(', ')}, so the functions fail until each has a value: ` +
+      `inxt secret set ${secrets[0]}, and --preview for previews. ` +
+      'If one is optional, list the others as secrets.required in wrangler.toml',
   )
-  const names = [...new Set(read)].filter(name => !Object.hasOwn(values, name))
-  for (const name of names)
-    draft.notes.push(
-      `without ${name}, the guarded files stay closed: inxt secret set ${name}, and --preview for previews`,
-    )
-  return names.length === 0 ? undefined : names
+  return { ...options, secrets }
 }
 
 /** Returns a program that adds the bindings that edges lack to `env`, and then runs the module `main`. */

@@ -7,7 +7,7 @@ import type { FolderRequest } from '../publish/hash-and-upload.ts'
 import { type Project, requireSupported } from './project.ts'
 
 export interface PreparedFolder
-  extends Pick<FolderRequest, 'folder' | 'generated' | 'omitted' | 'secretFolders'> {
+  extends Pick<FolderRequest, 'folder' | 'generated' | 'omitted' | 'bundled' | 'secretFolders'> {
   /** The notes say what has changed, or has no effect, on the way from the project to the site. */
   readonly notes: readonly string[]
 }

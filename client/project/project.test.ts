@@ -144,38 +144,85 @@ test('the configuration of a host is read in any encoding that an editor writes'
   }
 })
 
-test('a guard does not run without the password that it reads', async t => {
-  const check = (name: string): string => `({ env, next }) => (env.${name} ? new Response('closed') : next())`
-  const pages = (name: string): Files => ({
-    'functions/_middleware.js': `export const onRequest = ${check(name)}`,
+test('a guard does not run without the values that it reads', async t => {
+  const guard = (condition: string): string =>
+    `({ env, next }) => (${condition} ? new Response('', { status: 401 }) : next())`
+  const pages = (code: string, path = '_middleware.js'): Files => ({
+    [`functions/${path}`]: `export const onRequest = ${code}`,
   })
-  const worker = (first: boolean): Files => ({
+  const worker = (first: boolean | string[]): Files => ({
     'wrangler.json': { main: 'main.js', assets: { directory: 'public', run_worker_first: first } },
-    'main.js': `export default { fetch: ${check('PASSWORD')} }`,
+    'public/admin/a.html': '',
+    'main.js': `export default { fetch: ${guard('env.GATE')} }`,
   })
-  const rows: [files: Files, secrets: string[] | undefined][] = [
-    [pages('SITE_PASSWORD'), ['SITE_PASSWORD']],
-    [pages('BYPASS'), undefined],
-    [{ ...pages('PASS'), 'wrangler.json': { vars: { PASS: 'a' } } }, undefined],
-    [{ ...pages('PASS'), 'wrangler.json': { secrets: { required: [] } } }, []],
-    [worker(true), ['PASSWORD']],
-    [worker(false), undefined],
+  const gate = pages(guard('env.GATE'))
+  const rows: [files: Files, secrets: string][] = [
+    [gate, 'GATE'],
+    [pages(guard("env['GATE'] || env?.word || env.DEBUG || env.KV.get('a')")), 'GATE,word'],
+    [pages(guard("(env.REALM ?? 'club') && (env.PIN ?? '0000') && (env.USER || '')")), 'PIN,USER'],
+    [pages("({ env: { GATE } }) => GATE && Response.redirect('/')"), 'GATE'],
+    [pages("c => { const { A: a, B = 'b', C } = c.env; return [a, B, C, 403] }"), 'A,C'],
+    [pages('({ env }) => new Response(env.MOTTO) // env.PASSWORD'), ''],
+    [
+      {
+        'functions/_middleware.js': "export { onRequest } from '../a.js'",
+        'a.js': gate['functions/_middleware.js']!,
+      },
+      'GATE',
+    ],
+    [pages(guard('env.GATE'), 'admin/[[path]].js'), 'GATE'],
+    [pages(guard('env.GATE'), 'api.js'), ''],
+    [{ ...gate, 'wrangler.json': { vars: { GATE: 'a' } } }, ''],
+    [{ ...gate, 'wrangler.json': { vars: { GATE: 'a' }, env: { preview: { vars: {} } } } }, 'GATE'],
+    [{ ...gate, 'wrangler.json': { secrets: { required: [] } } }, ''],
+    [{ 'public/_worker.js': `export default { fetch: ${guard('env.GATE')} }` }, 'GATE'],
+    [worker(true), 'GATE'],
+    [worker(['/admin/*']), 'GATE'],
+    [worker(['/api/*']), ''],
+    [worker(false), ''],
   ]
-  for (const [files, secrets] of rows) {
+  for (const [files, expected] of rows) {
     const { generated } = await (await projectOf(t, { 'public/index.html': '', ...files })).site()
-    assert.deepEqual(JSON.parse(`${Buffer.from(generated!.get('_functions.json')!)}`).secrets, secrets)
+    const { secrets = [] } = JSON.parse(`${Buffer.from(generated!.get('_functions.json')!)}`)
+    assert.equal(secrets.join(), expected, JSON.stringify(files))
   }
 })
 
-test('a file of the site that the functions import is named, until it is ignored', async t => {
-  const files = {
-    'vercel.json': {},
-    'index.html': '',
-    'lib/db.js': 'export const key = 1',
-    'api/a.js': "import { key } from '../lib/db.js'\nexport const GET = () => Response.json(key)",
+test('a file that the functions import is not published, unless a page refers to it', async t => {
+  const code = `import '../lib/db.js'; import '../lib/both ü.js'; import users from '../users.json'
+    export const GET = () => Response.json(users)`
+  const shared = {
+    'index.html': '<script type=module src=js/app.js?v=1></script> See lib/db.js.',
+    'js/app.js': "import '../lib/both%20%C3%BC.js'",
+    'lib/both ü.js': 'console.log(1)',
+    'lib/db.js': 'console.log(2)',
+    'lib/db.js.map': '',
+    'scripts/seed.js': "import '../lib/db.js'",
+    'users.json': [],
   }
-  assert.match((await (await projectOf(t, files)).site()).notes.join(), /can download .*: lib\/db\.js$/)
-  assert.deepEqual((await (await projectOf(t, { ...files, '.inxtignore': 'lib/' })).site()).notes, [])
+  for (const own of [
+    { 'vercel.json': {}, 'api/a.js': code },
+    { '_functions.json': {}, 'functions/a.js': code },
+  ]) {
+    const site = await (await projectOf(t, { ...shared, ...own })).site()
+    const { files, skipped } = await scanFolder(site.folder, site)
+    const left = ['lib/db.js', 'lib/db.js.map', 'users.json']
+    assert.deepEqual(
+      skipped,
+      left.map(path => ({ path, reason: 'imported' })),
+    )
+    assert.deepEqual(
+      Object.keys(shared).filter(path => !files.has(path)),
+      left,
+    )
+    assert.ok((await scanFolder(site.folder, { ...site, include: ['lib'] })).files.has('lib/db.js'))
+  }
+  const beside = {
+    'public/a.json': [],
+    'functions/a.js': "export { default as onRequest } from '../public/a.json'",
+  }
+  const site = await (await projectOf(t, beside)).site()
+  assert.ok((await scanFolder(site.folder, site)).files.has('a.json'))
 })
 
 test('the headers of vercel.json are sent with the responses of functions', async t => {

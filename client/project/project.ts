@@ -24,7 +24,7 @@ import {
   wranglerFiles,
 } from './wrangler-config.ts'
 
-export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted'> {
+export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'> {
   readonly folder: string
   readonly notes: readonly string[]
   readonly unsupported: readonly Unsupported[]
@@ -158,8 +158,8 @@ export class Project {
     if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
     addHashedNames(draft, this.#framework)
     await draft.finish()
-    const { generated, omitted, notes, unsupported } = draft
-    return { folder: relative('.', folder ?? root) || '.', generated, omitted, notes, unsupported }
+    const { generated, omitted, bundled, notes, unsupported } = draft
+    return { folder: relative('.', folder ?? root) || '.', generated, omitted, bundled, notes, unsupported }
   }
 
   async #folderOf(wrangler: Wrangler | undefined, named: string | undefined): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 // What a project becomes while its configuration is read: generated files, rules, and what cannot be published.
 
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { isAbsolute, join, relative, sep } from 'node:path'
 import { utf8 } from '../../base/bytes.ts'
 import { readOptionalText } from '../../base/io/file.ts'
@@ -16,8 +16,6 @@ export interface Unsupported {
   /** It says what to do instead. */
   readonly advice: string
 }
-
-const sourcesShown = 10
 
 /** Returns the path of `path` within `folder` with slashes, '' for the folder itself, and undefined outside it. */
 export function pathWithin(folder: string, path: string): string | undefined {
@@ -118,28 +116,20 @@ export class SiteDraft {
     if (paths !== undefined) this.generated.set(routesFile, utf8(JSON.stringify(paths)))
   }
 
-  /** Pages may load a module that the functions import, so it stays a file of the site, as at the other hosts. */
-  #noteServedSources(): void {
+  /**
+   * Returns the sources of the functions if the folder of the site contains server code. Otherwise the author has put
+   * what they import from there among the public files on purpose.
+   */
+  get bundled(): readonly string[] {
     const { folder, omitted } = this
-    if (folder === undefined || this.#sources.length === 0) return
-    const selection = createSelection(folder, { omitted })
-    const served = this.#sources.flatMap(source => {
-      const path = pathWithin(folder, source)
-      if (!path || !existsSync(source) || selection.isOmitted(path) || /(^|\/)\./.test(path)) return []
-      const candidate = { path, target: path, isFolder: false, source, sizeBytes: statSync(source).size }
-      return selection.reasonToSkip(candidate) === undefined ? path : []
-    })
-    if (served.length === 0) return
-    const more = served.length > sourcesShown ? ` and ${served.length - sourcesShown} more` : ''
-    const names = served.slice(0, sourcesShown).join(', ') + more
-    this.notes.push(
-      `visitors can download these files that the functions import, unless .inxtignore lists them: ${names}`,
-    )
+    if (folder === undefined) return []
+    const { isOmitted } = createSelection(folder, { omitted })
+    const within = this.#sources.flatMap(source => pathWithin(folder, source) || [])
+    return within.some(isOmitted) ? this.#sources : []
   }
 
-  /** Writes the rule files that have changed, and adds the last notes. */
+  /** Writes the rule files that have changed. */
   async finish(): Promise<void> {
-    this.#noteServedSources()
     const files = { _redirects: this.redirects, _headers: this.headers }
     for (const [name, lines] of Object.entries(files)) {
       const text = lines.join('\n')

@@ -22,6 +22,7 @@ const rules = <Entries extends v.ObjectEntries>(more: Entries) =>
 const schema = v.looseObject({
   buildCommand: v.nullish(v.string()),
   outputDirectory: v.nullish(v.string()),
+  cleanUrls: v.optional(v.boolean()),
   trailingSlash: v.optional(v.boolean()),
   env: v.optional(recordOf(v.string(), v.string())),
   redirects: rules({
@@ -36,10 +37,10 @@ const schema = v.looseObject({
 
 export type Vercel = Infer<typeof schema>
 
-/** These keys concern the account, the installation, or where functions run. Clean URLs are the default here. */
+/** These keys concern the account, the installation, or where functions run. */
 const withoutEffect = new Set(
   `$schema version name alias scope framework installCommand devCommand ignoreCommand regions functions fluid git github
-  public cleanUrls functionFailoverRegions bunVersion`.split(/\s+/),
+  public functionFailoverRegions bunVersion`.split(/\s+/),
 )
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 const webForm = 'Export GET, POST or a default object with fetch, which take a Request and return a Response.'
@@ -157,6 +158,8 @@ function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
     if (rule)
       draft.addRedirect(`${rule.from} ${rule.to} ${one.statusCode ?? (one.permanent ? 308 : 307)}!`, what)
   }
+  if (config.cleanUrls)
+    draft.redirects.push('/index.html / 308!', '/*/index.html /:splat/ 308!', '/*.html /:splat 308!')
   for (const one of config.rewrites) {
     const what = sourceOf('rewrite', one)
     if (hasFunctions && /^\/api(\/|$|\?)/.test(one.destination) && isEmpty([one.has, one.missing])) {

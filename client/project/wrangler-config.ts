@@ -132,7 +132,7 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
 }
 
 /** Returns the content of `_functions.json`. */
-export function functionOptionsOf(config: Wrangler | undefined): object {
+export function functionOptionsOf(config: Wrangler | undefined) {
   return {
     compatibilityDate: config?.compatibility_date,
     compatibilityFlags: config?.compatibility_flags,

@@ -61,7 +61,7 @@ export async function edgesIgnoringRules(
   return earlier
 }
 
-/** Returns whether a `_proxy.json` keeps visitors out, or keeps their responses apart. An invalid one closes the site. */
+/** Returns whether a `_proxy.json` keeps visitors out, or their responses apart. An invalid one closes the site. */
 export function protectsVisitors(text: string): boolean {
   const { settings } = parseProxyFile(text)
   if (settings === undefined || settings.access.length > 0) return true

@@ -59,6 +59,8 @@ export interface StoredCode {
     /** The operators of these edges can read the code and the guarded files. */
     readonly readers: 'everybody' | 'all edges' | 'admitted edges'
     readonly guardedFiles: number
+    /** This is the path in the URL of one guarded file. */
+    readonly guardedPath?: string | undefined
   }
 }
 
@@ -117,9 +119,8 @@ async function storeCode(
   // The encrypted channel takes time to load, and most sites need none.
   const { sendCodeKey } = await import('./code-key.ts')
   const isOpen = await sendCodeKey(session, name, grant, sealed.key)
-  return {
-    serverCode: { readers: isOpen ? 'all edges' : 'admitted edges', guardedFiles: sealed.guardedFiles },
-  }
+  const { guardedFiles, guardedPath } = sealed
+  return { serverCode: { readers: isOpen ? 'all edges' : 'admitted edges', guardedFiles, guardedPath } }
 }
 
 /** Everything that can be checked before anything is spent. */

@@ -39,6 +39,8 @@ export interface PrivateFiles {
   readonly key: Uint8Array
   readonly codeFiles: number
   readonly guardedFiles: number
+  /** This is the path in the URL of one guarded file, if possible of a page. */
+  readonly guardedPath: string | undefined
 }
 
 /** Edges read these files before they have the key. */
@@ -98,7 +100,7 @@ export async function sealPrivateFiles(
   const removed = new Set([...code, ...guarded].map(({ path }) => path))
   return {
     scan: replaceFiles(scan, path => removed.has(path), added),
-    sealed: { key, codeFiles: code.length, guardedFiles: guarded.length },
+    sealed: { key, codeFiles: code.length, guardedFiles: guarded.length, guardedPath: sampleOf(guarded) },
   }
 }
 
@@ -115,6 +117,15 @@ async function readOptions(scan: FolderScan): Promise<Record<string, unknown>> {
 function addressesOf(path: string): string[][] {
   const short = path.replace(/(^|\/)index\.html$|\.html$/, '')
   return [...new Set([short, path])].map(one => (one === '' ? [] : one.split('/')))
+}
+
+const urlOf = (segments: readonly string[]): string => `/${segments.map(encodeURIComponent).join('/')}`
+const shortUrlOf = (path: string): string =>
+  urlOf(addressesOf(path)[0]!) + (path.endsWith('/index.html') ? '/' : '')
+
+function sampleOf(guarded: readonly PrivateEntry[]): string | undefined {
+  const file = guarded.find(({ path }) => /(?<!404)\.html$/.test(path)) ?? guarded[0]
+  return file && shortUrlOf(file.path)
 }
 
 /** A file is guarded if a function runs before it. The target of a rewrite stays public, unless middleware runs too. */
@@ -136,10 +147,9 @@ function guardOf(routes: FunctionRoutes, redirects: string): (path: string) => b
 
 /** `/contact.html` leads to `/contact` if only that runs the function, as on Cloudflare Pages. */
 function detoursTo(path: string, routes: FunctionRoutes): string[] {
-  const [short, whole] = addressesOf(path)
+  const [, whole] = addressesOf(path)
   if (whole === undefined || routes.match(whole) !== undefined || /[:*]/.test(path)) return []
-  const [from, to] = [whole, short!].map(segments => `/${segments.map(encodeURIComponent).join('/')}`)
-  return [`${from} ${to}${path.endsWith('/index.html') ? '/' : ''} 308`]
+  return [`${urlOf(whole)} ${shortUrlOf(path)} 308`]
 }
 
 async function digestOf({ content, source }: ScannedFile): Promise<Uint8Array> {

@@ -5,7 +5,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { builtinModules, createRequire } from 'node:module'
-import { dirname, join, posix } from 'node:path'
+import { dirname, join, posix, sep } from 'node:path'
 import type { BuildOptions, BuildResult, Message, Plugin } from 'esbuild'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
@@ -27,9 +27,9 @@ const errorsMax = 20
 
 type Esbuild = typeof import('esbuild')
 
-export interface Built extends Pick<FunctionBundle, 'files' | 'sourcesElsewhere'> {
-  /** The bundle contains the files at these absolute paths. Packages are not listed. */
-  readonly sources: readonly string[]
+export interface Built extends Omit<FunctionBundle, 'replaces'> {
+  /** Returns a source, and the sources that it imports directly or through others. */
+  readonly importsOf: (source: string) => string[]
 }
 
 export type BundleOptions = Pick<
@@ -42,7 +42,9 @@ export interface FunctionBundle {
   readonly files: ReadonlyMap<string, Uint8Array>
   /** Whether the bundle replaces a file. */
   readonly replaces: (path: string) => boolean
-  /** The bundle also contains these files from outside the folder. Packages are not listed. */
+  /** The bundle contains the files at these absolute paths. Packages are not listed. */
+  readonly sources: readonly string[]
+  /** These sources are outside the folder. */
   readonly sourcesElsewhere: readonly string[]
 }
 
@@ -59,7 +61,8 @@ export async function bundleFunctions(
   const modules = [...paths].filter(
     path => path.startsWith(start) && code.test(path) && !declarations.test(path),
   )
-  if (!(await importsOthers(top, modules, paths))) return undefined
+  const loaded = new Set([...paths].filter(path => path.startsWith(start)))
+  if (!(await importsOthers(top, modules, loaded))) return undefined
   const replaces = (path: string): boolean => path.startsWith(start) && (start !== folder || code.test(path))
   if (start === folder) {
     const entries = new Map(modules.filter(isEntry).map(path => [path, join(top, path)]))
@@ -202,11 +205,21 @@ async function build(top: string, options: BuildOptions): Promise<Built> {
     return [path.slice(outdir.length + 1).replaceAll('\\', '/'), contents] as const
   })
   // Modules of plugins begin with their namespace and a colon.
-  const inputs = Object.keys(result.metafile?.inputs ?? {}).filter(
-    path => !/node_modules|^[\w()]+:/.test(path),
-  )
-  const sourcesElsewhere = inputs.filter(path => /^\.\.[/\\]/.test(path)).map(path => join(top, path))
-  return { files: new Map(files), sources: inputs.map(path => join(top, path)), sourcesElsewhere }
+  const graph = new Map<string, string[]>()
+  for (const [path, { imports }] of Object.entries(result.metafile?.inputs ?? {}))
+    if (!/node_modules|^[\w()]+:/.test(path))
+      graph.set(
+        join(top, path),
+        imports.map(one => join(top, one.path)),
+      )
+  const importsOf = (source: string): string[] => {
+    const found = new Set([source])
+    for (const path of found) for (const next of graph.get(path) ?? []) if (graph.has(next)) found.add(next)
+    return [...found]
+  }
+  const sources = [...graph.keys()]
+  const sourcesElsewhere = sources.filter(path => !path.startsWith(join(top, sep)))
+  return { files: new Map(files), sources, sourcesElsewhere, importsOf }
 }
 
 function throwErrors(error: Partial<BuildResult>): never {

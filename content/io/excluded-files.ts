@@ -20,6 +20,8 @@ export interface SelectionOptions {
   readonly ignore?: readonly string[]
   /** The files that match these patterns are no part of the site, and are not reported: server code, for example. */
   readonly omitted?: readonly string[]
+  /** The generated functions contain the files at these real paths, which stay only if a page refers to them. */
+  readonly bundled?: readonly string[]
   /** These files are added to the site, or replace those of the same path. */
   readonly generated?: ReadonlyMap<string, Uint8Array>
 }

@@ -12,6 +12,7 @@ import { fileLimits, readWholeFile, unreadable } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
 import { bundleFunctions } from './bundle-functions.ts'
 import { createSelection, type Selection, type SelectionOptions } from './excluded-files.ts'
+import { serverOnlyFiles } from './server-only-files.ts'
 
 export interface ScannedFile {
   /** The path is relative to the folder, and separated by '/'. */
@@ -36,6 +37,7 @@ const skipReasons = {
   hidden: 'its name begins with a dot',
   secret: 'it may contain secrets',
   ignored: 'it is ignored',
+  imported: 'the functions contain it, and no page refers to it',
   broken: 'the symbolic link leads to nothing',
   outside: 'the symbolic link leads out of the folder',
   loop: 'the symbolic link leads to a folder that contains it',
@@ -103,8 +105,20 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
   const bundle = await bundleFunctions(requireFolder(folder), new Set(scan.files.keys()))
   const added = [...filesOf(options.generated), ...filesOf(bundle?.files)]
   if (added.length === 0) return scan
-  const sourcesElsewhere = bundle?.sourcesElsewhere ?? []
-  return { ...replaceFiles(scan, bundle?.replaces ?? (() => false), added), sourcesElsewhere }
+  const whole = replaceFiles(scan, bundle?.replaces ?? (() => false), added)
+  const imported = await serverOnlyFiles(whole.files, [
+    ...(options.bundled ?? []),
+    ...(bundle?.sources ?? []),
+  ])
+  const { isIncluded } = createSelection(folder, options)
+  for (const path of imported)
+    if (path.split('/').some((_, i, names) => isIncluded(names.slice(0, i + 1).join('/'))))
+      imported.delete(path)
+  return {
+    ...replaceFiles(whole, path => imported.has(path), []),
+    skipped: [...Array.from(imported, path => ({ path, reason: 'imported' as const })), ...scan.skipped],
+    sourcesElsewhere: bundle?.sourcesElsewhere ?? [],
+  }
 }
 
 /** Lists the files without bundling functions. Throws the Faults of `scanFolder`. */

@@ -82,7 +82,9 @@ export function withValues(
   { label, isPreview, secrets }: { label: string; isPreview?: boolean | undefined; secrets: SecretValues },
 ): Program {
   const { options } = program
-  const missing = options.secrets.filter(name => !Object.hasOwn(secrets.values, name))
+  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
+  const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
+  const missing = options.secrets.filter(name => !Object.hasOwn(env, name))
   if (missing.length > 0) {
     const command = `inxt secret set ${isPreview ? '--preview ' : ''}${missing[0]} ${label}`
     throw new Fault(
@@ -91,8 +93,6 @@ export function withValues(
       { hint: `Its owner sets it: ${command}. \`inxt dev\` reads .dev.vars.` },
     )
   }
-  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
-  const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
   return { ...program, options: { ...options, env } }
 }
 

@@ -72,8 +72,8 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
     const bin = await mkdtemp(join(folder, 'bin-'))
     const words = withRegistries('env', [`PATH=${process.env['PATH']}`, 'npm']).flat()
     await writeFile(join(bin, 'npm'), `#!/bin/sh\nexec '${words.join("' '")}' "$@"\n`, { mode: 0o755 })
-    const before = { ...process.env }
-    Object.assign(process.env, { PATH: `${bin}:${before['PATH']}`, XDG_CACHE_HOME: join(folder, 'cache') })
+    const before = process.env
+    process.env = { ...before, PATH: `${bin}:${before['PATH']}`, XDG_CACHE_HOME: join(folder, 'cache') }
     await tryOut(installed).finally(() => (process.env = before))
     const packages = await readdir(join(folder, 'cache', 'inxt', 'packages'))
     assert.deepEqual(packages.map(name => name.split('-')[0]).sort(), ['anvil', 'workerd'])

@@ -52,6 +52,8 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     'wrangler.toml': 'pages_build_output_dir = "public"',
     '.dev.vars': 'KEY=key-of-the-previews-1\nEMPTY=\n',
     'public/index.html': '<title>Club</title>',
+    'public/members/index.html': 'members',
+    'functions/members/_middleware.js': 'export const onRequest = ({ next }) => next()',
     'functions/count.js': `export async function onRequest({ env }) {
       await env.KV.put('n', (await env.KV.get('n') ?? '') + '+')
       return new Response(['${version}', env.KEY, await env.KV.get('n')].join(' ')) }`,
@@ -60,7 +62,10 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
   test('previews have functions, values and secrets of their own, and the address of their branch', async () => {
     await requestFor('club', club('one'))
     const printed = await succeed('publish -m First')
-    assert.match(printed, /server code is encrypted: the operators of all edges.*start page +200 Club/s)
+    assert.match(
+      printed,
+      /1 guarded file, is encrypted: .* all edges.*before \/members\/, and answers.*start page +200 Club/s,
+    )
     await succeed('secret import .dev.vars --preview')
     assert.equal(await read('http://club.inxt/count'), '200 one  +')
     const previews: Preview[] = []
@@ -94,5 +99,13 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     }
     assert.match(await succeed('history'), /live .*--club\.ipfs.*rollback.*First.*fix-menu--club/s)
     assert.match(await succeed('sites'), /club +http:\/\/club\.localhost/)
+    await writeFiles(join(shared.folder, 'club'), {
+      'inxt.json': { name: 'club', ignore: ['drafts/'] },
+      'public/drafts/a.html': 'a draft',
+    })
+    const printed = await succeed('publish public --drop-earlier')
+    assert.match(printed, /drafts\/: it is ignored.*no longer served/s)
+    assert.match(await read('http://club.inxt/drafts/a.html'), /^200 <title>Club/)
+    assert.match(await read(`${old.versionUrls[0]}count`), /^404/)
   })
 })

@@ -1,5 +1,6 @@
 // Small projects of frameworks. They need the real packages of these, so only `npm run frameworks` builds them.
 
+import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import { type SampleProject, shows } from './sample-project.ts'
 
@@ -105,6 +106,10 @@ const viteApplication: SampleProject = {
     await follow(page, 'Seven', 'User 7')
     await page.reload()
     await shows(page, 'User 7')
+    const caching = await page.evaluate(
+      `fetch(document.scripts[0].src).then(r => r.headers.get('cache-control'))`,
+    )
+    assert.match(`${caching}`, /immutable/)
   },
 }
 

@@ -210,12 +210,17 @@ const vercel: SampleProject = {
   name: 'vercel',
   files: {
     'vercel.json': {
+      cleanUrls: true,
       redirects: [{ source: '/old/:path*', destination: '/new/:path*' }],
       rewrites: [{ source: '/hello', destination: '/api/hello' }],
       headers: [{ source: '/(.*)', headers: [{ key: 'X-Frame-Options', value: 'DENY' }] }],
     },
-    'public/index.html': pageOf('/api/hello'),
-    'api/hello.ts': 'export const GET = (request: Request) => new Response("Hello from " + "Vercel")',
+    'index.html': pageOf('/api/hello'),
+    'docs/index.html': 'the docs',
+    'docs/start.html': 'the start',
+    'lib/words.js': 'export const words = "Hello from "',
+    'api/hello.ts': `import { words } from '../lib/words.js'
+      export const GET = (request: Request) => new Response(words + "Vercel")`,
     'api/users/[id].js':
       'export default { fetch: request => new Response(new URL(request.url).searchParams.get("id")) }',
   },
@@ -223,6 +228,11 @@ const vercel: SampleProject = {
     { path: '/', expected: /^200.*x-frame-options: DENY/s },
     { path: '/old/a', expected: /^308.*location: \/new\/a/s },
     { path: '/hello', expected: /^200.*x-frame-options: DENY.*Hello from Vercel/s },
+    { path: '/index.html', expected: /^308.*location: \/\n/s },
+    { path: '/docs/index.html', expected: /^308.*location: \/docs\/\n/s },
+    { path: '/docs/start.html?a=1', expected: /^308.*location: \/docs\/start\?a=1\n/s },
+    { path: '/docs/start', expected: /^200.*the start/s },
+    { path: '/lib/words.js', expected: /^404/ },
     { path: '/api/hello', method: 'POST', expected: /^405/ },
     { path: '/api/users/7', expected: /^200.*\n7$/s },
   ],

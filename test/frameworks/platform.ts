@@ -6,8 +6,11 @@ import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { hostProjects } from './host-projects.ts'
 import { answerText, checkPublished, writeFiles } from './sample-project.ts'
@@ -39,9 +42,31 @@ async function start(words: string[], cwd: string): Promise<void> {
 for (const { name, files } of hostProjects) await writeFiles(join(folder, name), files)
 const worker = join(folder, 'worker')
 await run('init worker', worker)
+await assert.rejects(run('deploy', worker), /inxt publish/)
 await start(['dev', '--port', '3457'], worker)
 const local = { address: '127.0.0.1', port: 3457, host: 'localhost:3457' }
 assert.match(await answerText(local, { path: '/api/greet' }), /Hello worker!/)
+
+const backend = stack.use(createServer((_, response) => response.end('the backend')).listen(0, '127.0.0.1'))
+await once(backend, 'listening')
+const { port } = backend.address() as AddressInfo
+const built = join(folder, 'built')
+await writeFiles(built, {
+  'inxt.json': { name: 'built', folder: 'dist', build: `"${process.execPath}" build.cjs` },
+  'build.cjs': "require('fs').cpSync('src', 'dist', { recursive: true })",
+  'src/index.html': 'first',
+  'functions/api.js': `export const onRequest = () => fetch('http://localhost:${port}/')`,
+})
+await start(['dev', '--port', '3458'], built)
+const rebuilt = { ...local, port: 3458, host: 'localhost:3458' }
+assert.match(await answerText(rebuilt, { path: '/api' }), /the backend/)
+await writeFiles(built, { 'src/index.html': 'second' })
+for (
+  const endsAt = Date.now() + 120_000;
+  !/second/.test(await answerText(rebuilt, { path: '/' }));
+  await setTimeout(200)
+)
+  assert.ok(Date.now() < endsAt, 'inxt dev has not built the project again')
 
 await start(['devnet', '--data', data, '--edges', '1', '--no-examples'], folder)
 const network = JSON.parse(await readFile(join(data, 'network.json'), 'utf8'))
