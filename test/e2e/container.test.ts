@@ -66,6 +66,8 @@ describe('a container', { skip }, () => {
     const words = [...quick, 'npm', 'run', 'bundle', '--', '--out', context]
     const bundle = await ran(...withRegistries('env', words), { timeoutMs: 250_000 })
     assert.equal(bundle.code, 0, bundle.stderr)
+    const archive = bundle.stdout.trim().split('\n').at(-1)!
+    assert.match((await ran('tar', ['-tf', archive, '--wildcards', '*/workerd'])).stdout, /bin\/workerd/)
     await copyFile(join(projectRoot, 'deploy', 'container', 'Containerfile'), join(context, 'Containerfile'))
     const base = await packBase()
     await podman('import', '--change', 'ENV PATH=/usr/local/bin:/bin', base, 'localhost/base:latest')
