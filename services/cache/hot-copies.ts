@@ -3,8 +3,7 @@
 // So a key that everybody reads costs its homes one question a second from each edge.
 
 import { createSieve } from '../../base/sieve-cache.ts'
-import { sizeOf } from './memory-cache.ts'
-import type { StoredValue } from './value-store.ts'
+import { type StoredValue, sizeOf } from './value-store.ts'
 
 interface Entry {
   /** Counts the reads since `sinceAt`. */

@@ -6,15 +6,14 @@
 // home answers, this edge takes their place until they have returned or have been replaced.
 
 import { LRUCache } from 'lru-cache'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import { type Change, CombinedWrites } from './combine-writes.ts'
 import { type Answer, answerFrom, type KeyedValue, type Question } from './edge-messages.ts'
 import { FormerHomes, type FormerHomesOptions, type IncompleteSite } from './former-edges.ts'
 import { HotCopies } from './hot-copies.ts'
-import { MemoryStore, valueId } from './memory-cache.ts'
 import { sharedNameOf } from './value-spaces.ts'
-import type { ListedKey, StoredValue, ValueStore } from './value-store.ts'
+import { type Change, type ListedKey, type StoredValue, type ValueStore, valueId } from './value-store.ts'
 
 export interface ReplicatedValuesOptions {
   readonly store: ValueStore
@@ -63,12 +62,12 @@ const copiedMax = 500
 
 export class ReplicatedValues {
   readonly #options: ReplicatedValuesOptions
-  readonly #store: MemoryStore
+  readonly #store: ValueStore
   readonly #former: FormerHomes
   readonly #copies: HotCopies
   /** Concurrent reads of a key share one question to another edge. */
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
-  readonly #changes = new CombinedWrites()
+  readonly #inTurn = createKeyedMutex()
   readonly #silentUntil = new Map<string, number>()
   /** These homes have received all values of a site from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
@@ -79,7 +78,7 @@ export class ReplicatedValues {
 
   constructor(options: ReplicatedValuesOptions) {
     this.#options = options
-    this.#store = new MemoryStore(options.store, options.now)
+    this.#store = options.store
     this.#former = new FormerHomes({
       ...options.formerHomes,
       store: this.#store,
@@ -88,13 +87,6 @@ export class ReplicatedValues {
       ask: (edge, question) => this.#ask(edge, question),
     })
     this.#copies = new HotCopies(options.now)
-  }
-
-  /** Returns the value if it is in the memory of this edge. */
-  peek(site: string, key: string): StoredValue | undefined {
-    if (this.#options.isClockRight?.() === false) return undefined
-    if (this.rankOf(site) < 0) return this.#copies.get(valueId(site, key))
-    return this.#store.peek(site, key)
   }
 
   /** Answers another edge from the values of this one. Faults store/full, net/unreachable. */
@@ -108,8 +100,9 @@ export class ReplicatedValues {
    * net/unreachable if this edge does not serve the site.
    */
   async get(site: string, key: string): Promise<StoredValue | undefined> {
+    this.#requireClock()
     const id = valueId(site, key)
-    const known = this.peek(site, key)
+    const known = this.rankOf(site) < 0 ? this.#copies.get(id) : undefined
     if (known !== undefined) return known.value && known
     let reading = this.#reads.get(id)
     if (reading === undefined) {
@@ -162,13 +155,11 @@ export class ReplicatedValues {
    * Faults: net/unreachable, store/full.
    */
   change(site: string, key: string, next: Change): Promise<void> {
-    return this.#changes.add(valueId(site, key), next, joined => this.#change(site, key, joined))
+    return this.#inTurn(valueId(site, key), () => this.#change(site, key, next))
   }
 
   async #change(site: string, key: string, next: Change): Promise<void> {
-    // What another edge stores may have changed since it was copied.
-    const known = this.rankOf(site) < 0 ? undefined : this.#store.peek(site, key)
-    let current = known ?? (await this.#read(site, key))
+    let current = await this.#read(site, key)
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const wanted = next(current?.value === undefined ? undefined : current)
       if (wanted === undefined) return

@@ -2,7 +2,7 @@
 
 import { createSieve } from '../../base/sieve-cache.ts'
 import type { KeyRequest, KeyResult } from './leader/store-messages.ts'
-import { valueId } from './memory-cache.ts'
+import { valueId } from './value-store.ts'
 
 export interface KeyValue {
   readonly value: Uint8Array

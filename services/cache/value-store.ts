@@ -13,6 +13,10 @@ export interface StoredValue {
   readonly version: number
 }
 
+export type NextValue = Omit<StoredValue, 'version'>
+/** Returns undefined to change nothing. It may be called several times. */
+export type Change = (current: StoredValue | undefined) => NextValue | undefined
+
 export interface ListedKey extends Omit<StoredValue, 'value'> {
   readonly key: string
   readonly isDeleted: boolean
@@ -26,7 +30,7 @@ export interface KeyRange {
 }
 
 /** A store in this process answers at once. */
-export type Eventual<Value> = Value | Promise<Value>
+type Eventual<Value> = Value | Promise<Value>
 
 /** Every method fails with Fault net/unreachable while the store does not answer. */
 export interface ValueStore {
@@ -44,6 +48,12 @@ export interface ValueStore {
   /** Returns all sites with values. */
   sites(): string[]
   close(): Eventual<void>
+}
+
+export const valueId = (site: string, key: string): string => `${site}\0${key}`
+
+export function sizeOf({ value, metadata }: Pick<StoredValue, 'value' | 'metadata'>): number {
+  return (value?.length ?? 0) + (metadata?.length ?? 0)
 }
 
 export function siteIsFull(site: string, bytesMax: number): Fault {

@@ -1,12 +1,10 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
-import type { Change } from '../combine-writes.ts'
 import type { Engine } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
-import { sizeOf } from '../memory-cache.ts'
 import { writeReply } from '../redis-protocol.ts'
-import { type KeyRange, type StoredValue, siteIsFull } from '../value-store.ts'
+import { type Change, type KeyRange, type StoredValue, siteIsFull, sizeOf } from '../value-store.ts'
 import type { CommandContext } from './redis-values.ts'
 import { type EmbeddedOptions, embeddedServer } from './serve-commands.ts'
 import { inParts, readRecords, recordOf, type Value } from './value-records.ts'

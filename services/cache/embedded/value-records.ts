@@ -5,9 +5,9 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { createYield } from '../../../base/io/yield.ts'
-import type { NextValue } from '../combine-writes.ts'
 import { CommandReader } from '../redis-command-reader.ts'
 import { type Reply, writeReply } from '../redis-protocol.ts'
+import type { NextValue } from '../value-store.ts'
 
 export type Value = NextValue & { readonly value: Uint8Array }
 

@@ -2,10 +2,10 @@
 // the file once. Delete it with the support for that release.
 //
 // The server has a hash `v:SITE NUL KEY` for each key, with the fields version, expires, metadata and value. The last
-// two are encrypted.
+// two are encrypted with AES-256-GCM, as nonce (12) | text | tag (16).
 
 import { spawn } from 'node:child_process'
-import { createSecretKey, hkdfSync, type KeyObject } from 'node:crypto'
+import { createDecipheriv, hkdfSync } from 'node:crypto'
 import { readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
@@ -13,7 +13,6 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Host } from '../../host.ts'
 import type { StoredValue, ValueStore } from '../value-store.ts'
-import { decryptBytes } from './encrypt.ts'
 import { findEngine } from './engine-process.ts'
 
 export type ImportHost = Pick<Host, 'settings' | 'folder' | 'log'> & {
@@ -30,7 +29,7 @@ export async function importRedisFolder(
   if (wanted === 'file' || !(await readFile(configuration).catch(() => false))) return
   // An Ed25519 signature is always the same, and nobody else can make it.
   const key = hkdfSync('sha256', peers.sign(utf8('inxt stored values')), '', 'inxt stored values', 32)
-  const secret = createSecretKey(Buffer.from(key))
+  const secret = Buffer.from(key)
   try {
     await using server = await startServer(wanted, values)
     let cursor = '0'
@@ -102,7 +101,7 @@ async function startServer(wanted: string, values: string) {
 }
 
 function decrypted(
-  secret: KeyObject,
+  secret: Buffer,
   site: string,
   key: string,
   fields: readonly (Buffer | null)[],
@@ -110,10 +109,17 @@ function decrypted(
   const [version, expires, metadata, value] = fields
   const head = { version: Number(version), expiresAt: expires?.length ? Number(expires) : undefined }
   const open = (part: string, box: Buffer | null | undefined): Buffer | undefined => {
-    const bound = utf8(JSON.stringify([part, site, key, head.version, head.expiresAt ?? null]))
-    const text = box ? decryptBytes(secret, box, bound) : undefined
-    if (box && text === undefined) throw new Error('a value was encrypted with the key of another edge')
-    return text
+    if (!box) return undefined
+    const decipher = createDecipheriv('aes-256-gcm', secret, box.subarray(0, 12))
+    decipher.setAAD(utf8(JSON.stringify([part, site, key, head.version, head.expiresAt ?? null])))
+    try {
+      return Buffer.concat([
+        decipher.setAuthTag(box.subarray(-16)).update(box.subarray(12, -16)),
+        decipher.final(),
+      ])
+    } catch (cause) {
+      throw new Error('a value was encrypted with the key of another edge', { cause })
+    }
   }
   return { ...head, metadata: open('metadata', metadata)?.toString(), value: open('value', value) }
 }
