@@ -18,7 +18,7 @@ import { encodePassword, passwordText } from '../../services/cache/redis-passwor
 import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { scopesOf } from './deploy-key.ts'
 import { recoverStore } from './recover-store.ts'
 
@@ -48,7 +48,8 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   if (options.recover) return await recoverStore(chain, name, options)
   const { edges: live, suffix } = await findEdges(options)
   const wallet = await chain.openWallet()
-  const { owner, delegate, zonehash } = await readName(chain.reader, chain.addresses, name)
+  const { owner, delegate, zonehash, expiresAt } = await readName(chain.reader, chain.addresses, name)
+  if (expiresAt === 0) await requireOwner(chain, name, wallet.address)
   const account = wallet.address.toLowerCase()
   if (
     account !== owner &&
@@ -57,12 +58,14 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
     throw new Fault(
       'access/denied',
       `${wallet.address} neither owns ${name} nor is a deploy key with the scope "values"`,
+      {
+        meaning: 'Only they can create passwords.',
+        hint: 'Use the wallet of the owner, or such a deploy key.',
+      },
     )
   const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
-  const edges = await redisEdges(
-    chain,
-    live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true),
-  )
+  const admitted = live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true)
+  const edges = await redisEdges(chain, admitted)
   const generation = await readGeneration(chain, name, generationKey)
   const untilAt = 1000 * (Math.floor(Date.now() / 1000) + options.days * dayS)
   const urlFor = async (authority: string, receivers: readonly RedisEdge[]): Promise<string> => {
@@ -86,6 +89,8 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
   if (options.json) return printJson({ name, until: new Date(untilAt).toISOString(), urls })
   const terminal = createTerminal()
   for (const url of urls) terminal.line(url)
+  if (admitted.length === 2)
+    printWarning(`${name} has two edges, so its store stops while one of them is down`)
 }
 
 /** Returns the edges that accept Redis clients and have proved their key. Fault net/unreachable if there is none. */

@@ -4,10 +4,12 @@
 //
 // Both sides use the valkey-server or redis-server in PATH, and write each change to three files. The bare server is
 // measured twice: as it is, and with WAIT 1 after the writes of each round trip, so that it too confirms only what a
-// majority has. All processes share the cores, so only the ratios within one run count.
+// majority has. All processes share the cores, so only the ratios within one run count. The last columns have the CPU
+// time of all servers for one command, which depends less on other work of the machine.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readdirSync, readFileSync } from 'node:fs'
 import { mkdir, readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -23,8 +25,21 @@ const set = { words: ['SET', 'key', value], replyBytes: 5 }
 const get = { words: ['GET', 'key'], replyBytes: value.length + 8 }
 const wait = { words: ['WAIT', '1', '0'], replyBytes: 4 }
 
-/** Each connection sends the commands together, and waits for all replies. Returns these round trips per second. */
-async function measure(url: string, commands: readonly (typeof set)[]): Promise<number> {
+/** Returns the CPU time of a process and its descendants, in µs. */
+function cpuTimeOf(pid: number): number {
+  const times = readdirSync(`/proc/${pid}/task`).flatMap(thread => {
+    const numbers = (name: string) =>
+      readFileSync(`/proc/${pid}/task/${thread}/${name}`, 'utf8').match(/\d+/g) ?? []
+    return [Number(numbers('schedstat')[0]) / 1000, ...numbers('children').map(Number).map(cpuTimeOf)]
+  })
+  return times.reduce((sum, time) => sum + time, 0)
+}
+
+/** Each connection sends the commands together, and waits for all replies. The result counts these round trips. */
+async function measure(
+  url: string,
+  commands: readonly (typeof set)[],
+): Promise<{ perS: number; cpuUs: number }> {
   const { hostname: host, port, username, password } = new URL(url)
   const request = Buffer.concat(commands.map(({ words }) => bytesOf(words)))
   const replyBytes = commands.reduce((sum, one) => sum + one.replyBytes, 0)
@@ -35,6 +50,9 @@ async function measure(url: string, commands: readonly (typeof set)[]): Promise<
     return socket
   }
   const sockets = await Promise.all(Array.from({ length: connections }, open))
+  const servers = url === bare ? barePids : edges.map(({ pid }) => pid)
+  const cpuTime = (): number => servers.reduce((sum, pid) => sum + cpuTimeOf(pid), 0)
+  const cpuBefore = cpuTime()
   let rounds = 0
   const startedAt = performance.now()
   for (const socket of sockets) {
@@ -50,7 +68,7 @@ async function measure(url: string, commands: readonly (typeof set)[]): Promise<
     })
   }
   await Promise.all(sockets.map(socket => once(socket, 'close')))
-  return (1000 * rounds) / (performance.now() - startedAt)
+  return { perS: (1000 * rounds) / (performance.now() - startedAt), cpuUs: (cpuTime() - cpuBefore) / rounds }
 }
 
 await using stack = new AsyncDisposableStack()
@@ -58,6 +76,7 @@ const place = await reservePlace()
 stack.defer(() => place.remove())
 const program = (await findEngine('auto'))!.path
 const firstPort = 20_000 + (process.pid % 10_000)
+const barePids: number[] = []
 for (const i of [0, 1, 2]) {
   const folder = join(place.folder, `bare-${i}`)
   await mkdir(folder)
@@ -76,6 +95,7 @@ for (const i of [0, 1, 2]) {
   const role = i === 0 ? ['--repl-diskless-sync-delay', '0'] : ['--replicaof', '127.0.0.1', `${firstPort}`]
   const server = spawn(program, [...own, ...role], { argv0: 'redis-server', stdio: 'ignore' })
   stack.defer(() => void server.kill('SIGKILL'))
+  barePids.push(server.pid!)
 }
 const devnet = await startDevnet(place)
 stack.defer(async () => void (await devnet.stop()))
@@ -102,7 +122,9 @@ const [atLeader, atOther] = [true, false].map(
 
 console.log(`${program}, ${connections} connections; commands per second`)
 console.log(
-  ['', 'bare', 'bare, WAIT', 'leader', 'other edge', 'ratio'].map(text => text.padStart(12)).join(''),
+  ['', 'bare', 'bare, WAIT', 'leader', 'other edge', 'ratio', 'µs, bare', 'µs, leader']
+    .map(text => text.padStart(12))
+    .join(''),
 )
 // Node.js compiles code after some thousand calls, and the edges replicate a few hundred times a second.
 for (const url of [atOther!, atLeader!, atLeader!, atLeader!]) await measure(url, [set])
@@ -116,7 +138,13 @@ for (const [command, pipeline] of [
   const plain = await measure(bare, commands)
   const confirmed = command === set ? await measure(bare, [...commands, wait]) : plain
   const [own, other] = [await measure(atLeader!, commands), await measure(atOther!, commands)]
-  const rates = [plain, confirmed, own, other].map(rate => (rate * pipeline).toFixed(0))
-  const row = [`${command.words[0]} x ${pipeline}`, ...rates, (own / confirmed).toFixed(2)]
+  const rates = [plain, confirmed, own, other].map(({ perS }) => (perS * pipeline).toFixed(0))
+  const times = [confirmed, own].map(({ cpuUs }) => (cpuUs / pipeline).toFixed(1))
+  const row = [
+    `${command.words[0]} x ${pipeline}`,
+    ...rates,
+    (own.perS / confirmed.perS).toFixed(2),
+    ...times,
+  ]
   console.log(row.map(text => text.padStart(12)).join(''))
 }

@@ -5,6 +5,7 @@
 //
 // Passwords of release 42b76520 have only the end and the signature. They count as generation 0.
 
+import { LRUCache } from 'lru-cache'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
@@ -45,6 +46,8 @@ export function encodePassword({ untilAt, binding }: PasswordTerms, signature: s
   return [(untilAt / 1000).toString(36), ...bound, bytes.toString('base64url')].join('.')
 }
 
+/** A signature takes milliseconds to check, and some programs connect for each request. */
+const signers = new LRUCache<string, string>({ max: 1000 })
 const passwordPattern = /^([0-9a-z]{1,8})\.(?:(\d{1,9})\.([ae])\.)?([A-Za-z0-9_-]{87})$/
 
 /** A password for another name, network or edge yields a signer who owns nothing. The caller checks the terms. */
@@ -60,6 +63,8 @@ export function decodePassword(
   const edge = receiver === 'e' ? here.edge : undefined
   const binding = receiver === undefined ? undefined : { network: here.network, edge, generation }
   const hex = `0x${Buffer.from(signature!, 'base64url').toString('hex')}`
-  const signer = signerOfText(passwordText({ name, untilAt, binding }), hex)
+  const text = passwordText({ name, untilAt, binding })
+  const signer = signers.get(hex + text) ?? signerOfText(text, hex)
+  signers.set(hex + text, signer)
   return signer === undefined ? undefined : { signer, untilAt, generation }
 }

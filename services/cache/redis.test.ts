@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { text as readText } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { sample, seededRandom } from '../../base/random.ts'
 import { CommandCounter } from './command-counter.ts'
@@ -158,6 +159,19 @@ test('commands answer as Redis does', async () => {
   isValid = false
   await once(socket, 'close')
   isValid = true
+})
+
+test('a client that ends its side gets its replies, and then the end', async () => {
+  const port = await start()
+  const login = '*3\r\n$4\r\nAUTH\r\n$4\r\nsite\r\n$8\r\nfor site\r\n'
+  const rows = [
+    ['', ''],
+    ['GET', ''],
+    [login, '+OK\r\n'],
+    [`${login}INCR n\r\nINCR n\r\n`, '+OK\r\n:1\r\n:2\r\n'],
+  ] as const
+  for (const [sent, received] of rows)
+    assert.equal(await readText(connect(port, '127.0.0.1').end(sent)), received)
 })
 
 test('a pipeline keeps its order, and counters lose nothing', async () => {

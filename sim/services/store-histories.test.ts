@@ -66,6 +66,13 @@ test('only the majority of a split network creates a store, and an unused store 
     assert.equal(await get(world, 1), 'most')
   }))
 
+test('the first writes wait for the trial of the engines, the election and the start of the engine', () =>
+  inWorld(3, async world => {
+    world.triedAt = world.clock.now() + 7000
+    world.startMs = 8000
+    assert.deepEqual(await Promise.all([0, 1, 2].map(edge => put(world, edge, 'first'))), [true, true, true])
+  }))
+
 test('an unused store outlives all of its first members, and a former member erases its copy', () =>
   inWorld(6, async world => {
     await put(world, 0, 'kept')

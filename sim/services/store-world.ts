@@ -41,6 +41,9 @@ export class StoreWorld {
   readonly edges: readonly StoreEdge[]
   readonly bugs: unknown[] = []
   messages = 0
+  /** Each edge tries its engine until this time, and an engine takes `startMs` to load its values. */
+  triedAt = 0
+  startMs = 0
 
   private constructor(seed: number, edges: readonly StoreEdge[], lossShare: number) {
     this.random = seededRandom(seed)
@@ -124,8 +127,15 @@ export class StoreWorld {
       },
       soon: action => clock.after(0, action),
       engines: {
-        format: async () => embeddedFormat,
-        open: (_, { content }) => EmbeddedEngine.open({ ...embedded, space }, content),
+        format: async () => {
+          if (this.clock.now() < this.triedAt) await this.clock.wait(this.triedAt - this.clock.now())
+          return embeddedFormat
+        },
+        open: async (_, { content }) => {
+          const engine = await EmbeddedEngine.open({ ...embedded, space }, content)
+          if (this.startMs > 0) await this.clock.wait(this.startMs)
+          return engine
+        },
       },
       edgesOf: () => ({
         admitted: peersWith(() => true),

@@ -2,18 +2,19 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { createSecretKey, hkdfSync } from 'node:crypto'
+import { createCipheriv, hkdfSync } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { after, describe, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import { encryptBytes } from '../../services/cache/io/encrypt.ts'
 import { importRedisFolder } from '../../services/cache/io/import-redis-folder.ts'
 import { openSqliteStore } from '../../services/cache/io/sqlite-store.ts'
 import { openTestStores, type TestStore } from '../../services/cache/io/testing-stores.ts'
@@ -36,6 +37,11 @@ function clientOf(where: Pick<TestStore, 'port'> | string, username = 'shop'): R
   return client.on('error', () => {})
 }
 
+/** Ends its side of the connection at once, as `nc -N` does. */
+function sendAll({ port }: TestStore, commands: string): Promise<string> {
+  return text(connect(port, '127.0.0.1').end(commands))
+}
+
 describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwrap') }, () => {
   test('earlier values move in, every edge runs all commands, and nothing confirmed is lost with an edge', async () => {
     const edges = await openTestStores(stack, { edges: 3, settings })
@@ -56,6 +62,8 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     assert.equal(message, 'hello')
     await c.unsubscribe()
     assert.equal(await a.wait(1, 0), 1)
+    for (const [i, edge] of edges.entries())
+      assert.equal(await sendAll(edge, 'AUTH shop any\r\nINCR sent\r\n'), `+OK\r\n:${i + 1}\r\n`)
     const places = edges.map(edge => edge.leads('shop'))
     // This makes the log longer than the limit at which a snapshot replaces it.
     for (let i = 0; i < 10; i++) await clients[places.indexOf(true)]!.set('large', `${i}`.padEnd(2_000_000))
@@ -139,15 +147,24 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     const direct = clientOf(socket)
     await direct.call('ACL', 'SETUSER', 'edge', 'on', '>p@ss', '~*', '+@all')
     const serversFile = join(folder, 'servers.json')
-    await writeFile(serversFile, JSON.stringify({ shop: `redis://edge:p%40ss@127.0.0.1:${port}` }))
+    const cluster = ['--cluster-enabled', 'yes', '--cluster-port', `${port + 2}`, '--dir', folder]
+    const node = spawn(program, ['--port', `${port + 1}`, '--bind', '127.0.0.1', '--save', '', ...cluster])
+    stack.defer(() => void node.kill())
+    await clientOf({ port: port + 1 }, 'default').ping()
+    const servers = { shop: `redis://edge:p%40ss@127.0.0.1:${port}`, blog: `redis://127.0.0.1:${port + 1}` }
+    await writeFile(serversFile, JSON.stringify(servers))
     const [edge] = await openTestStores(stack, { settings: { 'redis.serversFile': serversFile } })
     await edge!.keysOf('shop').put('n', utf8('1'), plain)
     assert.equal(await clientOf({ port: edge!.port }).incr('n'), 2)
     assert.equal(await direct.get('n'), '2')
+    await assert.rejects(edge!.keysOf('blog').get('n'), /a sharded cluster/)
+    assert.match(await sendAll(edge!, 'AUTH blog any\r\nGET n\r\n'), /CLUSTERDOWN .* a sharded cluster/)
 
     const signature = new Uint8Array(64)
-    const secret = createSecretKey(Buffer.from(hkdfSync('sha256', signature, '', 'inxt stored values', 32)))
-    const box = encryptBytes(secret, utf8('kept'), utf8('["value","shop","key",7,null]'))
+    const secret = Buffer.from(hkdfSync('sha256', signature, '', 'inxt stored values', 32))
+    const nonce = Buffer.alloc(12)
+    const cipher = createCipheriv('aes-256-gcm', secret, nonce).setAAD(utf8('["value","shop","key",7,null]'))
+    const box = Buffer.concat([nonce, cipher.update('kept'), cipher.final(), cipher.getAuthTag()])
     await direct.hset('v:shop\0key', { version: '7', expires: '', value: box })
     server.kill()
     await once(server, 'exit')

@@ -1,6 +1,5 @@
 // Connects the stores of sites (leader/) with the disk, the engines and the channel of an edge.
 
-import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { FairShare } from '../../../base/limits/fair-share.ts'
 import { memoize } from '../../../base/memoize.ts'
@@ -22,14 +21,14 @@ import { createOwnerShares } from '../storage-quota.ts'
 import { labelOfSpace } from '../value-spaces.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
+import type { ConnectionOptions } from './redis-connection.ts'
 import { ClientRelay, join } from './relay-clients.ts'
 import { openExchange } from './store-exchange.ts'
 
 export interface Stores {
   readonly routes: Routes
   readonly keysOf: (space: string) => KeyValues
-  /** Takes the paused connection of a Redis client over. Fault net/unreachable. */
-  readonly attach: (space: string, client: Duplex) => Promise<void>
+  readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
   readonly erase: (space: string) => void
 }
@@ -89,10 +88,10 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
         stores.run(space, request, () => earlier.run(space, request)),
       clock.now,
     ),
-    async attach(space, client) {
+    async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
-      if (server === undefined) await relay.attach(space, client)
-      else join(client, await server.connect())
+      if (server === undefined) await relay.attach(space, client, first)
+      else join(client, await server.connect(), first)
     },
     erase(space) {
       if (logs.spaces().includes(space) && stores.local.erase(space))

@@ -4,7 +4,7 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import * as v from 'valibot'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { parse } from '../../../base/schema.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
@@ -38,7 +38,16 @@ export class OwnServer {
   }
 
   /** Returns a paused connection that has sent the operator's password. Fault net/unreachable. */
-  connect(): Promise<Socket> {
+  async connect(): Promise<Socket> {
+    const socket = await this.#logIn()
+    await this.#open().catch(error => {
+      socket.destroy()
+      throw error
+    })
+    return socket
+  }
+
+  #logIn(): Promise<Socket> {
     const { protocol, hostname, port, username, password } = this.#url
     const host = hostname.replace(/^\[|\]$/g, '')
     const at = { host, port: Number(port || 6379), noDelay: true }
@@ -65,11 +74,8 @@ export class OwnServer {
 
   /** Faults: store/full, net/unreachable. */
   async run(request: KeyRequest): Promise<KeyResult> {
-    const { connectEngine, runInEngine } = await import('./engine-keys.ts')
-    const before = this.#client
-    const isOpen = (await before?.catch(() => undefined))?.isOpen
-    if (!isOpen && before === this.#client) this.#client = connectEngine(this.#url.href)
-    const client = await this.#client!
+    const { runInEngine } = await import('./engine-keys.ts')
+    const client = await this.#open()
     const timer = setTimeout(client.close, answerMs)
     return runInEngine(client, request).finally(() => clearTimeout(timer))
   }
@@ -77,4 +83,23 @@ export class OwnServer {
   async close(): Promise<void> {
     ;(await this.#client?.catch(() => undefined))?.close()
   }
+
+  async #open(): Promise<EngineClient> {
+    const before = this.#client
+    const isOpen = (await before?.catch(() => undefined))?.isOpen
+    if (!isOpen && before === this.#client) this.#client = connectUnsharded(this.#url)
+    return this.#client!
+  }
+}
+
+/** A node of a sharded cluster would redirect clients to addresses at which their password is not valid. */
+async function connectUnsharded(url: URL): Promise<EngineClient> {
+  const { connectEngine } = await import('./engine-keys.ts')
+  const client = await connectEngine(url.href)
+  const timer = setTimeout(client.close, answerMs)
+  const facts = await client.send<unknown[]>(['HELLO']).catch(withoutFault)
+  clearTimeout(timer)
+  if (!facts?.map(String).includes('cluster')) return client
+  client.close()
+  throw new Fault('net/unreachable', 'redis.serversFile names a sharded cluster, which an edge cannot use')
 }

@@ -15,8 +15,8 @@ export interface ConnectionOptions {
   readonly authenticate: (user: string, password: string) => Validity | Promise<Validity>
   /** Returns where the values of a site are stored now. */
   readonly spaceOf: (site: string) => string
-  /** Takes a paused connection over. Fault net/unreachable, after which the connection is untouched. */
-  readonly attach: (space: string, client: Duplex) => Promise<void>
+  /** Takes over a paused connection that has sent `first`. Fault net/unreachable, after which it is untouched. */
+  readonly attach: (space: string, client: Duplex, first: Uint8Array) => Promise<void>
   readonly onCommands: (site: string, count: number) => void
   readonly onBug: (error: unknown) => void
 }
@@ -36,7 +36,12 @@ const refusedLimits: CommandLimits = {
 }
 const lingerMs = 2000
 const noAuthentication = { error: 'NOAUTH Authentication required.' }
-const wrongPassword = { error: 'WRONGPASS invalid username-password pair or user is disabled.' }
+/** Some libraries look for the first sentence, which is that of Redis. */
+const wrongPassword = {
+  error:
+    'WRONGPASS invalid username-password pair or user is disabled. The user is the name of the site. ' +
+    'A password is valid at one edge, and expires: `inxt redis` prints new ones.',
+}
 
 interface Site {
   readonly name: string
@@ -77,14 +82,14 @@ export class RedisConnection {
       this.idleSince = performance.now()
       onCommands(name, counter.count(chunk))
     }
-    socket.unshift(first)
+    count(first)
     socket.on('data', count)
     try {
-      await attach(space, socket)
+      await attach(space, socket, first)
     } catch (error) {
       if (!isFault(error)) throw error
       socket.off('data', count)
-      await this.#refuseAll({ error: `CLUSTERDOWN ${error.message}` })
+      await this.#refuseAll({ error: `CLUSTERDOWN ${error.message}` }, first)
     }
   }
 
@@ -129,8 +134,9 @@ export class RedisConnection {
    * Refuses the commands that have arrived, and closes the connection. It must not reach a store later, because it may
    * have missed a SELECT or a MULTI.
    */
-  async #refuseAll(refusal: Reply): Promise<void> {
+  async #refuseAll(refusal: Reply, first: Buffer): Promise<void> {
     const reader = new CommandReader()
+    reader.push(first)
     let isInTransaction = false
     do {
       const words = await this.#nextCommand(reader, refusedLimits)
@@ -160,19 +166,20 @@ export class RedisConnection {
     const socket = this.#socket
     if (socket.writableNeedDrain) await this.#next('drain')
     if (socket.destroyed) return undefined
-    const chunk = this.#next('data')
+    if (socket.readableEnded) return this.#end()
+    const next = this.#next('data')
     socket.resume()
-    return chunk
+    return (await next) ?? this.#end()
   }
 
   #next(event: 'data' | 'drain'): Promise<Buffer | undefined> {
     const socket = this.#socket
     return new Promise(resolve => {
       const done = (chunk?: unknown): void => {
-        socket.pause().off(event, done).off('close', done)
+        socket.pause().off(event, done).off('end', done).off('close', done)
         resolve(chunk instanceof Buffer ? chunk : undefined)
       }
-      socket.on(event, done).on('close', done)
+      socket.on(event, done).on('end', done).on('close', done)
     })
   }
 

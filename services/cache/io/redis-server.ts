@@ -25,7 +25,7 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
   const sockets = new Set<Socket>()
   const secure = createTls(options)
   const clients = new Set<RedisConnection>()
-  const server: Server = createServer({ noDelay: true }, socket => {
+  const server: Server = createServer({ noDelay: true, allowHalfOpen: true }, socket => {
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket)).on('error', () => {})
     const openedAt = performance.now()
@@ -37,8 +37,8 @@ export async function serveRedis(at: ListenAddress, options: RedisServerOptions)
       socket.once('close', () => clients.delete(client))
       connection = client
     }
-    socket.once('data', first => {
-      socket.pause().unshift(first)
+    socket.once('end', socket.destroy).once('data', first => {
+      socket.off('end', socket.destroy).pause().unshift(first)
       if (first[0] === handshakeRecord) secure(socket, begin)
       else begin(socket)
     })

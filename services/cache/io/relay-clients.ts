@@ -35,16 +35,16 @@ export class ClientRelay {
   }
 
   /** Takes a paused connection over. Fault net/unreachable. */
-  async attach(space: string, client: Duplex): Promise<void> {
+  async attach(space: string, client: Duplex, first: Uint8Array): Promise<void> {
     await this.#stores.atLeader(space, async leader => {
       if (leader !== earlierValues && leader.peer === this.#context.self) {
         const engine = await this.#stores.local.leaderOf(space)?.engine().catch(withoutFault)
-        engine?.relay(client)
+        engine?.relay(client, first)
         return engine
       }
       const upstream =
         leader === earlierValues ? this.#earlier.connect(space) : await this.#connect(space, leader)
-      if (upstream !== undefined) join(client, upstream)
+      if (upstream !== undefined) join(client, upstream, first)
       return upstream
     })
   }
@@ -97,9 +97,10 @@ export class ClientRelay {
   }
 }
 
-/** Passes bytes both ways until one side ends. */
-export function join(client: Duplex, upstream: Duplex): void {
+/** Passes bytes both ways, beginning with `first` from the client. */
+export function join(client: Duplex, upstream: Duplex, first: Uint8Array): void {
   if (client.destroyed) upstream.destroy()
+  else upstream.write(first)
   client.once('close', () => upstream.destroy())
   upstream.once('close', () => (upstream.readableEnded ? client.end() : client.destroy()))
   client.pipe(upstream).pipe(client)

@@ -143,6 +143,13 @@ export class Leader implements Leading {
     running?.close()
   }
 
+  /** Functions get their replies first. Their new requests are repeated until the next engine runs. */
+  async #retireEngine(): Promise<void> {
+    const running = this.#running!
+    await running.drain()
+    if (running === this.#running) this.#stopEngine()
+  }
+
   #mayConvert(): boolean {
     return this.log.snapshot!.format === embeddedFormat && this.#sharedFormat !== embeddedFormat
   }
@@ -163,7 +170,8 @@ export class Leader implements Leading {
     while (!this.#hasEnded) {
       const layout = layoutOf(this.#context, this.#options.space)
       if (!isClockRight()) return this.#resign(abstainMs)
-      if (this.#running !== undefined && (!this.#isAdmitted() || this.#mayConvert())) this.#stopEngine()
+      if (this.#running !== undefined && (!this.#isAdmitted() || this.#mayConvert()))
+        await this.#retireEngine()
       if (layout !== reviewed || clock.now() >= reviewAt) {
         const isDone = await this.#review()
         if (!isDone || layout !== reviewed) this.#usedAt = clock.now()

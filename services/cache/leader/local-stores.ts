@@ -6,13 +6,17 @@ import { leaseMs } from '../../lease.ts'
 import { foundStore, nextId } from './found-store.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { isWritten } from './replica.ts'
-import type { StoreContext } from './store-context.ts'
+import { type StoreContext, within } from './store-context.ts'
 import { StoreCopy } from './store-copy.ts'
 import { compareIds, isComplete, isNewer, jsonBytes, type Pointer, type StoreId } from './store-log.ts'
 import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.ts'
 
 /** A member that was woken waits this long for the election before it answers. */
 const electionWaitMs = 1400
+/** An edge tries its engine at the first use. It answers without the outcome if that takes longer. */
+const trialWaitMs = 400
+/** A leader says after this time that its engine has not started, while the asking edge still waits for a reply. */
+const startWaitMs = 1000
 /** An edge erases its copy when it is no member any more, and no leader has written to it for this time. */
 const unusedCopyMs = 60_000
 
@@ -79,7 +83,9 @@ export class LocalStores {
       case 'recover':
         return { isGranted: this.#recover(space, request.id) }
       default: {
-        const engine = await this.leaderOf(space)?.engine().catch(withoutFault)
+        const leader = this.leaderOf(space)
+        const starting = leader?.engine().catch(withoutFault)
+        const engine = await (starting && within(this.#context.clock, startWaitMs, starting))
         return { result: await engine?.run(request) }
       }
     }
@@ -146,8 +152,8 @@ export class LocalStores {
   }
 
   async #report(space: string, wakes: boolean): Promise<StoreReply> {
-    const engine = await this.#context.engines.format()
-    if (wakes) await this.#copyOf(space)?.want(electionWaitMs)
+    const engine = await within(this.#context.clock, trialWaitMs, this.#context.engines.format())
+    if (wakes && engine !== undefined) await this.#copyOf(space)?.want(electionWaitMs)
     const log = this.#context.logs.of(space)
     const { state, members, last: position } = log
     const copy = state && {

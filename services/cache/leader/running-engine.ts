@@ -29,6 +29,8 @@ const uncommittedBytesMax = 8 * 1024 * 1024
 const repliesBytesMax = 1024 * 1024
 /** An entry costs far more than a command, so the next one waits for the commit of the last, but at most this long. */
 const gatherMs = 10
+/** A busy store also gathers replies for this many turns of the event loop. An idle one does not wait. */
+const gatherTurnsMax = 8
 /** Changes of clients are sent between the parts of a snapshot, after this many. */
 const partsAtOnce = 2
 
@@ -43,9 +45,13 @@ export class RunningEngine {
   readonly #held: { readonly index: number; readonly bytes: number; readonly replies: (() => void)[] }[] = []
   /** Each function ends a connection or a request. */
   readonly #users = new Set<() => void>()
+  readonly #requests = new Set<Promise<unknown>>()
   #changeIndex: number
   #uncommittedBytes = 0
   #isFlushing = false
+  #isDraining = false
+  /** Bytes have passed in this turn of the event loop, so more replies are likely in the next one. */
+  #isBusy = false
   #cancelGathering: (() => void) | undefined
   #snapshot: 'none' | 'due' | 'running' = 'none'
   #hasEnded = false
@@ -68,26 +74,34 @@ export class RunningEngine {
     return this.#users.size > 0 || this.#snapshot !== 'none'
   }
 
-  /** Faults: store/full, and net/unreachable if the outcome is unknown. */
-  run(request: KeyRequest): Promise<KeyResult> {
-    return new Promise((resolve, reject) => {
-      const fail = (): void => reject(new Fault('net/unreachable', 'the leader of the store has changed'))
-      const confirm = (settle: () => void): void =>
-        this.afterCommit(() => {
-          this.#users.delete(fail)
-          settle()
-        })
-      if (this.#hasEnded) return fail()
-      this.#users.add(fail)
-      this.#engine.run(request).then(
-        result => confirm(() => resolve(result)),
-        error => confirm(() => reject(error)),
-      )
-    })
+  /** Returns undefined if it has not run the request. Faults: store/full, and net/unreachable if that is unknown. */
+  run(request: KeyRequest): Promise<KeyResult> | undefined {
+    if (this.#hasEnded || this.#isDraining) return undefined
+    const { promise, resolve, reject } = Promise.withResolvers<KeyResult>()
+    const fail = (): void => reject(new Fault('net/unreachable', 'the leader of the store has changed'))
+    const confirm = (settle: () => void): void =>
+      this.afterCommit(() => {
+        this.#users.delete(fail)
+        this.#requests.delete(promise)
+        settle()
+      })
+    this.#users.add(fail)
+    this.#requests.add(promise)
+    this.#engine.run(request).then(
+      result => confirm(() => resolve(result)),
+      error => confirm(() => reject(error)),
+    )
+    return promise
   }
 
-  /** Connects a client to the engine. The client is closed when the engine or the epoch ends. */
-  relay(client: Duplex): void {
+  /** Takes no more requests, and resolves when the running ones have ended. */
+  async drain(): Promise<void> {
+    this.#isDraining = true
+    await Promise.allSettled(this.#requests)
+  }
+
+  /** Connects a client that has already sent `first`. It is closed when the engine or the epoch ends. */
+  relay(client: Duplex, first?: Uint8Array): void {
     if (this.#hasEnded || client.destroyed) return void client.destroy()
     const engine = this.#engine.connect()
     let heldBytes = 0
@@ -99,7 +113,10 @@ export class RunningEngine {
     const isCongested = (): boolean => heldBytes + client.writableLength > repliesBytesMax
     const resumeEngine = (): void => void (isCongested() || engine.resume())
     this.#users.add(close)
+    if (first !== undefined) engine.write(first)
+    if (client.readableEnded) engine.end()
     client.on('data', (chunk: Buffer) => {
+      this.#isBusy = true
       if (!engine.write(chunk)) client.pause()
       else if (this.#uncommittedBytes > uncommittedBytesMax) {
         client.pause()
@@ -135,6 +152,7 @@ export class RunningEngine {
     while (!this.#hasEnded && this.#held.length > 0 && this.#leading.isConfirmed(this.#held[0]!.index)) {
       const { bytes, replies } = this.#held.shift()!
       this.#uncommittedBytes -= bytes
+      this.#isBusy = true
       for (const reply of replies) reply()
     }
     if (this.#held.length === 0 && this.#cancelGathering !== undefined) this.#flushSoon()
@@ -154,10 +172,15 @@ export class RunningEngine {
     for (const end of this.#users) end()
   }
 
-  #flushSoon(): void {
+  #flushSoon(turns = 0): void {
     this.#cancelGathering?.()
     this.#cancelGathering = undefined
-    this.#context.soon(() => void this.#flush().catch(error => this.#fail(error)))
+    this.#context.soon(() => {
+      const goesOn = this.#isBusy && turns < gatherTurnsMax
+      this.#isBusy = false
+      if (goesOn) this.#flushSoon(turns + 1)
+      else this.#flush().catch(error => this.#fail(error))
+    })
   }
 
   async #flush(): Promise<void> {

@@ -14,8 +14,8 @@ export const earlierValues = 'earlier values'
 
 /** A client waits this long for a leader, which covers an election. */
 const waitMs = 6000
-/** It waits up to this long while a majority answers, for example because the store is being created. */
-const waitMsMax = 20_000
+/** It waits up to this long while the store is being created or loaded. A function has 30 s for its response. */
+const waitMsMax = 25_000
 const retryMs = 200
 /** A failure is repeated for this time without asking again, so that clients do not wait one after the other. */
 const failureMs = 500
@@ -65,14 +65,14 @@ export class SiteStores {
     attempt: (leader: Location | typeof earlierValues) => Promise<Result | undefined>,
   ): Promise<Result> {
     const { clock } = this.#context
-    for (let tries = 0, endAt = clock.now() + waitMs; tries < 2 || clock.now() < endAt; tries++) {
+    for (let tries = 0, endAt = clock.now() + waitMsMax; tries < 2 || clock.now() < endAt; tries++) {
       if (tries > 1) await pause(clock, retryMs)
       const leader = await this.locate(space)
       const result = await attempt(leader)
       if (result !== undefined) return result
       this.#forget(space, leader)
     }
-    throw new Fault('net/unreachable', 'the leader of the store does not serve it')
+    throw this.#failure(space, 'the leader of the store has not loaded it in time')
   }
 
   /** Faults: store/full, net/unreachable. After the latter, a write may or may not have happened. */
@@ -92,7 +92,7 @@ export class SiteStores {
         if (!isFault(error) || error.code === 'store/full') throw error
         if (isRead || error.code === 'access/denied') return undefined
         this.#forget(space, leader)
-        throw new Fault('net/unreachable', `the write may or may not have happened: ${error.message}`)
+        throw this.#failure(space, `the write may or may not have happened: ${error.message}`)
       }
     })
   }
@@ -144,7 +144,7 @@ export class SiteStores {
   }
 
   async #search(space: string): Promise<Known> {
-    const { self, clock, edgesOf, random, engines } = this.#context
+    const { self, clock, edgesOf, random } = this.#context
     const remember = (outcome: Known['outcome'], forMs: number): Known => {
       const known = { outcome, untilAt: clock.now() + forMs }
       this.#known.set(space, known)
@@ -160,8 +160,6 @@ export class SiteStores {
         const before = this.#context.logs.of(space).pointer
         const survey = await this.#survey(space, tries > 0 || before === undefined)
         if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
-        // Edges try their engine at its first use, and answer only then.
-        if (!survey.replies.has(self)) await engines.format()
         if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs
         const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
@@ -176,7 +174,13 @@ export class SiteStores {
       }
       await pause(clock, startedAt + retryMs * (1 + random.next()) - clock.now())
     }
-    return remember(new Fault('net/unreachable', why), failureMs)
+    return remember(this.#failure(space, why), failureMs)
+  }
+
+  /** A function learns only a status, so the log has the cause. */
+  #failure(space: string, what: string): Fault {
+    this.#context.log.warn({ site: space, what }, 'a store did not answer')
+    return new Fault('net/unreachable', what)
   }
 
   async #survey(space: string, isWide: boolean): Promise<Survey> {

@@ -102,16 +102,23 @@ export const storeReply = v.object({
 })
 export type StoreReply = Infer<typeof storeReply>
 
+/** Copies a value, and replaces the objects for which `replace` returns something. It is faster than a reviver. */
+function withReplaced(value: unknown, replace: (object: object) => unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(one => withReplaced(one, replace))
+  const replaced = replace(value)
+  if (replaced !== undefined) return replaced
+  const copy: Record<string, unknown> = { ...value }
+  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = withReplaced(copy[name], replace)
+  return copy
+}
+
 export function encode(message: object): Uint8Array {
   const parts: Uint8Array[] = []
-  // A replacer would get a Buffer as JSON already.
-  const withoutBytes = (value: unknown): unknown => {
-    if (value instanceof Uint8Array) return { $: parts[parts.push(value) - 1]!.length }
-    if (Array.isArray(value)) return value.map(withoutBytes)
-    if (typeof value !== 'object' || value === null) return value
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withoutBytes(one)]))
-  }
-  const json = Buffer.from(`....${JSON.stringify(withoutBytes(message))}`)
+  const withoutBytes = withReplaced(message, value =>
+    value instanceof Uint8Array ? { $: parts[parts.push(value) - 1]!.length } : undefined,
+  )
+  const json = Buffer.from(`....${JSON.stringify(withoutBytes)}`)
   json.writeUInt32BE(json.length - 4)
   return Buffer.concat([json, ...parts])
 }
@@ -122,10 +129,10 @@ export function decode<S extends Schema>(schema: S, message: Uint8Array): Infer<
   let json: unknown
   try {
     let at = 4 + all.readUInt32BE()
-    json = JSON.parse(all.toString('utf8', 4, at), (_, value) => {
-      if (value?.$ === undefined) return value
-      if (!Number.isInteger(value.$) || value.$ < 0 || at + value.$ > all.length) throw new RangeError()
-      return all.subarray(at, (at += value.$))
+    json = withReplaced(JSON.parse(all.toString('utf8', 4, at)), ({ $: length }: { $?: number }) => {
+      if (length === undefined) return undefined
+      if (!Number.isInteger(length) || length < 0 || at + length > all.length) throw new RangeError()
+      return all.subarray(at, (at += length))
     })
   } catch {
     throw new Fault('bytes/malformed', 'the message about a store is incomplete')
