@@ -50,6 +50,12 @@ export function readResponse<R extends JsonRoute>(
   })
 }
 
+/** Returns what went wrong according to the body of an error, if an edge has sent it. */
+export function reasonIn(text: string): string | undefined {
+  const sent = v.safeParse(problem, text)
+  return sent.success ? printableText(sent.output.what) : undefined
+}
+
 function codeOf({ refusal = 'access/denied' }: RouteDefinition, status: number, sent: string): FaultCode {
   // Edges of release 42b76520 send this code for every refusal.
   if (sent === 'publish/refused') return refusal

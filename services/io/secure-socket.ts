@@ -2,6 +2,7 @@
 
 import { type Duplex, duplexPair } from 'node:stream'
 import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tls'
+import { reasonIn } from '../../base/api/response.ts'
 import { http } from '../../base/io/node-http.ts'
 
 export const channelProtocol = 'inxt-app'
@@ -41,8 +42,14 @@ function upgrade({ host, port, path, authorization, timeoutMs }: ChannelTarget):
       resolve(socket)
     })
     request.once('response', response => {
-      response.resume()
-      reject(new Error(`the machine answers with status ${response.statusCode}`))
+      const refuse = (body = ''): void =>
+        reject(new Error(reasonIn(body) ?? `the machine answers with status ${response.statusCode}`))
+      // A refusal is short, and arrives in one piece.
+      response.once('data', chunk => {
+        refuse(`${chunk}`)
+        request.destroy()
+      })
+      response.once('close', refuse).on('error', () => {})
     })
     request.once('timeout', () => request.destroy(new Error('the machine does not answer')))
     request.once('error', reject)

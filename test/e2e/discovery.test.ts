@@ -2,8 +2,10 @@
 // them. The devnet and the laptop are in the first, a colleague and a printer in the second.
 
 import assert from 'node:assert/strict'
+import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import type { Network } from '../../client/network-profile.ts'
 import { createSrpClient } from '../../resolver/update/testing-srp-client.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
@@ -49,6 +51,8 @@ describe('services', { skip }, () => {
   let office: Namespace
   let elsewhere: Namespace
   let data: string
+  let network: Network
+  let home: ChildProcess
 
   const command = (...words: string[]): [string, string[]] => {
     const folders = ['CONFIG', 'CACHE'].map(kind => `XDG_${kind}_HOME=${join(office.folder, kind)}`)
@@ -82,7 +86,7 @@ describe('services', { skip }, () => {
     ]
     for (const words of [link!, ...others]) assert.equal((await ran('ip', words.split(' '))).code, 0, words)
     data = join(office.folder, 'net')
-    await startNamespaceDevnet(office, data, 2)
+    network = await startNamespaceDevnet(office, data, 2)
   })
   after(() => stack.disposeAsync())
 
@@ -107,7 +111,7 @@ describe('services', { skip }, () => {
     const server = `-m http.server 8000 --bind 127.0.0.1 --directory ${elsewhere.folder}`
     const web = await elsewhere.start('web', 'python3', server.split(' '))
     const words = 'service register home --type http --port 8000 --under lab.mysite --through-edge'
-    const register = await elsewhere.start('home', ...command(...words.split(' '), '--data', data, '--yes'))
+    home = await elsewhere.start('home', ...command(...words.split(' '), '--data', data, '--yes'))
     const fetched = (expected: string): Promise<true> =>
       until(`${expected} from the home`, deadlineMs, async () => {
         const { stdout } = await office.run('curl', ['-sS', '-m', '10', 'http://home.lab.mysite.inxt/'])
@@ -121,6 +125,8 @@ describe('services', { skip }, () => {
       })
     web.kill('SIGKILL')
     await awaitAnswers(0)
+    const direct = ['-sS', '-H', 'Host: home.lab.mysite.inxt', 'http://127.0.1.2/']
+    assert.match((await office.run('curl', direct)).stdout, /503.*does not pass its health check/s)
     await elsewhere.start('web', 'python3', server.split(' '))
     await awaitAnswers(2)
     const [url] = /https:\/\/home\S+\//.exec(await elsewhere.logOf('home'))!
@@ -129,8 +135,7 @@ describe('services', { skip }, () => {
       const { stdout } = await office.run('curl', ['-sS', '-m', '10', '--cacert', authority, url])
       return stdout.includes('behind a router') || undefined
     })
-    register.kill('SIGTERM')
-    await awaitAnswers(0)
+    assert.match(await elsewhere.logOf('home'), /home fails its check/)
   })
 
   test('two edges carry a TCP service whose server speaks first', async () => {
@@ -253,5 +258,26 @@ ${instance} SRV 0 0 5540 ${transport}\n`
       })
       await until('the lamp', deadlineMs, async () => (await ask('SRV', instance)).length === 1 || undefined)
     }
+  })
+
+  test('no new request through a tunnel is lost with an edge, and the service leaves with its command', async () => {
+    const talk = 'exec 3<>/dev/tcp/db.lab.mysite.inxt/21007; read -t20 a <&3; echo $a'
+    const both = `curl -sS -m 20 http://home.lab.mysite.inxt/; ${talk}`
+    const request = async (): Promise<void> => {
+      const { stdout, stderr } = await office.run('bash', ['-c', both])
+      assert.equal(stdout, 'hello from behind a routerhello\n', stderr)
+    }
+    await request()
+    process.kill(network.edges[0]!.pid!, 'SIGKILL')
+    const failures: unknown[] = []
+    await until('the edge is given up', deadlineMs, async () => {
+      await request().catch(error => failures.push(error))
+      const isLost = /127.0.1.1 is lost/.test(await elsewhere.logOf('home'))
+      return (isLost && `${await ask('A', 'home')}` === '127.0.1.2') || undefined
+    })
+    assert.deepEqual(failures, [])
+    await request()
+    home.kill('SIGTERM')
+    await until('no answer', deadlineMs, async () => (await ask('A', 'home')).length === 0 || undefined)
   })
 })

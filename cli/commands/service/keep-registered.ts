@@ -6,6 +6,7 @@ import { delay } from '../../../base/io/clock.ts'
 import type { SignedRecord } from '../../../overlay/records/record.ts'
 import { CheckResults } from '../../../services/discovery/health-reports.ts'
 import { probe } from '../../../services/discovery/io/health-check.ts'
+import { printWarning } from '../../terminal.ts'
 import type { Offer, Registrar, ServiceKind } from './registrar.ts'
 
 export interface Keeping {
@@ -13,6 +14,8 @@ export interface Keeping {
   readonly record: SignedRecord
   /** Returns whether the service works. */
   readonly check: (() => Promise<boolean>) | undefined
+  /** It is called when the service leaves the answers because of its check, and when it returns. */
+  readonly onFailing: (isFailing: boolean) => void
 }
 
 export const scriptPrefix = 'script:'
@@ -37,12 +40,22 @@ export function localCheck(check: string, host: string, port: number): Keeping['
   }
 }
 
+/** A tunnel has two registrations, and prints each change once. */
+export function warnOfHealth(name: string): Keeping['onFailing'] {
+  let wasFailing: boolean | undefined
+  return isFailing => {
+    if (isFailing === wasFailing) return
+    wasFailing = isFailing
+    printWarning(`${name} ${isFailing ? 'fails its check, and is out of answers' : 'passes its check now'}`)
+  }
+}
+
 /** Renews the lease and reports the health of the service until `ended`. Then it withdraws the service. */
 export async function keepRegistered(
   registrar: Registrar,
   kind: ServiceKind,
   offer: Offer,
-  { leaseMs, check, record }: Keeping,
+  { leaseMs, check, record, onFailing }: Keeping,
   ended: AbortSignal,
 ): Promise<void> {
   const results = new CheckResults()
@@ -65,6 +78,7 @@ export async function keepRegistered(
     const renewed = await registrar.register(kind, { ...offer, state }, leaseMs).catch(withoutFault)
     if (renewed === undefined) state = known
     else [record, renewedAt] = [renewed, performance.now()]
+    if (state !== known) onFailing(state === 'critical')
   }
   await registrar.withdraw(record)
 }

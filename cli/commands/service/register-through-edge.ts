@@ -13,7 +13,7 @@ import { findEdges } from '../../open-chain.ts'
 import { printJson, printWarning } from '../../terminal.ts'
 import { type NearestEdge, nearestEdge } from './edge-requests.ts'
 import { carryRequests } from './edge-tunnel.ts'
-import { keepRegistered, localCheck } from './keep-registered.ts'
+import { type Keeping, keepRegistered, localCheck, warnOfHealth } from './keep-registered.ts'
 import { openMachineKey } from './machine-key.ts'
 import {
   addressOf,
@@ -62,6 +62,7 @@ class Tunnel {
   /** Each promise resolves when its edge is lost. */
   readonly #carrying = new Map<string, Promise<void>>()
   readonly #lostAt = new Map<string, number>()
+  readonly #onFailing: Keeping['onFailing']
   #isShown = false
   #failure: string | undefined
 
@@ -70,6 +71,7 @@ class Tunnel {
     this.#host = host
     this.#options = options
     this.#opened = opened
+    this.#onFailing = warnOfHealth(name)
     this.#kind = { domain: opened.domain, type: typeOf(options.type) }
     const usual = ports.first + (createHash('sha256').update(host).digest().readUInt32BE() % ports.count)
     this.#tcpPort = this.#kind.type === webType ? undefined : (options.edgePort ?? usual)
@@ -139,11 +141,21 @@ class Tunnel {
     }
     const carry = async (): Promise<void> => {
       const until = AbortSignal.any([this.#ended, lost.signal])
-      const keeping = keepRegistered(registrar, this.#kind, offer, { leaseMs, check, record }, until)
-      this.#failure = await carryRequests(carried, this.#ended, () => void this.#report(edge, works))
+      const keeping = keepRegistered(
+        registrar,
+        this.#kind,
+        offer,
+        { leaseMs, check, record, onFailing: this.#onFailing },
+        until,
+      )
+      let loss = 'does not forward the service'
+      this.#failure = await carryRequests(carried, this.#ended, () => {
+        loss = 'is lost'
+        void this.#report(edge, works)
+      })
       lost.abort()
       this.#lostAt.set(edge.address, performance.now())
-      if (!this.#ended.aborted) printWarning(`the edge ${edge.address} is lost: ${this.#failure}`)
+      if (!this.#ended.aborted) printWarning(`the edge ${edge.address} ${loss}: ${this.#failure}`)
       // The lease ends soon if no edge can be reached.
       await keeping.catch(withoutFault)
       this.#carrying.delete(edge.address)

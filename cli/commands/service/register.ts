@@ -29,7 +29,7 @@ import {
 import { counted, type PublishingOptions, sessionOptions, timeText } from '../publication-options.ts'
 import type { NearestEdge, ServicesQuery } from './edge-requests.ts'
 import { nearestEdge, readServices } from './edge-requests.ts'
-import { keepRegistered, localCheck, scriptPrefix } from './keep-registered.ts'
+import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
 import {
   type Offer,
   openRegistrar,
@@ -111,8 +111,8 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
   }
   // Where edges check, a machine that cannot reach its own public address must not remove the service.
   const ownCheck = isHidden || isScript ? runCheck : undefined
-  if (keeps)
-    await keepRegistered(registrar, kind, offer, { leaseMs, record, check: ownCheck }, untilShutdown())
+  const keeping = { leaseMs, record, check: ownCheck, onFailing: warnOfHealth(name) }
+  if (keeps) await keepRegistered(registrar, kind, offer, keeping, untilShutdown())
 }
 
 function stateNote(state: ServiceEntry['state'] | undefined): string | undefined {

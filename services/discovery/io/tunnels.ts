@@ -93,10 +93,15 @@ export function openTunnels(
       find(host, client) {
         const name = nameOf(host)
         const origin = clients.get(name)
-        const service = origin && serviceOf(name)
+        const service = origin && (serviceOf(name) ?? registered(name)[0])
         if (origin === undefined || service === undefined) return undefined
         if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
         if (sites.isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
+        if (service.state !== 'passing') {
+          const what =
+            service.state === 'critical' ? 'it does not pass its health check' : 'it is in maintenance'
+          return async () => originFailed({ failure: 'busy', what })
+        }
         // Each failed attempt has waited for a connection already.
         const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: clock.now }
         const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
