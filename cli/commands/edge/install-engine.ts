@@ -4,8 +4,11 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { findEngine } from '../../../services/cache/io/engine-process.ts'
 
-/** Unlike the packages of the servers, these start no service. Debian 12 has only the second. */
-const engines = ['valkey-tools', 'redis-tools']
+/**
+ * Unlike the packages of the servers, these start no service. The first is that of the Ansible role and the container
+ * image, because Valkey cannot load the snapshots of Redis 7.4 or later.
+ */
+const engines = ['redis-tools', 'valkey-tools']
 
 const succeeds = (program: string, ...words: string[]): Promise<boolean> =>
   promisify(execFile)(program, words, {
