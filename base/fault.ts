@@ -66,7 +66,7 @@ export const faultCodes = {
   ],
   'content/unsupported': [
     'This type of content is not supported.',
-    'Use UnixFS files and folders with SHA-256 identifiers.',
+    'Use UnixFS files and folders whose hashes are SHA-2, SHA-3 or BLAKE of at least 256 bits.',
   ],
   'function/failed': [
     'The function of the site has an error.',

@@ -23,7 +23,7 @@ const versionNote = v.object({
   versions: v.pipe(
     v.array(
       v.object({
-        root: v.pipe(v.string(), v.regex(/^b[a-z2-7]{58}$/)),
+        root: v.pipe(v.string(), v.regex(/^b[a-z2-7]{9,119}$/)),
         branch: v.optional(line(255)),
         commit: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{40,64}$/))),
         isModified: about(v.optional(v.boolean()), 'The files had changes that were not committed.'),

@@ -85,8 +85,8 @@ describe('identifiers', () => {
         'content/unsupported',
       ],
       [
-        'sha2-512',
-        () => decodeCid(CID.createV1(0x55, digest.create(0x13, new Uint8Array(64))).bytes),
+        'sha1',
+        () => decodeCid(CID.createV1(0x55, digest.create(0x11, new Uint8Array(20))).bytes),
         'content/unsupported',
       ],
       [

@@ -2,21 +2,20 @@
 // be trusted.
 //
 // CIDs allow dozens of hash functions, codecs and bases. Every edge must be able to verify what it accepts, so the
-// accepted set is small: SHA-256 of raw bytes or dag-pb nodes, and identity hashes of up to 128 bytes, which contain
-// their content. Version 0 is accepted and version 1 in base32 is written, so each block has one spelling and one
-// place in every map. (multiformats/cid specification; EIP-1577 for the contenthash.)
+// accepted set is small: raw bytes or dag-pb nodes, with a hash of hash-functions.ts or an identity hash of up to 128
+// bytes, which contains its content. Version 0 is accepted and version 1 in base32 is written, so each block has one
+// spelling and one place in every map. (multiformats/cid specification; EIP-1577 for the contenthash.)
 
-import { hash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
 import { equalBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { hashFunctions, sha256, sha256Code } from './hash-functions.ts'
 
 export const rawCodec = 0x55
 export const dagPbCodec = 0x70
 export type Codec = typeof rawCodec | typeof dagPbCodec
 
-const sha256Code = 0x12
 const identityCode = 0x00
 const sha256Bytes = 32
 /** Limit of kubo for inlined content. */
@@ -63,10 +62,14 @@ export function decodeCid(bytes: Uint8Array): CID {
 export function supportedCid(cid: CID): CID {
   const { code, digest: hashed } = cid.multihash
   const isVerifiable =
-    (code === sha256Code && hashed.length === sha256Bytes) ||
-    (code === identityCode && hashed.length <= identityBytesMax)
+    code === identityCode
+      ? hashed.length <= identityBytesMax
+      : hashed.length === hashFunctions.get(code)?.digestBytes
   if (!isVerifiable || (cid.code !== rawCodec && cid.code !== dagPbCodec)) {
-    throw new Fault('content/unsupported', `codec 0x${cid.code.toString(16)}, hash 0x${code.toString(16)}`)
+    throw new Fault(
+      'content/unsupported',
+      `a CID with the codec 0x${cid.code.toString(16)} and the hash 0x${code.toString(16)} of ${hashed.length} bytes`,
+    )
   }
   return cid.version === 1 ? cid : cid.toV1()
 }
@@ -138,10 +141,11 @@ export function cidOf(codec: Codec, bytes: Uint8Array): CID {
   return CID.createV1(codec, digest.create(sha256Code, sha256(bytes)))
 }
 
-/** Whether `bytes` have the hash of `cid`, which must be a supported CID. */
+/** Whether `bytes` have the hash of `cid`. False for a hash function that is not supported. */
 export function verifies(cid: CID, bytes: Uint8Array): boolean {
-  const expected = cid.multihash.digest
-  return equalBytes(expected, cid.multihash.code === identityCode ? bytes : sha256(bytes))
+  const { code, digest: expected } = cid.multihash
+  const found = code === identityCode ? bytes : hashFunctions.get(code)?.digestOf(bytes)
+  return found !== undefined && equalBytes(expected, found)
 }
 
 /** The content of an identity CID; undefined for all others. */
@@ -161,10 +165,6 @@ export function decodeContenthash(bytes: Uint8Array): CID {
     throw new Fault('content/unsupported', 'a contenthash that is not an IPFS CID')
   }
   return decodeCid(bytes.subarray(ipfsNamespace.length))
-}
-
-export function sha256(bytes: Uint8Array): Uint8Array {
-  return hash('sha256', bytes, 'buffer')
 }
 
 /** Whether a CID as `formatCid` writes it names a raw block, whose bytes are a whole file. */

@@ -12,7 +12,7 @@ import { createSieve } from '../../base/sieve-cache.ts'
 import { type Block, blockOf } from './block.ts'
 import { dagPbCodec, rawCodec, supportedCid } from './cid.ts'
 import { encodeDagPb } from './encode-node.ts'
-import { murmurCode, shardFanout } from './sharded-directory.ts'
+import { labelLength, murmurCode } from './sharded-directory.ts'
 import { decodeUnixfs, encodeUnixfs, type Unixfs } from './unixfs.ts'
 
 export type Link = {
@@ -31,11 +31,8 @@ export type Node =
       sizeBytes: number
     }
   | { kind: 'directory'; links: readonly Link[] }
-  /**
-   * The name of each link is two hexadecimal digits of the slot and the name of the entry; without a name for a deeper
-   * shard.
-   */
-  | { kind: 'shard'; links: readonly Link[] }
+  /** The name of a link is the label of its slot, followed by the name of the entry unless it leads to a deeper shard. */
+  | { kind: 'shard'; links: readonly Link[]; fanout: number }
   | { kind: 'symlink'; links: readonly Link[]; target: string }
 
 const noLinks: readonly Link[] = []
@@ -142,14 +139,24 @@ function fileNode(unixfs: Unixfs, links: readonly Link[]): Node {
   return { kind: 'file', data, links, blockSizes, sizeBytes }
 }
 
-function shardNode(unixfs: Unixfs, links: readonly Link[]): Node {
-  if (unixfs.fanout !== shardFanout || unixfs.hashType !== murmurCode) {
-    throw new Fault('content/unsupported', `a shard of fanout ${unixfs.fanout}, hash ${unixfs.hashType}`)
+/** The UnixFS specification allows these. */
+const fanouts = [8, 16, 32, 64, 128, 256, 512, 1024]
+
+function shardNode({ fanout = 0, hashType }: Unixfs, links: readonly Link[]): Node {
+  if (!fanouts.includes(fanout) || hashType !== murmurCode) {
+    throw new Fault('content/unsupported', `a shard of fanout ${fanout}, hash ${hashType}`)
   }
-  if (links.length > shardFanout || !links.every(link => /^[0-9A-F]{2}/.test(link.name))) {
+  const label = new RegExp(`^[0-9A-F]{${labelLength(fanout)}}`)
+  if (links.length > fanout || !links.every(link => label.test(link.name))) {
     throw new Fault('bytes/malformed', 'a shard with links that do not name their slot')
   }
-  return { kind: 'shard', links }
+  return { kind: 'shard', links, fanout }
+}
+
+/** Throws `bytes/malformed` unless `child` can be a deeper level of a shard with this fanout. */
+export function deeperShard(child: Node, fanout: number): Extract<Node, { kind: 'shard' }> {
+  if (child.kind === 'shard' && child.fanout === fanout) return child
+  throw new Fault('bytes/malformed', 'a shard with a child that is not a shard of its fanout')
 }
 
 function symlinkNode(unixfs: Unixfs): Node {

@@ -19,6 +19,7 @@ import { readCar, writeCar } from './car.ts'
 import { formatCid, inlineBytes, rawCodec } from './cid.ts'
 import { decodeNode, type Link, type Node } from './decode-node.ts'
 import { descend, type GetBlock, type PathEnd } from './resolve-path.ts'
+import { labelLength } from './sharded-directory.ts'
 
 /** The part of the DAG at the end of the path: its first block; one file or one directory listing; everything. */
 export type Scope = 'block' | 'entity' | 'all'
@@ -274,7 +275,8 @@ function partsOf({ isAll }: Below, node: Node, span: Span | undefined): Part[] {
     sizeBytes: undefined,
   })
   if (isAll || (node.kind === 'file' && span === undefined)) return node.links.map(whole)
-  if (node.kind === 'shard') return node.links.filter(({ name }) => name.length === 2).map(whole)
+  if (node.kind === 'shard')
+    return node.links.filter(({ name }) => name.length === labelLength(node.fanout)).map(whole)
   return node.kind === 'file' ? partsWithin(node, span!) : []
 }
 

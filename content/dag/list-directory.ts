@@ -3,9 +3,9 @@
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { formatCid } from './cid.ts'
-import { decodeNode, type Link, type Node } from './decode-node.ts'
+import { decodeNode, deeperShard, type Link, type Node } from './decode-node.ts'
 import type { GetBlock } from './resolve-path.ts'
-import { shardDepthMax } from './sharded-directory.ts'
+import { labelLength, levelsOf } from './sharded-directory.ts'
 
 export type Entry = Link
 
@@ -31,17 +31,17 @@ export async function* listDirectory(
   }
 }
 
-async function* shardEntries(get: GetBlock, shard: Node, depth: number): AsyncGenerator<Entry> {
-  if (depth >= shardDepthMax)
-    throw new Fault('bytes/malformed', 'a shard that is deeper than its hash is long')
-  for (const link of shard.links) {
-    if (link.name.length > 2) {
-      yield { ...link, name: link.name.slice(2) }
-      continue
-    }
-    const deeper = decodeNode(link.cid, await get(link.cid))
-    if (deeper.kind !== 'shard')
-      throw new Fault('bytes/malformed', 'a shard with a child that is not a shard')
-    yield* shardEntries(get, deeper, depth + 1)
+async function* shardEntries(
+  get: GetBlock,
+  { links, fanout }: Extract<Node, { kind: 'shard' }>,
+  depth: number,
+): AsyncGenerator<Entry> {
+  // Empty shards that link to each other many times would keep a listing busy without an entry to count.
+  if (depth >= levelsOf(fanout) || (depth > 0 && links.length === 0))
+    throw new Fault('bytes/malformed', 'a shard that is empty, or deeper than its hash is long')
+  for (const link of links) {
+    const name = link.name.slice(labelLength(fanout))
+    if (name !== '') yield { ...link, name }
+    else yield* shardEntries(get, deeperShard(decodeNode(link.cid, await get(link.cid)), fanout), depth + 1)
   }
 }

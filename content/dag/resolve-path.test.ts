@@ -82,25 +82,57 @@ describe('paths', () => {
     }
   })
 
-  test('a symlink is reported, not followed', async () => {
-    const { blocks } = await buildFixture({ 'a.txt': 'a' })
+  test('symlinks are followed inside the root only', async () => {
+    const { root, blocks } = await buildFixture({ 'a.txt': 'a', sub: { 'b.txt': 'bb' } })
     const all = new Map(blocks)
     const sink = (block: ReturnType<typeof blockOf>): void => void all.set(formatCid(block.cid), block)
-    const link = await buildSymlink('../etc/passwd', sink)
-    const { cid } = await buildDirectory([{ name: 'link', ...link }], sink)
-    const found = await resolvePath(getFrom(all), cid, 'link')
-    assert.deepEqual(found, {
-      kind: 'symlink',
-      cid: found.kind === 'missing' ? 0 : found.cid,
-      target: '../etc/passwd',
-    })
-    assert.equal((await resolvePath(getFrom(all), cid, 'link/x')).kind, 'missing')
+    const targets = {
+      file: 'd/a.txt',
+      dir: './d/sub/',
+      top: '.',
+      out: '../d',
+      abs: '/d',
+      loop: 'loop',
+      no: 'x',
+    }
+    const links = await Promise.all(
+      Object.entries(targets).map(async ([name, target]) => ({
+        name,
+        ...(await buildSymlink(target, sink)),
+      })),
+    )
+    const inner = await buildDirectory([{ name: 'up', ...(await buildSymlink('../dir/b.txt', sink)) }], sink)
+    const folders = [
+      { name: 'd', cid: root, totalBytes: 0 },
+      { name: 'in', ...inner },
+    ]
+    const { cid } = await buildDirectory([...links, ...folders], sink)
+    const resolve = (path: string) => resolvePath(getFrom(all), cid, path)
+    const same = {
+      file: 'd/a.txt',
+      'dir/': 'd/sub',
+      'dir/b.txt': 'd/sub/b.txt',
+      'in/up': 'd/sub/b.txt',
+      top: '',
+    }
+    for (const [path, real] of Object.entries(same)) {
+      assert.notEqual((await resolve(real)).kind, 'missing')
+      assert.deepEqual(await resolve(path), await resolve(real), path)
+    }
+    for (const path of ['out', 'abs', 'loop', 'no', 'file/', 'file/x', 'top/out/a.txt'])
+      assert.equal((await resolve(path)).kind, 'missing', path)
   })
 
-  test('a file as root', async () => {
-    const { root, get } = await buildFixture('hello')
-    assert.equal((await resolvePath(get, root, '')).kind, 'file')
-    assert.equal((await resolvePath(get, root, 'x')).kind, 'missing')
+  test('a file as root is its own start page if it is HTML', async () => {
+    for (const [text, kind] of [
+      ['hello', 'missing'],
+      ['\ufeff\n<!DOCTYPE html>', 'file'],
+    ]) {
+      const { root, get } = await buildFixture(text!, 4)
+      assert.equal((await resolvePath(get, root, '')).kind, 'file')
+      assert.equal((await resolvePath(get, root, 'x')).kind, 'missing')
+      assert.equal((await resolvePath(get, root, 'index.html')).kind, kind)
+    }
   })
 
   test('names in a large directory are found by reading a few blocks', async () => {
@@ -170,7 +202,7 @@ describe('listings', () => {
     const rows: [name: string, block: ReturnType<typeof blockOf>, code: string][] = [
       ['a slot without hexadecimal digits', encodeNode(shard, [link('x')]), 'bytes/malformed'],
       ['a slot that leads to a file', encodeNode(shard, [link('00')]), 'bytes/malformed'],
-      ['another fanout', encodeNode({ ...shard, fanout: 1024 }, [link('00a')]), 'content/unsupported'],
+      ['another fanout', encodeNode({ ...shard, fanout: 2048 }, [link('00a')]), 'content/unsupported'],
       ['another hash', encodeNode({ ...shard, hashType: 0x12 }, [link('00a')]), 'content/unsupported'],
     ]
     for (const [name, block, code] of rows) {

@@ -1,14 +1,15 @@
 // Resolves a path below a root, such as `a/b/c.html`, through directories and shards: one block a level.
 //
 // Paths come from URLs and are untrusted: segments that no directory can contain ('..', an empty segment, NUL) are
-// missing, as if the directory had been searched for them. Symlinks are returned, not followed: the publisher chose
-// their target, and a gateway that follows it must first decide where it may lead.
+// missing, as if the directory had been searched for them. A symlink is followed if its target is inside the root.
 
+import { posix } from 'node:path'
+import { text } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
-import { Fault } from '../../base/fault.ts'
 import { inlineBytes } from './cid.ts'
-import { decodeNode, type Link, type Node } from './decode-node.ts'
-import { shardDepthMax, shardSlots, slotLabel } from './sharded-directory.ts'
+import { decodeNode, deeperShard, type Link, type Node } from './decode-node.ts'
+import { readFile } from './read-file.ts'
+import { slotLabels } from './sharded-directory.ts'
 
 /** Returns the verified bytes of one block. Throws `content/missing` if no provider has it. */
 export type GetBlock = (cid: CID) => Promise<Uint8Array>
@@ -24,7 +25,6 @@ export type Decode = (cid: CID, bytes: Uint8Array) => Node
 export type Resolved =
   | { kind: 'file'; cid: CID; sizeBytes: number }
   | { kind: 'directory'; cid: CID }
-  | { kind: 'symlink'; cid: CID; target: string }
   | { kind: 'missing' }
 
 /** The node at the end of a path. */
@@ -41,10 +41,11 @@ type PathWalk<Result> = Generator<readonly [cid: CID, rest: string | undefined],
 /** PATH_MAX of Linux. */
 const pathCharactersMax = 4096
 const segmentsMax = 128
+const symlinksMax = 8
 
 /**
  * `path` is percent-decoded, with segments joined by '/'; '' is the root itself, and a trailing '/' requires a
- * directory. Throws what `get` throws, and Faults for malformed nodes.
+ * directory. A root that is one HTML file is its own `index.html`. Throws what `get` throws, and Faults for malformed nodes.
  */
 export async function resolvePath(
   get: GetOnPath,
@@ -59,19 +60,50 @@ export async function resolvePath(
       .replace(/^\/|\/$/g, '')
       .split('/')
       .every(isSegment)
-  const terminus = isValid ? await findPathEnd(get, { root, path }, decode) : undefined
+  const terminus = isValid ? await followSymlinks(get, root, path, decode) : undefined
   if (terminus === undefined) return { kind: 'missing' }
-  const found = resolved(terminus)
-  return path.endsWith('/') && found.kind !== 'directory' ? { kind: 'missing' } : found
+  const { cid, node } = terminus
+  if (node.kind !== 'file') return { kind: 'directory', cid }
+  return path.endsWith('/') ? { kind: 'missing' } : { kind: 'file', cid, sizeBytes: node.sizeBytes }
 }
 
-/** As `resolvePath`, without a check of the segments: empty ones are ignored. Undefined if the path does not exist. */
-export async function findPathEnd(
+async function followSymlinks(
+  get: GetOnPath,
+  root: CID,
+  path: string,
+  decode: Decode,
+): Promise<PathEnd | undefined> {
+  let segments = segmentsOf(path)
+  for (let followed = 0; followed <= symlinksMax; followed++) {
+    const end = await run(descendToLeaf(root, segments, decode), get)
+    if (end === undefined) return undefined
+    const depth = end.roots.length - 1
+    if (end.node.kind !== 'symlink') {
+      const isPage = depth === 0 && path === 'index.html' && (await isHtml(get, root))
+      return depth === segments.length || isPage ? end : undefined
+    }
+    const target = posix.join(...segments.slice(0, depth - 1), end.node.target, ...segments.slice(depth))
+    if (depth === 0 || end.node.target.startsWith('/') || /^\.\.(\/|$)/.test(target)) return undefined
+    segments = segmentsOf(target).filter(segment => segment !== '.')
+  }
+  return undefined
+}
+
+async function isHtml(get: GetOnPath, cid: CID): Promise<boolean> {
+  const start = await text(readFile({ get: part => get(part), cid, end: 1024 }))
+  return /^\s*<(!--|(!doctype html|html|head|body|meta|title|script|h1|div|p)\b)/i.test(start)
+}
+
+/** Follows no symlink, and ignores empty segments. Undefined if the path does not exist. */
+export function findPathEnd(
   get: GetOnPath,
   where: { readonly root: CID; readonly path: string },
   decode: Decode = decodeNode,
 ): Promise<PathEnd | undefined> {
-  const steps = descend(where.root, where.path, decode)
+  return run(descend(where.root, where.path, decode), get)
+}
+
+async function run<Result>(steps: PathWalk<Result>, get: GetOnPath): Promise<Result> {
   let step = steps.next()
   while (!step.done) step = steps.next(await get(...step.value))
   return step.value
@@ -83,12 +115,23 @@ export function* descend(
   path: string,
   decode: Decode = decodeNode,
 ): PathWalk<PathEnd | undefined> {
-  if (path.length > pathCharactersMax) return undefined
-  const segments = path.split('/').filter(segment => segment !== '')
-  if (segments.length > segmentsMax) return undefined
+  const segments = segmentsOf(path)
+  const end = yield* descendToLeaf(root, segments, decode)
+  return end?.roots.length === segments.length + 1 ? end : undefined
+}
+
+/** Ends early at a file or symlink. */
+function* descendToLeaf(
+  root: CID,
+  segments: readonly string[],
+  decode: Decode,
+): PathWalk<PathEnd | undefined> {
+  const path = segments.join('/')
+  if (path.length > pathCharactersMax || segments.length > segmentsMax) return undefined
   const roots = [root]
-  let node = yield* open(decode, root, segments.join('/'))
+  let node = yield* open(decode, root, path)
   for (const [i, segment] of segments.entries()) {
+    if (node.kind === 'file' || node.kind === 'symlink') break
     const link: Link | undefined = yield* entry(decode, node, segment)
     if (link === undefined) return undefined
     roots.push(link.cid)
@@ -105,14 +148,12 @@ function* open(decode: Decode, cid: CID, rest: string | undefined): PathWalk<Nod
 function* entry(decode: Decode, node: Node, name: string): PathWalk<Link | undefined> {
   if (node.kind === 'directory') return node.links.find(link => link.name === name)
   if (node.kind !== 'shard') return undefined
-  const slots = shardSlots(name)
-  for (let depth = 0; depth < shardDepthMax; depth++) {
-    const label = slotLabel(slots[depth]!)
+  const { fanout } = node
+  for (const label of slotLabels(name, fanout)) {
     const link: Link | undefined = node.links.find(({ name }) => name.startsWith(label))
     if (link === undefined) return undefined
     if (link.name.length > label.length) return link.name === label + name ? link : undefined
-    node = yield* open(decode, link.cid, undefined)
-    if (node.kind !== 'shard') throw new Fault('bytes/malformed', 'a shard with a child that is not a shard')
+    node = deeperShard(yield* open(decode, link.cid, undefined), fanout)
   }
   return undefined
 }
@@ -121,14 +162,6 @@ function isSegment(segment: string): boolean {
   return segment !== '' && segment !== '.' && segment !== '..' && !segment.includes('\0')
 }
 
-function resolved({ cid, node }: PathEnd): Resolved {
-  switch (node.kind) {
-    case 'file':
-      return { kind: 'file', cid, sizeBytes: node.sizeBytes }
-    case 'symlink':
-      return { kind: 'symlink', cid, target: node.target }
-    case 'directory':
-    case 'shard':
-      return { kind: 'directory', cid }
-  }
+function segmentsOf(path: string): string[] {
+  return path.split('/').filter(segment => segment !== '')
 }

@@ -3,7 +3,8 @@
 // A directory that is too large for one block becomes a trie over the hashes of the names: byte d of the hash selects
 // the slot at depth d. If two names share a slot, it opens one level deeper, so a lookup reads as many blocks as the
 // trie is deep, about log256(entries). The hash has eight bytes, so the trie has at most eight levels. Names that
-// agree in all of them are rejected, as in kubo (js-ipfs continues with further hashes).
+// agree in all of them are rejected, as in kubo (js-ipfs continues with further hashes). Other programs may
+// choose another fanout, so a lookup takes the bits of a slot and the width of its label from the shard.
 
 import { murmur364 } from '@multiformats/murmur3'
 import { utf8 } from '../../base/bytes.ts'
@@ -12,7 +13,7 @@ import { Fault } from '../../base/fault.ts'
 export const shardFanout = 256
 /** Multicodec murmur3-x64-64: the first half of MurmurHash3 x64 128. */
 export const murmurCode = 0x22
-export const shardDepthMax = 8
+const shardDepthMax = 8
 
 export type Trie<Entry> = { readonly slots: Map<number, Entry | Trie<Entry>> }
 
@@ -21,14 +22,31 @@ export function isTrie<Entry extends object>(slot: Entry | Trie<Entry>): slot is
 }
 
 /** The slot of a name at each depth, 8 numbers of 0 to 255. */
-export function shardSlots(name: string): Uint8Array {
+function shardSlots(name: string): Uint8Array {
   // The library types its result for asynchronous hashes as well; this one is synchronous.
   return murmur364.encode(utf8(name)) as Uint8Array
 }
 
-/** Two upper-case hexadecimal digits, with which the name of every link of a shard begins. */
-export function slotLabel(slot: number): string {
-  return slot.toString(16).toUpperCase().padStart(2, '0')
+/** Upper-case hexadecimal digits, with which the name of every link of a shard begins. */
+export function slotLabel(slot: number, fanout = shardFanout): string {
+  return slot.toString(16).toUpperCase().padStart(labelLength(fanout), '0')
+}
+
+export function labelLength(fanout: number): number {
+  return (fanout - 1).toString(16).length
+}
+
+/** The hash of a name has 64 bits, which suffice for this many levels. */
+export function levelsOf(fanout: number): number {
+  return Math.floor(64 / Math.log2(fanout))
+}
+
+/** The labels of the slots of a name, from the top level down. */
+export function* slotLabels(name: string, fanout: number): Generator<string> {
+  const hash = Buffer.from(shardSlots(name)).readBigUInt64BE()
+  const bits = Math.log2(fanout)
+  for (let level = 1; level <= levelsOf(fanout); level++)
+    yield slotLabel(Number(BigInt.asUintN(bits, hash >> BigInt(64 - level * bits))), fanout)
 }
 
 /**

@@ -433,7 +433,7 @@ export function contentFor(
         case 'directory':
           return { kind: 'directory', cid: formatCid(found.cid) }
         default:
-          return { kind: 'missing' } // symlinks are not followed
+          return found
       }
     },
     inMemory: cid => (isRawCid(cid) ? blocks.inMemory(cid) : undefined),

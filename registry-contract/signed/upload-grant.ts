@@ -88,7 +88,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   const { name, root, untilAt, holder, signature } = grant
   const isForAll = name === allSites && root === statisticsRoot
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
-  if (typeof root !== 'string' || !/^[a-z0-9]{10,100}$/.test(root)) return refuse('has no valid root')
+  if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')

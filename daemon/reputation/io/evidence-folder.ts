@@ -4,6 +4,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { toHex } from '../../../base/bytes.ts'
+import { sha256Code } from '../../../content/dag/hash-functions.ts'
 import { writeEvidence } from '../../../registry-contract/proofs/evidence-file.ts'
 import { servedRoot, statementSigner } from '../../../registry-contract/proofs/served-block-statement.ts'
 import type { ChainPart } from '../../chain/chain.ts'
@@ -31,6 +32,8 @@ export function createEvidenceFolder(
   return async ({ peerKey, owner, operatorKey, address }, cid, bytes, header) => {
     const signed = readStatement(header)
     const served = servedRoot(bytes)
+    // The contract can verify only SHA-256.
+    if (cid.multihash.code !== sha256Code) return undefined
     if (signed === undefined || signed.root !== served.root) return undefined
     const { signature, ...rest } = signed
     const digest = `0x${toHex(cid.multihash.digest)}`
