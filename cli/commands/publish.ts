@@ -1,5 +1,6 @@
 // `inxt publish`: publishes a folder and prints the result, or one JSON object for scripts.
 
+import { existsSync, statSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
@@ -19,6 +20,7 @@ import { findEdges } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
+import type { ImportOptions } from './import-site.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
   counted,
@@ -32,7 +34,7 @@ import {
 import { keepReceipts, printReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
-interface PublishOptions extends PublishingOptions {
+interface PublishOptions extends PublishingOptions, ImportOptions {
   hidden: boolean
   include: string[]
   preview: boolean
@@ -48,6 +50,12 @@ interface PublishOptions extends PublishingOptions {
   branch?: string
 }
 
+/** Whether the argument names a CAR file or content on IPFS. A folder is a folder, whatever its name. */
+function isImport(typed = ''): boolean {
+  const pattern = /^(ip[fn]s:\/\/|\/ip[fn]s\/|(Qm\w{44}|baf\w{50,})(\/|$))|\.car$/i
+  return pattern.test(typed) && !(existsSync(typed) && statSync(typed).isDirectory())
+}
+
 /** Without a folder, the project in the working folder is built and published. */
 async function siteOf(
   typedFolder: string | undefined,
@@ -57,6 +65,13 @@ async function siteOf(
   const { message, branch, skipUnsupported } = options
   if (message !== undefined && (message.length > messageLengthMax || /\p{Cc}/u.test(message)))
     throw new Fault('input/invalid', `--message takes one line of at most ${messageLengthMax} characters`)
+  const typedSource = { ...(branch && { branch }), ...(message && { message }) }
+  if (isImport(typedFolder)) {
+    if (options.encrypt)
+      throw new Fault('input/invalid', '--encrypt would change the CID: publish the folder')
+    const name = await siteLabel(typedName)
+    return { folder: typedFolder!, name, encrypt: false, notes: [], source: typedSource }
+  }
   const { file, project, folder, build } = await openProject(
     typedFolder,
     'Name it with the site: inxt publish ./site mysite',
@@ -77,7 +92,7 @@ async function siteOf(
     encrypt,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
-    source: { ...git, ...(branch && { branch }), ...(message && { message }) },
+    source: { ...git, ...typedSource },
   }
 }
 
@@ -102,7 +117,16 @@ export async function publish(
   const noted = options.json ? createTerminal(process.stderr) : terminal
   for (const note of notes) noted.line(`  ${noted.paint('yellow', 'note')} ${note}`)
   const { hidden, include, newKey, publicCode } = options
+  await using stack = new AsyncDisposableStack()
+  const imported = isImport(typedFolder)
+    ? await (await import('./import-site.ts')).importFromIpfs(site.folder, options, {
+        network,
+        terminal,
+        stack,
+      })
+    : undefined
   const request = {
+    imported,
     ...sessionOptions(options, network, terminal),
     ...site,
     hidden,
@@ -117,7 +141,7 @@ export async function publish(
   }
   if (!encrypt) {
     await tryFunctions(request, terminal)
-    if (options.readerPassphraseFile === undefined && !newKey) return run(request)
+    if (options.readerPassphraseFile === undefined && !newKey) return await run(request)
     const option = newKey ? '--new-key' : '--reader-passphrase-file'
     throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
   }

@@ -55,6 +55,24 @@ export function addPublishing(program: Command): void {
     .option('-m, --message <text>', 'public note on this version, for `inxt history`')
     .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
+    .option(
+      '--gateway <url>',
+      'with ipfs://: trustless gateway, in place of the public sources; may be repeated',
+      collect,
+      [],
+    )
+    .option(
+      '--router <url>',
+      'with ipfs://: server of delegated routing, in place of the public sources; may be repeated',
+      collect,
+      [],
+    )
+    .option(
+      '--provider-network <cidr>',
+      'with ipfs://: private network in which providers may be; may be repeated',
+      collect,
+      [],
+    )
     .option('--public-code', 'do not encrypt the code of functions and the files that they guard', false)
     .option(
       '--public-value <name>',
@@ -65,7 +83,10 @@ export function addPublishing(program: Command): void {
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')
     .description('publish a folder as a site, or as a preview that only its own address shows')
-    .argument('[folder]', 'folder of the site (default: the one in inxt.json, after its build command)')
+    .argument(
+      '[folder]',
+      'folder, CAR file or ipfs://CID (default: the folder in inxt.json, after its build)',
+    )
     .argument('[name]', 'name of the site: letters a-z, digits and hyphens (default: the one in inxt.json)')
     .action(async (folder, name, options) =>
       (await import('../commands/publish.ts')).publish(folder, name, options),

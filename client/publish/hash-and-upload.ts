@@ -25,6 +25,8 @@ import type { VersionSource } from './version-notes.ts'
 export interface FolderRequest extends SessionOptions, SelectionOptions, PrivateValueOptions {
   readonly folder: string
   readonly name: string
+  /** This site exists as blocks already, and is published in place of the folder. */
+  readonly imported?: ImportedSite | undefined
   /** The folder will not exist at the next publication. */
   readonly isTemporary?: boolean
   /** The folder is encrypted with this key. */
@@ -131,9 +133,11 @@ export async function importFor(request: FolderRequest): Promise<{
 }> {
   const { label: name } = await normalizeLabel(request.name)
   requireNotReserved(name)
-  const imported = await importSite(request.folder, request, createSteps(request.onProgress), () =>
-    isCodePrivate(request, name),
-  )
+  const imported =
+    request.imported ??
+    (await importSite(request.folder, request, createSteps(request.onProgress), () =>
+      isCodePrivate(request, name),
+    ))
   return { name, imported, edges: await edgesFor(imported, request.network) }
 }
 

@@ -8,6 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Block } from '../../content/dag/block.ts'
 import type { Built } from '../../content/dag/build-dag.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { importFile, importFolder } from '../../content/io/import-folder.ts'
 import {
@@ -26,10 +27,10 @@ import type { Steps } from '../progress.ts'
 import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
 import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
 
-/** The bytes of a block are in a file. The blocks of folders are kept in memory. */
-interface BlockSource {
+/** The bytes of a block are in a file, or `read` returns them. The blocks of folders are kept in memory. */
+export interface BlockSource {
   readonly bytes: number
-  readonly from: ScannedFile | Block
+  readonly from: ScannedFile | Block | { readonly read: GetBlock }
 }
 
 export interface Imported {
@@ -117,7 +118,7 @@ export async function hashFiles(
 }
 
 /** A folder `docs/` without index.html can also be served by `docs.html`. */
-function findFoldersWithoutIndex(files: FolderScan['files']): string[] {
+export function findFoldersWithoutIndex(files: ReadonlyMap<string, unknown>): string[] {
   // Functions or an origin may answer there.
   if (files.has(optionsFile) || files.has(proxyFileName)) return []
   const folders = new Set<string>([''])
@@ -151,6 +152,8 @@ export async function readBlocks(
     if ('cid' in from) {
       waiting.delete(cid)
       await sink(from)
+    } else if ('read' in from) {
+      await sink({ cid: parseCid(cid), bytes: await from.read(parseCid(cid)) })
     } else {
       await importFile(from, async block => {
         if (waiting.delete(formatCid(block.cid))) await sink(block)

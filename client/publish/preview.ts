@@ -38,7 +38,8 @@ export function previewFolder(request: FolderRequest): Promise<Preview> {
     async ({ session, grant, imported, summary: { root: cid, ...summary } }) => {
       const { name } = summary
       const { suffix, steps } = session
-      const needsSite = imported.hasFunctions || imported.hasOrigins
+      // A label of a host has at most 63 characters.
+      const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
       const ownHost = versionHost(cid, name, suffix)
       if (needsSite && ownHost === undefined)
         throw new Fault(

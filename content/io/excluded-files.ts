@@ -67,6 +67,8 @@ const secretNames = new RegExp(
   ].join('|'),
   'i',
 )
+export const isSecretName = (name: string): boolean => secretNames.test(name)
+
 /** Such a file may also contain a public certificate, a presentation or data, so its content decides. */
 const mayBePrivateKey = /\.(pem|key|private|asc|json)$|(^|\/)[^./]+$/i
 /** Larger files are not keys. */

@@ -1,0 +1,72 @@
+// `inxt publish site.car` and `inxt publish ipfs://CID`: the part before the upload.
+
+import { Fault } from '../../base/fault.ts'
+import { createGuard } from '../../base/io/public-address.ts'
+import { type DagSource, download, openCar } from '../../client/io/ipfs-source.ts'
+import type { Network } from '../../client/network-profile.ts'
+import { createSteps, type Steps } from '../../client/progress.ts'
+import type { ImportedSite } from '../../client/publish/hash-folder.ts'
+import { importDag } from '../../client/publish/import-dag.ts'
+import { edgeReports, requireLive } from '../../client/status.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import { parseContentPath } from '../../content/ipfs/content-path.ts'
+import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
+import type { Terminal } from '../terminal.ts'
+
+export interface ImportOptions {
+  gateway: string[]
+  router: string[]
+  providerNetwork: string[]
+  include: string[]
+  skipUnsupported: boolean
+}
+
+/** Edges of release 42b76520 may not state their limit. */
+const siteBytesDefault = 2 ** 30
+
+/** The blocks stay readable until `stack` is disposed. */
+export async function importFromIpfs(
+  typed: string,
+  options: ImportOptions,
+  context: { network: Network; terminal: Terminal; stack: AsyncDisposableStack },
+): Promise<ImportedSite> {
+  const steps = createSteps(context.terminal.onProgress)
+  const isRemote = typed.includes('://') || !/\.car$/i.test(typed)
+  const source = isRemote ? await fetchSite(typed, options, context.network, steps) : await openCar(typed)
+  const { skipUnsupported } = options
+  return importDag(
+    context.stack.use(source),
+    { include: isRemote ? 'all' : options.include, skipUnsupported },
+    steps,
+  )
+}
+
+async function fetchSite(
+  typed: string,
+  options: ImportOptions,
+  network: Network,
+  steps: Steps,
+): Promise<DagSource> {
+  const path = parseContentPath(/^(Qm|baf)/.test(typed) ? `/ipfs/${typed}` : typed)
+  const { gateway, router, providerNetwork } = options
+  // Whoever names a source does not want the public ones to learn the CID.
+  const named = gateway.length + router.length > 0
+  const settings = settingsFrom([
+    { source: '--gateway', values: named ? { 'ipfs.gateways': gateway.join() } : {} },
+    { source: '--router', values: named ? { 'ipfs.routers': router.join() } : {} },
+    { source: '--provider-network', values: { 'origin.privateNetworks': providerNetwork.join() } },
+  ])
+  const resolveEns = async (name: string): Promise<never> => {
+    throw new Fault('input/invalid', `${name} is an ENS name, which this command does not look up`, {
+      hint: `Let the edges follow it: inxt follow SITE ${name}`,
+    })
+  }
+  const live = requireLive(await edgeReports(network))
+  const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? siteBytesDefault))
+  const guard = createGuard({
+    allowed: providerNetwork.flatMap(text => text.split(',')),
+    isOurs: () => false,
+  })
+  using client = new IpfsClient({ settings, guard, resolveEns })
+  return await download(client, path, bytesMax, steps)
+}
