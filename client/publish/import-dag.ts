@@ -1,6 +1,6 @@
 // The first pass over a site that exists as blocks already. Nothing is rebuilt, so the site keeps its CID.
 //
-// For the same reason no file can be left out or corrected. What `inxt publish` would skip in a folder stops the import.
+// For the same reason no file can be left out or corrected. So a secret or an invalid rule stops the import.
 
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'

@@ -31,7 +31,7 @@ export type Node =
       sizeBytes: number
     }
   | { kind: 'directory'; links: readonly Link[] }
-  /** The name of a link is the label of its slot, followed by the name of the entry unless it leads to a deeper shard. */
+  /** The name of a link is the label of its slot, and then the name of an entry. A deeper shard has no name. */
   | { kind: 'shard'; links: readonly Link[]; fanout: number }
   | { kind: 'symlink'; links: readonly Link[]; target: string }
 

@@ -1,4 +1,4 @@
-// The hash functions that edges can verify, by their multihash codes: those of `ipfs add --hash` that resist collisions.
+// The hash functions that edges verify, by their multihash codes: those of `ipfs add --hash` that resist collisions.
 //
 // SHA-1, MD5 and digests below 256 bits are left out, because one CID could then name two contents.
 

@@ -45,7 +45,8 @@ const symlinksMax = 8
 
 /**
  * `path` is percent-decoded, with segments joined by '/'; '' is the root itself, and a trailing '/' requires a
- * directory. A root that is one HTML file is its own `index.html`. Throws what `get` throws, and Faults for malformed nodes.
+ * directory. A root that is one HTML file is its own `index.html`. Throws what `get` throws, and
+ * Faults for malformed nodes.
  */
 export async function resolvePath(
   get: GetOnPath,
