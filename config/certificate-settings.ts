@@ -2,6 +2,9 @@
 
 import { onOff, path, type SettingDefinition } from './setting-definition.ts'
 
+/** This is the directory of Let's Encrypt. */
+export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
+
 export const certificateSettings = {
   'certificates.authority': {
     default: 'none',

@@ -10,6 +10,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toHex } from '../base/bytes.ts'
 import { delay } from '../base/io/clock.ts'
+import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
@@ -310,7 +311,13 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
 
 async function openListeners(context: ServiceContext, parts: Parts): Promise<void> {
   const { chain, network, content, clients, domains, services, admittedTo, reachability } = parts
-  const own = await createDnsResponder(context, { ...parts, withRefusalHook: domains.withRefusalHook })
+  const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
+  const gateway =
+    context.settings['gateway.domain'] === ''
+      ? undefined
+      : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
+  const zones = gateway ? memoize(parts.zones, others => [...others, ...gateway.zones]) : parts.zones
+  const own = await createDnsResponder(context, { ...parts, zones, withRefusalHook: domains.withRefusalHook })
   const respond = services.dns?.wrap(own) ?? own
   await openHttp(context, {
     ...parts,
@@ -328,6 +335,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
       ...parts.otherVersions.routes,
       ...reverseConnectionRoute(content.suppliers),
     },
+    gateway,
     preview: parts.previews?.add,
     onRoundTrip: clients.rttMeasured,
     onDomainsChange: domains.onLabelsChange,
@@ -335,6 +343,7 @@ async function openListeners(context: ServiceContext, parts: Parts): Promise<voi
     sign: signerFor(context, chain, network.overlay),
   })
   await openDns(context, respond, clients, parts.domainZones.protocols)
+  gateway?.start()
   const isMapped = await openPortMapping(context)
   openReverseConnections(context, network, content, () => isMapped && !reachability.own().includes('HTTP'))
 }

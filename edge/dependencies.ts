@@ -34,7 +34,7 @@ export interface Sites {
 }
 
 export type Resolved =
-  | { readonly kind: 'file'; readonly cid: string; readonly sizeBytes: number }
+  | { readonly kind: 'file'; readonly cid: string; readonly sizeBytes: number; readonly mediaType?: string }
   | { readonly kind: 'directory'; readonly cid: string }
   | { readonly kind: 'missing' }
 

@@ -45,7 +45,7 @@ import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
-import type { RequestContext } from './request-context.ts'
+import type { IngressStep, RequestContext } from './request-context.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
@@ -58,6 +58,8 @@ export interface IngressOptions {
   /** Names and addresses of the edge itself, without port; 'others' for every host that names no CID. */
   readonly ownHosts: readonly string[] | 'others'
   readonly sites: Sites
+  /** This step replaces the look-up of a host among `sites` and among CIDs. */
+  readonly findSite?: IngressStep
   readonly content: Content
   /** A caller that refuses content later passes its own, and clears it then. */
   readonly versions?: SiteVersions
@@ -115,7 +117,7 @@ export function createIngress(options: IngressOptions): Handler {
     isByHash,
     atEdge,
   })
-  const otherHosts = cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
+  const otherHosts = options.findSite ?? cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
     options.homepage ?? edgeHomepage(suffixes[0]!),

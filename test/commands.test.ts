@@ -70,7 +70,7 @@ function refusal(command: Command, words: readonly string[], isWhole: boolean): 
       const option = command.options.find(({ long }) => long === word)
       if (option === undefined) return `no ${word}`
       given.options.add(word)
-      if (option.required) i++
+      if (option.required || (option.optional && !words[i + 1]?.startsWith('-'))) i++
     }
   }
   const { length } = command.registeredArguments

@@ -82,7 +82,11 @@ export function addResolver(program: Command): void {
       'time for which the log is kept; 0 keeps it in memory only (default: 7)',
       wholeNumber,
     )
-    .option('--gateway <address:port>', 'serve the sites of the network here, fetched by hash and checked')
+    .option(
+      '--gateway [address:port]',
+      'serve the sites of the network and of .eth here, checked by hash (default: ports 80 and 443 of 127.0.0.1)',
+    )
+    .option('--set <name=value>', 'one setting of ENS or IPFS for --gateway; may be repeated', collect, [])
     .option('--gateway-https <address:port>', 'the same over HTTPS, with a certificate authority of your own')
     .option('--share <address:port>', 'share visited sites with the local network, found by mDNS')
     .option('--gateway-folder <folder>', 'folder for visited sites (default: in ~/.cache/inxt)')

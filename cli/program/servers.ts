@@ -14,6 +14,10 @@ const servers: readonly (readonly [flags: string, description: string, isRepeate
   ['--tls-cert <file>', 'certificate chain (PEM)'],
   ['--tls-key <file>', 'private key of the certificate (PEM)'],
 ]
+const domains: typeof servers = [
+  ['--domain <name>', 'get and renew a certificate for this domain by ACME; may be repeated', true],
+  ['--data <folder>', 'folder for certificates (default: in ~/.cache/inxt)'],
+]
 const dnsServer: typeof servers = [
   ['--dns <address:port>', 'UDP and TCP address (default: 127.0.0.1:5300); may be repeated', true],
   ['--dot <address:port>', 'address for DNS over TLS; may be repeated', true],
@@ -25,9 +29,24 @@ const dnsServer: typeof servers = [
   ...servers,
 ]
 const httpServer: typeof servers = [
-  ['--http <address:port>', 'HTTP address (default: 127.0.0.1:8080); may be repeated', true],
-  ['--https <address:port>', 'HTTPS address; needs --tls-cert and --tls-key; may be repeated', true],
+  [
+    '--http <address:port>',
+    'HTTP address (default: 127.0.0.1:8080; with --domain, port 80); may be repeated',
+    true,
+  ],
+  ['--https <address:port>', 'HTTPS address (default with --domain: port 443); may be repeated', true],
   ...servers,
+]
+const dnsDomain: typeof servers = [
+  ['--domain <name>', 'get and renew the certificate of --dot and --doh for this domain by ACME', true],
+  ['--http <address:port>', 'address for ACME challenges (default: port 80 beside --dot and --doh)', true],
+  domains[1]!,
+]
+const gatewayServer: typeof servers = [
+  ['--domain <name>', 'domain of the gateway; its certificates come by ACME (default: localhost)', true],
+  ['--allow <name>', 'serve only this name, *.name, IPNS key or CID; may be repeated', true],
+  ['--dns <address:port>', 'address for the challenges of wildcard certificates; may be repeated', true],
+  ['--data <folder>', 'folder for certificates and the cache (default: in ~/.cache/inxt)'],
 ]
 const settings: typeof servers = [
   ['--config <file>', 'JSON file with settings (docs/reference/settings.md)'],
@@ -55,33 +74,48 @@ async function serveDns(options: StandaloneOptions): Promise<void> {
 export function addServe(program: Command): void {
   const serve = program
     .command('serve')
-    .description('run a single server without a network: DNS, files, a caching proxy, or CAR files')
+    .description(
+      'run a single server without a network: DNS, files, a caching proxy, CAR files, or a gateway',
+    )
 
   example(
-    withOptions(serve.command('dns'), [...dnsServer, ...settings]),
+    withOptions(serve.command('dns'), [...dnsServer, ...dnsDomain, ...settings]),
     'inxt serve dns example.com=example.com.zone',
   )
     .description('serve zone files as an authoritative name server; changed files are loaded again')
     .argument('<name=file...>', 'name of each zone and its zone file')
     .action((zone, options) => serveDns({ ...options, zone }))
 
-  example(withOptions(serve.command('files'), [...httpServer, ...settings]), 'inxt serve files ./site')
+  example(
+    withOptions(serve.command('files'), [...httpServer, ...domains, ...settings]),
+    'inxt serve files ./site',
+  )
     .description('serve a folder as it will look after `inxt publish`')
     .argument('<folder>', 'folder of the site')
     .action((site, options) => serveHttp({ ...options, site }))
 
   example(
-    withOptions(serve.command('proxy'), [...httpServer, ...settings]),
+    withOptions(serve.command('proxy'), [...httpServer, ...domains, ...settings]),
     'inxt serve proxy http://127.0.0.1:3000',
   )
     .description('run a caching reverse proxy in front of a web server')
     .argument('<url>', 'URL of the web server')
     .action((origin, options) => serveHttp({ ...options, origin }))
 
-  example(withOptions(serve.command('car'), [...httpServer, ...settings]), 'inxt serve car site.car')
+  example(
+    withOptions(serve.command('car'), [...httpServer, ...domains, ...settings]),
+    'inxt serve car site.car',
+  )
     .description('serve the content of CAR files as an IPFS trustless gateway')
     .argument('<file...>', 'CAR files')
     .action((car, options) => serveHttp({ ...options, car }))
+
+  example(
+    withOptions(serve.command('gateway'), [...gatewayServer, ...httpServer, ...settings]),
+    'inxt serve gateway --domain example.org',
+  )
+    .description('serve the sites of ENS names, DNSLink domains and CIDs from IPFS, verified and cached')
+    .action(({ allow, dns, ...options }) => serveHttp({ ...options, gateway: { allow, dns } }))
 }
 
 /** Adds the options of commands about one edge. */

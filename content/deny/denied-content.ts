@@ -37,6 +37,10 @@ export class DeniedContent {
     this.#registry = registry
   }
 
+  get list(): DenyList {
+    return this.#list
+  }
+
   get isEmpty(): boolean {
     return this.#list.size === 0
   }

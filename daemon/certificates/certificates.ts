@@ -13,8 +13,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { realRandom } from '../../base/io/secure-random.ts'
-import { CertificateManager } from '../../edge/acme/certificate-manager.ts'
+import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -22,7 +21,6 @@ import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts
 import type { Domains } from '../domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
-import { openEncryptedFiles } from '../io/encrypted-files.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
@@ -141,10 +139,7 @@ async function openAuthority(
     seal: (text: Uint8Array, about: string) => network.overlay.seal(network.overlay.peer, text, about),
     open: network.overlay.openSealed,
   }
-  const certificateFolder = join(context.folder, 'certificates')
-  const files = openEncryptedFiles(certificateFolder, seal, context.log)
-  const journal = openEncryptedFiles(join(certificateFolder, 'orders'), seal, context.log)
-  const { settings, meter, log, stack } = context
+  const { settings, meter, log } = context
   const { overlay } = network
   const edgesOf = (host: string): readonly LiveEdge[] =>
     rules.hasCertificate(host) ? network.liveEdges().filter(edge => rules.admits(host, edge)) : []
@@ -167,48 +162,15 @@ async function openAuthority(
   let exchange: CertificateExchange | undefined
   const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
   const dnsChallenges = openDnsChallenges(context, network, domains, sharing.mayHave)
-  const issuer = new CertificateIssuer({
-    context,
-    network,
-    files,
-    journal,
-    requestFrom,
-    edgesOf,
-    dnsChallenges,
-  })
-  const manager: CertificateManager = new CertificateManager({
+  const issuer = new CertificateIssuer({ context, network, seal, requestFrom, edgesOf, dnsChallenges })
+  const manager: CertificateManager = await issuer.account.manage({
     isServed,
-    meter,
-    random: realRandom,
-    now: realClock.now,
-    calendarNow: Date.now,
-    after: realClock.after,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
-    proposalFor: certificate => issuer.proposalFor(certificate),
     challenge: host => issuer.tlsChallenge(host),
-    store: certificate => issuer.store(certificate),
-    remove: host => issuer.remove(host),
-    onFailed: (host, error) => log.warn({ host, what: error.message }, 'getting a certificate failed'),
-    get ordersPerHourMax() {
-      return settings['certificates.ordersPerHour']
-    },
-    get handshakeWaitMs() {
-      return settings['certificates.handshakeWaitMs']
-    },
+    onRemoved: host => issuer.withdraw(host),
   })
-  const { certificates, attempts } = await issuer.open()
   // Requests of other edges may start orders, so they are accepted only now.
   const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
-  manager.restore(certificates, attempts)
-  const check = (): void => {
-    manager.reconcile()
-    cancel = realClock.after(settings['certificates.checkIntervalMs'], check)
-  }
-  let cancel = realClock.after(settings['certificates.checkIntervalMs'], check)
-  stack.defer(async () => {
-    cancel()
-    issuer.close()
-  })
   return {
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),

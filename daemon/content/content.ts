@@ -371,8 +371,9 @@ const peerRequestsFactor = 4
 /** The source is remembered for this many files whose first block came with their path. */
 const arrivalsMax = 1000
 
-type ContentSource = Pick<ContentPart, 'blocks' | 'isResponsible'> & {
-  readonly denied?: DeniedContent
+type ContentSource = Pick<ContentPart, 'isResponsible'> & {
+  readonly blocks: Pick<Blocks, 'get' | 'local' | 'file' | 'inMemory'>
+  readonly denied?: Pick<DeniedContent, 'hasPath' | 'hasBlock' | 'markPartial'>
   readonly replication: Pick<ReplicationController, 'siteRequested'>
 }
 

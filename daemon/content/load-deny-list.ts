@@ -21,7 +21,7 @@ const renewMs = 600_000
 
 /** Calls `apply` with the first list before it resolves. Faults: config/unreadable, config/invalid. */
 export async function loadDenyList(
-  { settings, folder, log, stack, onReload }: EdgeContext,
+  { settings, folder, log, stack, onReload }: Omit<EdgeContext, 'meter'>,
   apply: (list: DenyList) => Promise<void>,
 ): Promise<void> {
   const copies = join(folder, 'deny-lists')

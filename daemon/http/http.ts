@@ -25,6 +25,7 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
+import type { EdgeGateway } from '../gateway/edge-gateway.ts'
 import type { Health } from '../health/health.ts'
 import { httpThreads } from '../io/http-threads.ts'
 import { expandWildcards } from '../io/wildcard-listeners.ts'
@@ -66,6 +67,8 @@ export interface HttpSources {
   readonly countryOfClient: CountryOf
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
+  /** It serves the sites of ENS and IPFS at the hosts that are not those of the network. */
+  readonly gateway: EdgeGateway | undefined
   /** Signs blocks for other edges. */
   readonly sign: GatewayOptions['sign'] & {}
   readonly services: Service
@@ -169,7 +172,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     services.tunnels?.siteOf(host),
   )
   const common = {
-    ingress,
+    ingress: sources.gateway?.before(ingress) ?? ingress,
     log,
     meter: withLimitLog(meter, log),
     onResponse,
@@ -185,13 +188,16 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
 
 async function listen(
   context: EdgeContext,
-  { certificates, onRoundTrip, health }: HttpSources,
+  { certificates, gateway, onRoundTrip, health }: HttpSources,
   serve: ReturnType<typeof httpThreads>['serve'],
 ): Promise<void> {
   const { settings } = context
   const listeners = new HttpListeners(context, serve)
   context.onReload(() => listeners.applySettings())
-  const secure = certificates && { certificates, onHandshake: onRoundTrip }
+  const secure = certificates && {
+    certificates: gateway?.beside(certificates) ?? certificates,
+    onHandshake: onRoundTrip,
+  }
   for (const address of listenAddresses(settings)) {
     await listeners.open({ address, port: settings['http.port'] })
     if (secure === undefined || settings['http.tlsPort'] === 0) continue

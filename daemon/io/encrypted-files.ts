@@ -24,11 +24,15 @@ export interface Seal {
   open(box: Uint8Array, purpose: string): Uint8Array
 }
 
-const extension = '.sealed'
+const plain: Seal = { seal: text => text, open: box => box }
 const fileBytesMax = 64 * 1024
 
-/** Creates `folder` if it is missing. A name must have no slash and no leading dot. */
-export function openEncryptedFiles(folder: string, seal: Seal, log: Log): EncryptedFiles {
+/**
+ * Creates `folder` if it is missing. A name must have no slash and no leading dot. A server without an identity has no
+ * seal: only their permissions protect its files.
+ */
+export function openEncryptedFiles(folder: string, given: Seal | undefined, log: Log): EncryptedFiles {
+  const [seal, extension] = given === undefined ? [plain, '.json'] : [given, '.sealed']
   const pathOf = (name: string): string => join(folder, `${name}${extension}`)
   return {
     async read() {

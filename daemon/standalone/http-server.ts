@@ -1,11 +1,11 @@
-// `inxt serve files|proxy|car`: an edge's HTTP server without a network. It serves a folder, caches an origin, or is a
-// gateway for CAR files.
+// `inxt serve files|proxy|car|gateway`: an edge's HTTP server without a network. It serves a folder, caches an origin,
+// or is a gateway for CAR files or for ENS and IPFS.
 //
 // The server, its limits and its request pipeline are those of an edge, which makes comparisons with other servers
 // fair.
 
 import { Fault } from '../../base/fault.ts'
-import { listenAddressText } from '../../base/io/listen.ts'
+import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../base/io/log.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
@@ -15,21 +15,26 @@ import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { followCertificate, readCertificate } from '../certificates/certificate-files.ts'
+import type { OwnCertificates, ServedHosts } from '../certificates/own-certificates.ts'
 import { HttpListeners } from '../http/http-listeners.ts'
 import { openProxy } from '../http/origins.ts'
 import { withLimitLog } from '../http/refused-requests-log.ts'
 import { httpThreads } from '../io/http-threads.ts'
 import { shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
+import { expandWildcards } from '../io/wildcard-listeners.ts'
 import { openCarGateway } from './car-gateway.ts'
+import { automaticCertificates, type DomainOptions, domainsOf, folderOf } from './server-domains.ts'
 import { openSiteFolder } from './site-folder.ts'
 
-export interface StandaloneHttpOptions {
+export interface StandaloneHttpOptions extends DomainOptions {
   readonly http: readonly string[]
   readonly https: readonly string[]
   readonly origin?: string
   readonly site?: string
   readonly car: readonly string[]
+  /** A gateway for ENS and IPFS answers certificate challenges at the addresses `dns`. */
+  readonly gateway?: { readonly allow: readonly string[]; readonly dns: readonly string[] }
   readonly tlsCert?: string
   readonly tlsKey?: string
   readonly logLevel?: string
@@ -39,39 +44,80 @@ export interface StandaloneHttpOptions {
 
 /** Runs until a signal. Faults: input/invalid, config/*, net/port-taken, and those of what is served. */
 export async function serveHttpStandalone(options: StandaloneHttpOptions): Promise<void> {
-  const { settings, renamed } = await readSettings(options)
+  const { gateway } = options
+  const allowed = gateway?.allow.length ? [`gateway.allow=${gateway.allow.join()}`] : []
+  const { settings, renamed } = await readSettings({ ...options, set: [...options.set, ...allowed] })
   const log = createLog({ name: 'standalone', level: options.logLevel ?? 'info' })
   logRenamed(renamed, log)
   const meter = createMeter()
   const stopped = shutdownSignal()
   await using stack = new AsyncDisposableStack()
+  const inSettings = gateway && settings['gateway.domain'] ? [settings['gateway.domain']] : []
+  const domains = options.domain?.length ? domainsOf(options, gateway && 1) : inSettings
+  const [domain = 'localhost', ...moreDomains] = domains
+  const isAutomatic = domains.length > 0 && (options.tlsCert ?? options.tlsKey) === undefined
+  const at = addressesFor(options, domain, isAutomatic && settings['certificates.wildcards'] === 'on')
   let changed = (): void => {}
   const context = { settings, meter, log, stack, onReloaded: () => changed() }
-  const ingress = await handlerFor(options, context)
-  const secure = await secureFor(options, context)
+  const withFolder = { ...context, folder: folderOf(options, domain) }
+
+  const names =
+    gateway && (await (await import('./name-gateway.ts')).NameGateway.open(withFolder, domain, at.dns))
+  const handler = names?.handler ?? (await handlerFor(options, context))
+  let own: OwnCertificates | undefined
+  let secure: SecureOptions | undefined
+  if (at.https.length > 0) {
+    const hosts: ServedHosts = names?.hosts ?? { own: [domain, ...moreDomains] }
+    const types = at.http.length > 0 ? (['tls-alpn-01', 'http-01'] as const) : (['tls-alpn-01'] as const)
+    own = isAutomatic ? await automaticCertificates(withFolder, { ...hosts, types }) : undefined
+    secure = own ? { certificates: own } : await fromFiles(options, context)
+  }
+
+  const ingress = own?.withChallenges(handler) ?? handler
   const threads = httpThreads(settings, { ingress, log, meter: withLimitLog(meter, log) })
   changed = threads.changed
-  const http = options.http.length + options.https.length > 0 ? options.http : ['127.0.0.1']
-  const listeners = [
-    ...http.map(text => ({ text, flag: '--http', standardPort: 8080, protocol: 'HTTP', tls: undefined })),
-    ...options.https.map(text => ({
-      text,
-      flag: '--https',
-      standardPort: 8443,
-      protocol: 'HTTPS',
-      tls: secure,
-    })),
-  ]
   const servers = new HttpListeners(context, threads.serve)
   const addresses: string[] = []
-  for (const { text, flag, standardPort, protocol, tls } of listeners) {
-    const address = parseListenAddress(flag, text, standardPort)
-    const server = await servers.open(address, tls)
-    addresses.push(`${protocol} ${listenAddressText({ ...address, port: server.port })}`)
+  const open = async (protocol: string, address: ListenAddress, tls?: SecureOptions): Promise<void> => {
+    const { port } = await servers.open(address, tls)
+    addresses.push(`${protocol} ${listenAddressText({ ...address, port })}`)
   }
+  for (const address of at.http) await open('HTTP', address)
+  for (const address of at.https) await open('HTTPS', address, secure)
   await servers.openHttp3()
+  if (names !== undefined) addresses.push(...(await names.serveChallenges(own?.zones ?? [])))
+  own?.start()
   printLine(`ready: ${addresses.join(', ')}`)
   log.info({ why: await stopped, counts: meter.read() }, 'the HTTP server stops')
+}
+
+/** By default, a server with a domain listens at the standard ports of all addresses, and any other on loopback. */
+function addressesFor(
+  { http, https, gateway }: StandaloneHttpOptions,
+  domain: string,
+  hasWildcards: boolean,
+): Record<'http' | 'https' | 'dns', readonly ListenAddress[]> {
+  const isLocal = /(^|\.)localhost$/.test(domain)
+  const parse = (flag: string, texts: readonly string[], port: number): ListenAddress[] =>
+    texts.map(text => parseListenAddress(flag, text, port, true))
+  const given = {
+    http: parse('--http', http, isLocal ? 8080 : 80),
+    https: parse('--https', https, isLocal ? 8443 : 443),
+    dns: parse('--dns', gateway?.dns ?? [], 53),
+  }
+  if (http.length + https.length === 0 && isLocal) given.http = parse('--http', ['127.0.0.1'], 8080)
+  else if (http.length + https.length === 0) {
+    const all = expandWildcards(['::']).length > 0 ? ['0.0.0.0', '::'] : ['0.0.0.0']
+    given.http = parse('--http', all, 80)
+    given.https = parse('--https', all, 443)
+    // A resolver of the machine often has port 53 of loopback.
+    const outer = expandWildcards(all).filter(address => !/^(127\.|::1$)/.test(address))
+    if (gateway?.dns.length === 0) given.dns = parse('--dns', outer, 53)
+  }
+  const dns = given.dns.flatMap(({ address, port }) =>
+    expandWildcards([address]).map(one => ({ address: one, port })),
+  )
+  return { ...given, dns: hasWildcards ? dns : [] }
 }
 
 interface ServerContext {
@@ -99,13 +145,12 @@ function handlerFor(
 }
 
 /** One certificate for every server name. It is read again when its files change. */
-async function secureFor(
-  { https, tlsCert, tlsKey }: StandaloneHttpOptions,
+async function fromFiles(
+  { tlsCert, tlsKey }: StandaloneHttpOptions,
   { log, stack }: ServerContext,
-): Promise<SecureOptions | undefined> {
-  if (https.length === 0) return undefined
+): Promise<SecureOptions> {
   if (tlsCert === undefined || tlsKey === undefined)
-    throw new Fault('input/invalid', '--https needs --tls-cert and --tls-key')
+    throw new Fault('input/invalid', '--https needs --tls-cert and --tls-key, or --domain without them')
   const files = { chainFile: tlsCert, keyFile: tlsKey }
   let certificate: Certificate = await readCertificate(files)
   const renew = (next: Certificate): void => {

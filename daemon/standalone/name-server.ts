@@ -33,13 +33,12 @@ import { serveDoh } from '../dns/doh-server.ts'
 import { answeringFrom, workersFrom } from '../dns/responder-options.ts'
 import { onReloadSignal, shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
+import type { EncryptedDnsOptions } from './name-server-certificate.ts'
 
-export interface StandaloneOptions {
+export interface StandaloneOptions extends EncryptedDnsOptions {
   /** Each entry has the form `example.com=FILE`. */
   readonly zone: readonly string[]
   readonly dns: readonly string[]
-  readonly dot: readonly string[]
-  readonly doh: readonly string[]
   readonly tlsCert?: string
   readonly tlsKey?: string
   /** The file has the TSIG keys of secondary servers, as `tsig-keygen` writes them. */
@@ -126,6 +125,7 @@ interface Listeners {
   readonly addresses: readonly string[]
   /** Secondary servers know this one by its addresses of plain DNS. */
   readonly dns: readonly ListenAddress[]
+  /** These listeners have their certificate from files. */
   readonly encrypted: readonly TlsListener[]
 }
 
@@ -170,6 +170,14 @@ async function listen(
     addresses.push(`DNS ${listenAddressText({ ...address, port })}`)
   }
   const encrypted: TlsListener[] = []
+  const isAutomatic = (options.domain ?? []).length > 0 && (options.tlsCert ?? options.tlsKey) === undefined
+  const own = isAutomatic
+    ? await (await import('./name-server-certificate.ts')).orderCertificate(
+        options,
+        { settings, meter, log, stack },
+        encrypted,
+      )
+    : undefined
   const protocols = [
     { flag: '--dot', texts: options.dot, standardPort: 853, serve: serveTls, name: 'DoT' },
     { flag: '--doh', texts: options.doh, standardPort: 443, serve: serveDoh, name: 'DoH' },
@@ -177,13 +185,14 @@ async function listen(
   for (const { flag, texts, standardPort, serve, name } of protocols) {
     for (const text of texts) {
       const address = parseListenAddress(flag, text, standardPort)
-      const certificate = await readCertificate(certificateFiles(options))
+      const certificate = own?.first ?? (await readCertificate(certificateFiles(options)))
       const listener = closeAtEnd(await serve({ ...serveOptions, ...address, certificate }))
       encrypted.push(listener)
       addresses.push(`${name} ${listenAddressText({ ...address, port: listener.port })}`)
     }
   }
-  return { addresses, dns, encrypted }
+  own?.start()
+  return { addresses: [...addresses, ...(own?.addresses ?? [])], dns, encrypted: own ? [] : encrypted }
 }
 
 /** The system chooses a port that is free for UDP; where TCP is taken, it chooses again. */
@@ -208,7 +217,7 @@ export async function serveUdpAndTcp(
 
 function certificateFiles({ tlsCert, tlsKey }: StandaloneOptions): CertificateFiles {
   if (tlsCert !== undefined && tlsKey !== undefined) return { chainFile: tlsCert, keyFile: tlsKey }
-  throw new Fault('input/invalid', '--dot and --doh need --tls-cert and --tls-key')
+  throw new Fault('input/invalid', '--dot and --doh need --tls-cert and --tls-key, or --domain without them')
 }
 
 /** Loads zones and certificate again on SIGHUP, and the certificate when its files change. */

@@ -71,7 +71,7 @@ export function redirectIpfsUri(query: string): IngressResponse {
   return isOne ? emptyResponse(301, [['Location', `/${namespace}/${match[1]}${match[2]}`]]) : invalidCid()
 }
 
-function redirectToHost(
+export function redirectToHost(
   context: RequestContext,
   host: string,
   segments: readonly string[],
@@ -114,8 +114,8 @@ function notServed(): IngressResponse {
   return errorPage({
     status: 404,
     title: 'This edge does not serve that content',
-    what: 'No site of this network points at it.',
-    meaning: 'Edges only serve content of sites that have a name.',
+    what: 'It is not among the sites that are served here.',
+    meaning: 'An edge serves the named sites of its network, and a gateway what its operator allows.',
     hint: 'Open the site by its name, or use a public IPFS gateway.',
   })
 }

@@ -154,8 +154,8 @@ async function resolveFile(
   if (segments.includes('') || isRuleFile(segments)) return 'missing'
   const found = await resolve(segments.join('/'))
   if (found.kind !== 'file') return found.kind
-  const { cid, sizeBytes } = found
-  return { cid, sizeBytes, segments, mediaType: mediaTypeOf(segments.at(-1)!) }
+  const { cid, sizeBytes, mediaType = mediaTypeOf(segments.at(-1)!) } = found
+  return { cid, sizeBytes, segments, mediaType }
 }
 
 function isRuleFile(segments: readonly string[]): boolean {

@@ -4,6 +4,7 @@
 // connects to for validation can be chosen, so no privilege is needed.
 
 import { spawn } from 'node:child_process'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -27,6 +28,10 @@ export interface Pebble {
   /** Pebble validates HTTP-01 at this port of 127.0.0.1, and TLS-ALPN-01 at the next. */
   readonly httpPort: number
   readonly tlsPort: number
+  /** Pebble's name server listens at this UDP port of 127.0.0.1. */
+  readonly dnsPort: number
+  /** Returns the root, in PEM, of the certificates that Pebble issues. */
+  root(): Promise<string>
   /** Kills Pebble, as a failure of its machine would. */
   stop(): Promise<void>
 }
@@ -36,6 +41,10 @@ export interface PebbleOptions {
   readonly badNonces: number
   /** Each certificate is valid for this long. */
   readonly validityS?: number
+  /** These lines are added to the zone `example.test`. */
+  readonly records?: string
+  /** Pebble sends its queries for DNS-01 challenges to this address, as if their names were delegated. */
+  readonly challengeServer?: { readonly address: string; readonly port: number }
 }
 
 /** `example.test` and all names below it have the address 127.0.0.1. */
@@ -44,7 +53,10 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
   stack.defer(() => removeFolder(folder))
   const [listen, manage, httpPort, tlsPort] = (await freePorts(4)) as [number, number, number, number]
   const { certificate, key } = await selfSigned(folder)
-  const dnsPort = await serveNames(stack)
+  const dnsPort = await serveNames(options.records ?? '', stack)
+  const { challengeServer } = options
+  const resolverPort =
+    challengeServer === undefined ? dnsPort : await relayQueries(dnsPort, challengeServer, stack)
   const config = {
     listenAddress: `127.0.0.1:${listen}`,
     managementListenAddress: `127.0.0.1:${manage}`,
@@ -64,7 +76,7 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
     // Every order is validated, including renewals.
     PEBBLE_AUTHZREUSE: '0',
   }
-  const words = ['-config', file, '-strict', '-dnsserver', `127.0.0.1:${dnsPort}`]
+  const words = ['-config', file, '-strict', '-dnsserver', `127.0.0.1:${resolverPort}`]
   const child = spawn('pebble', words, { env, stdio: 'ignore' })
   const ended = once(child, 'exit')
   const stop = async (): Promise<void> => {
@@ -78,10 +90,31 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
     return code === 0 || undefined
   })
   const own = { certificateFile: certificate.file, keyFile: key }
-  return { directoryUrl, authorities: certificate.text, own, httpPort, tlsPort, stop }
+  const root = async (): Promise<string> =>
+    (await ran('curl', ['-sS', '--cacert', certificate.file, `https://127.0.0.1:${manage}/roots/0`])).stdout
+  return { directoryUrl, authorities: certificate.text, own, httpPort, tlsPort, dnsPort, root, stop }
 }
 
-async function serveNames(stack: AsyncDisposableStack): Promise<number> {
+/** Pebble follows no delegation itself. Returns the port of the relay. */
+async function relayQueries(
+  dnsPort: number,
+  challengeServer: NonNullable<PebbleOptions['challengeServer']>,
+  stack: AsyncDisposableStack,
+): Promise<number> {
+  const relay = stack.use(createSocket('udp4'))
+  relay.on('message', (query, client) => {
+    const { address, port } = query.includes('_acme-challenge')
+      ? challengeServer
+      : { address: '127.0.0.1', port: dnsPort }
+    const socket = stack.use(createSocket('udp4'))
+    socket.once('message', answer => relay.send(answer, client.port, client.address))
+    socket.send(query, port, address)
+  })
+  await once(relay.bind(0, '127.0.0.1'), 'listening')
+  return relay.address().port
+}
+
+async function serveNames(records: string, stack: AsyncDisposableStack): Promise<number> {
   const apex = parseName('example.test')
   const text = `$ORIGIN example.test.
 @ 0 SOA ns hostmaster 1 3600 600 86400 0
@@ -89,7 +122,7 @@ async function serveNames(stack: AsyncDisposableStack): Promise<number> {
 ns 0 A 127.0.0.1
 @ 0 A 127.0.0.1
 *  0 A 127.0.0.1
-`
+${records}`
   const zones = [createZone(readZone(text, apex).records, apex)]
   const respond = createResponder({
     suffixes: [],

@@ -216,7 +216,7 @@ describe('a browser', { skip: missing }, () => {
     t.after(() => resolver.kill())
     let printed = ''
     for await (const text of resolver.stdout) if ((printed += text).includes('ready')) break
-    const [, authority] = /browsers must trust (.*)/.exec(printed)!
+    const [, authority] = /\.inxt: .* browsers must trust (.*)/.exec(printed)!
 
     // Only this browser sees another /etc/resolv.conf.
     const configuration = join(shared.folder, 'resolv.conf')

@@ -18,6 +18,7 @@ import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
+import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -27,7 +28,7 @@ import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { checkSettings, printChecks } from '../doctor.ts'
-import { usualAuthority, writeSettings } from './settings-file.ts'
+import { writeSettings } from './settings-file.ts'
 
 export interface InitOptions extends NetworkOptions {
   folder: string

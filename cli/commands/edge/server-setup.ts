@@ -24,6 +24,7 @@ import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { currentNetwork, listNetworks, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
 import { ownProfileText, profileName } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
+import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer, readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -45,7 +46,7 @@ import { createTerminal, printJson, printWarning, quiet, type Terminal } from '.
 import { checkDelegation, printDelegation } from '../network/delegation.ts'
 import { checkPorts } from './check-machine.ts'
 import { installEngine } from './install-engine.ts'
-import { service, usualAuthority, withUsualPaths, writeSettings } from './settings-file.ts'
+import { service, withUsualPaths, writeSettings } from './settings-file.ts'
 import { logHint, prepareService, requireSystemd, startService } from './systemd-service.ts'
 
 export interface SetupOptions {

@@ -15,7 +15,6 @@ import { createTerminal } from '../../terminal.ts'
 export const service = { user: 'inxt', data: '/var/lib/inxt', config: '/etc/inxt/edge.json' } as const
 
 /** An operator who uses this authority accepts its terms. */
-export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
 
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {

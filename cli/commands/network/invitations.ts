@@ -2,6 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { usualAuthority } from '../../../config/certificate-settings.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { formatInvitation, type Role } from '../../../registry-contract/built-in/invitation.ts'
 import {
@@ -13,7 +14,6 @@ import {
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { usualAuthority } from '../edge/settings-file.ts'
 import { counted, timeText } from '../publication-options.ts'
 import { asSequencer, type OwnEdgeOptions } from './own-edge.ts'
 import { readInvitation } from './read-invitation.ts'

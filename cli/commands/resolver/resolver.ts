@@ -5,13 +5,16 @@ import { join, resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { cacheFolder, settingsFolder } from '../../../base/io/environment-variables.ts'
+import { listenAddressText } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../../base/io/log.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
+import { assignmentLayer } from '../../../config/io/read-settings.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { printLine } from '../../../daemon/io/stdout.ts'
-import { LocalResolver } from '../../../daemon/resolver/io/local-resolver.ts'
-import type { GatewayOptions, ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
+import { LocalResolver, type LocalResolverOptions } from '../../../daemon/resolver/io/local-resolver.ts'
+import type { ResolverNetwork } from '../../../daemon/resolver/io/network-names.ts'
 import { defaultListen } from '../../../daemon/resolver/io/resolver-listeners.ts'
 import { forwardRules, settingsIn } from '../../../daemon/resolver/resolver-settings.ts'
 import { readRootHints, readTrustAnchors } from '../../../resolver/recursive/io/anchor-files.ts'
@@ -35,7 +38,9 @@ export interface ResolverOptions extends NetworkOptions {
   readonly trustAnchor?: string
   readonly serverPort: number
   readonly cacheFile?: string
-  readonly gateway?: string
+  /** It is true without an address. */
+  readonly gateway?: string | true
+  readonly set: readonly string[]
   readonly gatewayHttps?: string
   readonly share?: string
   readonly gatewayFolder?: string
@@ -93,10 +98,14 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   for (const { domain, forwarders } of forwards)
     if (domain !== rootName) printLine(`names of ${nameText(domain).slice(0, -1)}: ${forwarders.join(', ')}`)
   for (const list of running.policy.lists.files()) printLine(listText(list))
-  const gateway = running.names?.gateway
-  if (gateway !== undefined) printLine(`sites: http at ${gateway.http}, fetched by hash and checked here`)
-  if (gateway?.https !== undefined) {
-    printLine(`sites: https at ${gateway.https}; browsers must trust ${gateway.authorityFile}`)
+  const { gateway } = running
+  if (gateway !== undefined) {
+    printLine('names of ENS: .eth, with sites from IPFS')
+    printLine(`sites: http at ${listenAddressText(gateway.http)}, fetched by hash and checked here`)
+    for (const { suffix, file } of gateway.authorities)
+      printLine(
+        `sites of .${suffix}: https at ${listenAddressText(gateway.https!)}; browsers must trust ${file}`,
+      )
   }
   if (
     settings.allow.length === 0 &&
@@ -117,15 +126,35 @@ function withHint(error: unknown): never {
   })
 }
 
-function gatewayPlace(options: ResolverOptions): GatewayOptions | undefined {
-  const { gateway, gatewayHttps, share, gatewayFolder, gatewayGb } = options
+/** Other settings of an edge have no effect in a resolver. */
+const gatewaySettings =
+  /^(ens\.\w+|ipfs\.\w+|origin\.(ports|privateNetworks)|gateway\.nameTtlMs|chain\.forks)=/
+
+function gatewayPlace(options: ResolverOptions): LocalResolverOptions['gateway'] {
+  const {
+    gateway,
+    gatewayHttps = gateway === true ? '127.0.0.1' : undefined,
+    share,
+    gatewayFolder,
+    gatewayGb,
+    set,
+  } = options
+  const unused = set.find(text => gateway === undefined || !gatewaySettings.test(text))
+  if (unused !== undefined) {
+    throw new Fault('input/invalid', `--set ${unused.split('=')[0]} has no effect here`, {
+      hint: 'With --gateway, it sets ens.*, ipfs.*, origin.ports, origin.privateNetworks and gateway.nameTtlMs.',
+    })
+  }
   if (gateway === undefined) return undefined
+  const bytesMax = gatewayGb * 1024 ** 3
+  const settings = settingsFrom([assignmentLayer(set)])
   return {
-    http: parseListenAddress('--gateway', gateway, 80),
+    settings: { ...settings, 'gateway.cacheBytesMax': bytesMax, 'store.memoryBytesMax': 32 * 1024 * 1024 },
+    http: parseListenAddress('--gateway', gateway === true ? '127.0.0.1' : gateway, 80),
     https: gatewayHttps === undefined ? undefined : parseListenAddress('--gateway-https', gatewayHttps, 443),
     share: share === undefined ? undefined : parseListenAddress('--share', share, 8089),
     folder: gatewayFolder ?? join(resolverFolder(options), 'gateway'),
-    bytesMax: gatewayGb * 1024 ** 3,
+    bytesMax,
   }
 }
 

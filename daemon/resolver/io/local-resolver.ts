@@ -15,6 +15,7 @@ import { openStateFile } from '../../../base/io/state-file.ts'
 import { afterThisTurn } from '../../../base/io/yield.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { dayCounts, type ResolverStatus } from '../../../base/resolver-api.ts'
+import type { Settings } from '../../../config/all-settings.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import { createRepeatedTable, type RepeatedTable } from '../../../resolver/io/repeated-answers.ts'
 import { type Decision, decide, type Filter } from '../../../resolver/recursive/blocked-names.ts'
@@ -29,7 +30,9 @@ import { createStatistics, type DayCounts, type Statistics } from '../../../reso
 import { isWithin, type Name } from '../../../resolver/wire/name.ts'
 import { type GivenSettings, mergeSettings, type ResolverSettings } from '../resolver-settings.ts'
 import { readConfiguration, withFullPaths, writeConfiguration } from './configuration-file.ts'
+import type { EnsNames } from './ens-names.ts'
 import { KeptRecursor, type RecursionBase, recursionKey } from './kept-recursor.ts'
+import type { LocalGateway } from './local-gateway.ts'
 import { NamePolicy } from './name-policy.ts'
 import {
   type GatewayOptions,
@@ -48,8 +51,11 @@ export interface LocalResolverOptions extends RecursionBase {
   /** The file need not exist. */
   readonly configurationFile: string
   readonly network: ResolverNetwork | undefined
-  /** The gateway serves the sites of the network on this machine. Without it, answers name edges. */
-  readonly gateway: GatewayOptions | undefined
+  /**
+   * The gateway serves the sites of the network and of ENS on this machine. Without it, answers name edges. Its
+   * `settings` say where ENS and IPFS are reached.
+   */
+  readonly gateway: (GatewayOptions & { readonly settings: Settings }) | undefined
   readonly pageOf: (resolver: LocalResolver) => Handler
   /** The default is the network of this machine. */
   readonly system?: NetworkSource
@@ -75,6 +81,7 @@ export class LocalResolver implements AsyncDisposable {
   savedQueries: SavedQueries | undefined
   isAllowed = clientFilter([])
   names: NetworkNames | undefined
+  gateway: LocalGateway | undefined
   readonly listeners: ResolverListeners
   readonly #options: LocalResolverOptions
   readonly #stack = new AsyncDisposableStack()
@@ -83,6 +90,7 @@ export class LocalResolver implements AsyncDisposable {
   readonly #repeated: RepeatedTable | undefined
   readonly #responder: LocalResponder
   readonly #startedAt = Date.now()
+  #ens: EnsNames | undefined
   #statistics!: Statistics
   #kept!: KeptRecursor
   #fileProblem: string | null = null
@@ -118,7 +126,7 @@ export class LocalResolver implements AsyncDisposable {
     const inspect: typeof local.inspect = (name, resolution, client) =>
       local.inspect(name, this.recursor.explain(name, resolution), client)
     const answer = (name: Name, type: number, client: string) =>
-      local.answer(name, type, client) ?? this.names?.answer(name, type)
+      local.answer(name, type, client) ?? this.names?.answer(name, type) ?? this.#ensAnswer(name, type)
     this.#responder = createLocalResponder({
       // The add-on cannot tell the clients on this machine apart.
       repeated: repeated && {
@@ -218,6 +226,11 @@ export class LocalResolver implements AsyncDisposable {
     return this.#inTurn('', () => this.#stack.disposeAsync())
   }
 
+  /** The user may have named another server for .eth. */
+  #ensAnswer(name: Name, type: number): Promise<Resolution> | undefined {
+    return this.#ens === undefined || this.policy.isPrivate(name) ? undefined : this.#ens.answer(name, type)
+  }
+
   #filterOf(client: string): Filter {
     return this.#pause === undefined ? this.policy.filterOf(client) : noFilter
   }
@@ -234,8 +247,23 @@ export class LocalResolver implements AsyncDisposable {
       days: days.restored,
       onLogged: query => this.savedQueries?.add(query),
     })
-    this.names =
-      network && (await openNetworkNames(network, gateway, folder, { meter: this.#meter, log, stack }))
+    const context = { meter: this.#meter, log, stack }
+    const sitesAt = gateway && { ...gateway, httpsPort: () => this.gateway?.https?.port ?? 0 }
+    this.names = network && (await openNetworkNames(network, sitesAt, folder, context))
+    if (gateway !== undefined) {
+      const [{ EnsNames }, { openLocalGateway }] = await Promise.all([
+        import('./ens-names.ts'),
+        import('./local-gateway.ts'),
+      ])
+      const recursor = { resolve: (name: Name, type: number) => this.recursor.resolve(name, type) }
+      const { settings, folder, http } = gateway
+      this.#ens = new EnsNames({ ...context, settings, folder }, http.address, recursor)
+      this.gateway = await openLocalGateway(
+        gateway,
+        [this.names?.sites ?? [], this.#ens.sites].flat(),
+        context,
+      )
+    }
     stack.defer(async () => {
       await this.listeners[Symbol.asyncDispose]()
       this.#pause?.cancel()

@@ -19,10 +19,11 @@ import { discoveryApi } from '../../../services/discovery/api.ts'
 import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
 import { createRegistryNames, type RegistryNames } from '../registry-names.ts'
 import type { SiteServices } from '../site-services.ts'
+import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
 import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
 import { openSavedNames } from './saved-names.ts'
-import type { SiteGateway, SiteGatewayOptions } from './site-gateway.ts'
+import type { SiteGatewayOptions } from './site-gateway.ts'
 
 /** The resolver must know this much of a network to answer for its names. */
 export interface ResolverNetwork {
@@ -35,10 +36,10 @@ export interface ResolverNetwork {
 }
 
 /** The gateway serves sites at these addresses, within these limits. */
-export type GatewayOptions = Pick<SiteGatewayOptions, 'http' | 'https' | 'share' | 'folder' | 'bytesMax'>
+export type GatewayOptions = GatewayAddresses & Pick<SiteGatewayOptions, 'share' | 'folder' | 'bytesMax'>
 
 export interface NetworkNames extends RegistryAnswers {
-  readonly gateway: SiteGateway | undefined
+  readonly sites: GatewaySites | undefined
   status(): ResolverStatus['network']
 }
 
@@ -84,7 +85,7 @@ async function readRegistrations(
 /** If there is a gateway, answers have its address in place of those of edges. Faults: net/port-taken, config/*. */
 export async function openNetworkNames(
   network: ResolverNetwork,
-  gatewayOptions: GatewayOptions | undefined,
+  gatewayOptions: (GatewayOptions & { readonly httpsPort: () => number }) | undefined,
   /** The zones of owners and the proved names are stored here. */
   folder: string,
   { meter, log, stack }: { readonly meter: Meter; readonly log: Log; readonly stack: AsyncDisposableStack },
@@ -136,10 +137,11 @@ export async function openNetworkNames(
   }
   // The gateway takes as long to load as everything else, and few people use it.
   const load = () => import('./site-gateway.ts')
-  const gateway =
+  const sites =
     gatewayOptions &&
-    (await (await load()).openSiteGateway({ ...gatewayOptions, suffix, names, near, onMismatch, meter, log }))
-  if (gateway !== undefined) stack.use(gateway)
+    (await (
+      await load()
+    ).openSiteGateway({ ...gatewayOptions, suffix, names, near, onMismatch, meter, log }, stack))
   const addressed = (address: string, httpsPort: number) =>
     isIP(address) === 6 ? { ipv6: address, httpsPort } : { ipv4: address, httpsPort }
   // Read when the first name with a zone is asked for.
@@ -160,15 +162,15 @@ export async function openNetworkNames(
     names,
     meter,
     awaitEdges: times.refresh,
-    isGateway: gateway !== undefined,
+    isGateway: sites !== undefined,
     near: () =>
-      gateway === undefined
+      gatewayOptions === undefined
         ? near().map(({ edge: { address, httpsPort } }) => addressed(address, httpsPort))
-        : [addressed(gatewayOptions!.http.address, gateway.httpsPort)],
+        : [addressed(gatewayOptions.http.address, gatewayOptions.httpsPort())],
   })
   return {
     answer,
-    gateway,
+    sites,
     status: () => statusOf(suffix, names, times),
   }
 }

@@ -25,6 +25,7 @@ import { version } from '../../../resolver/owner-zones/testing-owner-zones.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
 import { contentOver } from '../../standalone/site-folder.ts'
 import type { ProvenSite, RegistryNames } from '../registry-names.ts'
+import { openLocalGateway } from './local-gateway.ts'
 import { openPublishedZones } from './published-zones.ts'
 import { openSiteGateway } from './site-gateway.ts'
 
@@ -110,20 +111,24 @@ test('a site is checked by its hash, an edge that changes it is caught, and it c
   } as unknown as RegistryNames
   const liars = new Set<string>()
   let near = edges
-  const gateway = await openSiteGateway({
-    http: { address: '127.0.0.1', port: 0 },
-    https: undefined,
-    folder,
-    bytesMax: 1 << 28,
-    suffix: 'inxt',
-    names: registry,
-    near: () => near,
-    meter,
-    log: silentLog,
-    onMismatch: edge => liars.add(edge),
-  })
-  stack.use(gateway)
-  const port = Number(gateway.http.split(':').at(-1))
+  const http = { address: '127.0.0.1', port: 0 }
+  const sites = await openSiteGateway(
+    {
+      http,
+      folder,
+      bytesMax: 1 << 28,
+      suffix: 'inxt',
+      names: registry,
+      near: () => near,
+      meter,
+      log: silentLog,
+      onMismatch: edge => liars.add(edge),
+    },
+    stack,
+  )
+  const { port } = (
+    await openLocalGateway({ http, https: undefined }, [sites], { meter, log: silentLog, stack })
+  ).http
   const page = await get(port, 'mysite.inxt')
   assert.equal(page.status, 200, page.text)
   assert.match(page.text, /<!doctype html>/i)

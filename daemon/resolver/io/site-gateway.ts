@@ -9,7 +9,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
+import type { ListenAddress } from '../../../base/io/listen.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Meter } from '../../../base/meter.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -19,12 +19,11 @@ import { createGateway } from '../../../content/io/edge-gateway-client.ts'
 import { type Blocks, createBlocks } from '../../../content/store/get-block.ts'
 import { createIngress } from '../../../edge/ingress.ts'
 import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
-import { serveHttp } from '../../../edge/io/server.ts'
-import { openLocalAuthority } from '../../../edge/io/tls/local-authority.ts'
 import { fieldValue, type Handler } from '../../../edge/semantics/message.ts'
 import { contentFor } from '../../content/content.ts'
 import { openOrigins } from '../../http/origins.ts'
 import type { RegistryNames } from '../registry-names.ts'
+import type { GatewaySites } from './local-gateway.ts'
 import type { EdgeTime, MeasuredEdge } from './measure-edges.ts'
 import { openRemoteFunctions } from './remote-functions.ts'
 import { type Neighbours, openNeighbours } from './share-with-neighbours.ts'
@@ -43,7 +42,6 @@ export interface ContentOptions {
 
 export interface SiteGatewayOptions extends ContentOptions {
   readonly http: ListenAddress
-  readonly https: ListenAddress | undefined
   /** Visited sites are shared with the local network at this address. */
   readonly share?: ListenAddress | undefined
   readonly suffix: string
@@ -51,22 +49,16 @@ export interface SiteGatewayOptions extends ContentOptions {
   readonly log: Log
 }
 
-export interface SiteGateway extends AsyncDisposable {
-  readonly http: string
-  readonly https: string | undefined
-  readonly httpsPort: number
-  /** The certificate that browsers must trust for https. */
-  readonly authorityFile: string | undefined
-}
-
 /** Edges that are queried for the providers of a site, and for its blocks if there are none. */
 const askedMax = 3
 const holdersMs = 2000
 
 /** Faults: net/port-taken, config/*. */
-export async function openSiteGateway(options: SiteGatewayOptions): Promise<SiteGateway> {
+export async function openSiteGateway(
+  options: SiteGatewayOptions,
+  stack: AsyncDisposableStack,
+): Promise<GatewaySites> {
   const { folder, suffix, names, near, meter, log } = options
-  await using stack = new AsyncDisposableStack()
   const settings = settingsFrom([])
   let neighbours: Neighbours | undefined
   const findNeighbours = async (root: string) => (await neighbours?.holdersOf(root)) ?? []
@@ -111,30 +103,11 @@ export async function openSiteGateway(options: SiteGatewayOptions): Promise<Site
     routes: {},
     meter,
   })
-  const handler = withProvenName(ingress, suffix, names)
-  const open = async (at: ListenAddress, secure: object): Promise<ListenAddress> => {
-    const server = await serveHttp({ ...at, ...secure, ingress: handler, meter, log })
-    stack.defer(() => server.close(0))
-    return { ...at, port: server.port }
-  }
-  const http = await open(options.http, {})
-  const authority =
-    options.https &&
-    (await openLocalAuthority({
-      folder: join(folder, 'authority'),
-      suffixes: [suffix],
-      ownNames: ['localhost'],
-      clock: realClock,
-      serves: name => names.latest(labelOf(name, suffix) ?? '')?.site !== undefined,
-    }))
-  const https = authority && (await open(options.https!, { secure: { certificates: authority } }))
-  const running = stack.move()
   return {
-    http: listenAddressText(http),
-    https: https && listenAddressText(https),
-    httpsPort: https?.port ?? 0,
-    authorityFile: https && join(folder, 'authority', 'local-authority.pem'),
-    [Symbol.asyncDispose]: () => running.disposeAsync(),
+    suffix,
+    handler: withProvenName(ingress, suffix, names),
+    serves: name => names.latest(labelOf(name, suffix) ?? '')?.site !== undefined,
+    authorityFolder: join(folder, 'authority'),
   }
 }
 

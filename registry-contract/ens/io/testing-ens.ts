@@ -8,11 +8,13 @@ import { readFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { Interface, type InterfaceAbi } from 'ethers/abi'
 import { id, namehash } from 'ethers/hash'
 import { assert } from '../../../base/fault.ts'
-import { runCompiler } from '../../io/deployment/compile.ts'
+import { readJson, writeWhole } from '../../../base/io/file.ts'
+import { artifactsCache, runCompiler } from '../../io/deployment/compile.ts'
 import { createRpc, type Rpc } from '../../io/json-rpc.ts'
 
 interface Artifact {
@@ -36,8 +38,11 @@ async function compileTestContracts(): Promise<Record<string, Artifact>> {
   const outputSelection = { '*': { '*': ['abi', 'evm.bytecode.object'] } }
   const settings = { evmVersion: 'cancun', outputSelection }
   const input = { language: 'Solidity', sources: { file: { content } }, settings }
-  const { contracts, errors } = await runCompiler(JSON.stringify(input))
+  const file = join(artifactsCache, `test-resolvers-${id(content).slice(2, 18)}.json`)
+  const kept = (await readJson(file)) as Awaited<ReturnType<typeof runCompiler>> | undefined
+  const { contracts, errors } = kept ?? (await runCompiler(JSON.stringify(input)))
   assert(contracts !== undefined, JSON.stringify(errors))
+  if (kept === undefined) await writeWhole(file, JSON.stringify({ contracts }))
   const entries = Object.entries(contracts['file']!)
   return Object.fromEntries(
     entries.map(([name, { abi, evm }]) => [name, { abi, bytecode: `0x${evm.bytecode.object}` }]),
