@@ -1,14 +1,24 @@
 // Settings of applications in containers: whether this machine runs those of others, and what they may use.
 
-import { gib, mib, onOff, type SettingDefinition } from './setting-definition.ts'
+import { gib, mib, onOff, path, type SettingDefinition } from './setting-definition.ts'
 
 export const hostingSettings = {
   'hosting.run': {
     ...onOff,
     default: 'off',
     description:
-      'Whether this machine runs applications of others in containers. It needs Linux, root and Podman.',
+      'Whether this machine runs applications of others in containers, with the engine in hosting.engine.',
     advice: 'Read docs/publishing/hosting.md first: all containers share the kernel of the machine.',
+  },
+  'hosting.engine': {
+    default: 'podman',
+    unit: 'label',
+    pattern: /^(podman|kubernetes)$/,
+    expected: 'podman or kubernetes',
+    description:
+      'What runs the containers: Podman on this machine, which needs Linux and root, or a cluster.',
+    advice:
+      'docs/operating/kubernetes.md says what a cluster needs. Volumes do not move to the other engine.',
   },
   'hosting.processors': {
     default: 1,
@@ -77,5 +87,47 @@ export const hostingSettings = {
     description:
       'How long an application must have one machine more than it needs before that machine stops it.',
     advice: 'A restart takes some seconds, so use several times `hosting.growMs`.',
+  },
+  'hosting.kubeconfig': {
+    ...path,
+    description: 'The kubeconfig file of the cluster. Its current context is used.',
+    advice: 'Leave it empty if the edge runs in a pod and uses its service account.',
+  },
+  'hosting.registry': {
+    default: '',
+    unit: 'url',
+    pattern: /^$|^(http:\/\/)?[\w.-]{1,100}(:\d{1,5})?(\/[a-z0-9._-]{1,40}){0,3}$/,
+    expected: 'a registry with an optional path, such as registry.example.org/inxt',
+    description: 'The edge pushes the images of applications here, and the nodes of the cluster pull them.',
+    advice:
+      'Keep it private, because it also gets private images. Put http:// before a registry without TLS.',
+  },
+  'hosting.registryAuth': {
+    ...path,
+    description: 'A file in the format of Docker’s config.json with the login for hosting.registry.',
+    advice: 'The edge also gives it to the nodes as a pull secret, so it must have no other logins.',
+  },
+  'hosting.storageClass': {
+    default: '',
+    unit: 'label',
+    pattern: /^[a-z0-9.-]{0,253}$/,
+    expected: 'the name of a StorageClass, or empty',
+    description: 'The StorageClass of new volumes in the cluster. If it is empty, the default class applies.',
+    advice: 'No other machine has a copy of these volumes, so choose replicated storage.',
+  },
+  'hosting.helperImage': {
+    default: 'docker.io/library/busybox:1.37.0-musl',
+    unit: 'url',
+    pattern: /^[\w.-][\w./:@-]{0,300}$/,
+    expected: 'the name of an image',
+    description:
+      'An image with a statically linked /bin/busybox, which fills, exports and imports volumes in the cluster.',
+    advice: 'Name a copy in your own registry if the nodes cannot pull from Docker Hub.',
+  },
+  'hosting.userNamespaces': {
+    ...onOff,
+    description: 'Whether pods in the cluster have user IDs of their own (hostUsers: false).',
+    advice:
+      'It needs Kubernetes 1.33 with containerd 2 or CRI-O. Without it, root in a container is root on the node.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -77,6 +77,16 @@ const ownVersion: Plugin = {
   },
 }
 
+/** The client for Kubernetes takes two names from an index that would bring in the classes of all kinds of objects. */
+const smallClusterClient: Plugin = {
+  name: 'small cluster client',
+  setup({ onLoad }) {
+    onLoad({ filter: /@kubernetes.client-node.dist.gen.index\.js$/ }, () => ({
+      contents: "export * from './configuration.js'; export * from './servers.js'",
+    }))
+  },
+}
+
 const { metafile, outputFiles } = await build({
   absWorkingDir: root,
   entryPoints,
@@ -97,7 +107,7 @@ const { metafile, outputFiles } = await build({
   metafile: true,
   write: false,
   logLevel: 'warning',
-  plugins: [ownPaths, ownVersion],
+  plugins: [ownPaths, ownVersion, smallClusterClient],
   inject: [join(import.meta.dirname, 'source-path.js')],
   // Libraries in CommonJS call `require`.
   banner: {

@@ -17,6 +17,8 @@ const roundTrip = about(
   'The round trip is measured or predicted. It is null if unknown.',
 )
 
+const engine = knownWord(['podman', 'kubernetes'], 'podman')
+
 const machine = v.object({
   peer: v.string(),
   edge: about(v.string(), 'The IP address.'),
@@ -32,6 +34,7 @@ const machine = v.object({
   diskBytes: about(v.optional(v.number()), 'The space for the volumes of an application.'),
   bytesPerS: about(v.optional(v.number()), 'The machine declares that an application may send this much.'),
   architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
+  engine: about(v.optional(engine), 'It is present if the query asks for it and the machine has answered.'),
   reputation: about(v.optional(v.number()), 'It is between 0 and 1.'),
   measured: about(v.optional(measuredMachine), 'It is absent until another edge has measured the machine.'),
 })
@@ -54,6 +57,7 @@ const instance = v.object({
   ),
   root: about(v.string(), 'The CID of the version that runs. It is empty if none runs.'),
   why: about(v.string(), 'It says why a version or a service does not run.'),
+  engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
   failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),
   volumes: about(
     v.optional(knownWord(['writing', 'unsaved', 'none'], 'writing')),
@@ -96,6 +100,7 @@ export const hostingApi = defineRoutes({
       price: about(amount, 'The highest price for a month, in INXT.'),
       country: v.array(v.pipe(v.string(), v.regex(/^[A-Z]{2}$/, 'must have two capital letters'))),
       near: about(v.optional(v.string()), 'Distances are measured from the edges that store this site.'),
+      engines: about(v.optional(v.string()), 'If it is present, the machines are asked for their engine.'),
       limit: about(amount, 'The highest number of machines.'),
     }),
     response: v.object({ machines: v.array(machine) }),
@@ -180,6 +185,7 @@ export const hostingApi = defineRoutes({
   },
 })
 
+export type EngineName = Infer<typeof engine>
 export type SessionRequest = Infer<typeof sessionRequest>
 export type MeasuredMachine = Infer<typeof measuredMachine>
 export type VolumeSnapshot = Infer<typeof volumeSnapshot>

@@ -1,6 +1,6 @@
 // `inxt machines` and `inxt app`: applications in containers on machines of the network.
 
-import { type Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
 import {
   collect,
@@ -57,6 +57,9 @@ export function addHosting(program: Command): void {
     .argument('<file>', 'Compose file; docs/publishing/hosting.md says what it may contain')
     .argument(...nameWords)
     .option(...nearOption)
+    .addOption(
+      new Option('--engine <name>', 'use only machines with this engine').choices(['podman', 'kubernetes']),
+    )
     .option('--drop-volumes', 'deploy although the file lacks volumes of the running version', false)
     .option(...makePublicOption)
     .action(async (file, name, options) => (await load()).appDeploy(file, name, options))
@@ -111,10 +114,11 @@ export function addHosting(program: Command): void {
     .action(async (name, count, options) => (await load()).appScale(name, count, options))
 
   example(app.command('export'), 'inxt app export compose.yaml myapp > myapp.yaml')
-    .description('print manifests that run the same services in a Kubernetes or OpenShift cluster')
+    .description('print the objects that run the same services in a Kubernetes or OpenShift cluster')
     .argument('<file>', 'Compose file')
     .argument(...nameWords)
     .option('--registry <address>', 'registry with the images that the file builds', 'localhost')
+    .option('--secrets', 'also print the Secrets, which have all variables and mounted files', false)
     .action(async (file, name, options) =>
       (await import('../commands/app/export.ts')).appExport(file, name, options),
     )

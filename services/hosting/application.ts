@@ -22,6 +22,8 @@ export interface Application {
   readonly services: readonly Service[]
   /** Holds the key of the volumes' copies, encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
+  /** If it is set, the volumes are claims in the cluster that is the only machine (engine-choice.ts). */
+  readonly volumeEngine?: 'kubernetes'
   /** Holds the key of the private part (sealed-services.ts) in the same form. */
   readonly serviceKeys?: Readonly<Record<string, string>>
 }

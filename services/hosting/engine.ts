@@ -1,6 +1,6 @@
 // An engine runs the containers of applications and keeps their volumes: Podman on this machine, or a cluster.
 
-import type { CommandResponse } from '../../base/api/hosting.ts'
+import type { CommandResponse, EngineName } from '../../base/api/hosting.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
 import type { Volumes } from './io/replicate-volumes.ts'
 import type { Session } from './io/sessions.ts'
@@ -8,6 +8,7 @@ import type { FullService } from './sealed-services.ts'
 
 /** An engine removes the containers of an earlier run when it opens. Its methods fail with Fault app/failed. */
 export interface Engine {
+  readonly name: EngineName
   readonly volumes: Pick<
     Volumes,
     'snapshotOf' | 'isUnsaved' | 'read' | 'fetch' | 'save' | 'saveLast' | 'export' | 'import' | 'clean'

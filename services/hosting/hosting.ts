@@ -13,6 +13,7 @@ import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
 import type { Engine } from './engine.ts'
+import { engineOf } from './engine-choice.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
@@ -37,7 +38,7 @@ export async function openHosting(host: Host): Promise<Service> {
   const measured = startMeasuring(host)
   return {
     routes: {
-      ...machinesRoute(host, measured),
+      ...machinesRoute(host, measured, peer => engineOf(states, peer)),
       ...appRoutes(() => runner),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
@@ -93,8 +94,10 @@ async function offerMachine(
   }
 }
 
-/** Faults: tool/missing, app/failed. */
+/** Faults: tool/missing, config/invalid, app/failed. */
 async function openEngine(host: Host, folder: string): Promise<Engine> {
+  if (host.settings['hosting.engine'] === 'kubernetes')
+    return (await import('./io/cluster-engine.ts')).ClusterEngine.open(host, folder)
   const { PodmanEngine } = await import('./io/podman-engine.ts')
   return PodmanEngine.open(host, folder, internetOf(host))
 }

@@ -16,6 +16,7 @@ import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
 
 type MachineHost = Pick<Host, 'peers' | 'sites' | 'clock'>
 type Measured = (peer: string) => Promise<MeasuredMachine | undefined>
+type EngineOf = (peer: string) => Promise<Machine['engine']>
 
 /** Machines of a response, unless the query has a limit. Edges of commit 0013560 had this limit too. */
 const machinesMax = 10_000
@@ -25,10 +26,12 @@ const answersMax = 10
 const requests = { perS: 5, burst: 50, clientsMax: 8192 }
 /** Measurements are read for this many of the nearest machines. */
 const measuredMax = 24
+/** This many machines are asked for their engine, which offers lack because released edges refuse further fields. */
+const enginesMax = 100
 /** The distance to a site is measured from this many of the edges that store it. */
 const nearMax = 3
 
-export function machinesRoute(host: MachineHost, measured: Measured): Routes {
+export function machinesRoute(host: MachineHost, measured: Measured, engineOf?: EngineOf): Routes {
   const limiter = new RateLimiter(requests)
   const answers = new LRUCache<string, { readonly at: number; readonly machines: Promise<Machine[]> }>({
     max: answersMax,
@@ -44,7 +47,13 @@ export function machinesRoute(host: MachineHost, measured: Measured): Routes {
       answer = { at: now, machines: findMachines(host, measured, readEarlier, questionOf(query)) }
       answers.set(key, answer)
     }
-    return { machines: await answer.machines }
+    const machines = await answer.machines
+    if (query.engines === undefined) return { machines }
+    const withEngine = async (machine: Machine, place: number): Promise<Machine> => {
+      const engine = place < enginesMax ? await engineOf?.(machine.peer) : undefined
+      return engine === undefined ? machine : { ...machine, engine }
+    }
+    return { machines: await Promise.all(machines.map(withEngine)) }
   })
 }
 

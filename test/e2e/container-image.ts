@@ -118,18 +118,6 @@ services:
 secrets: { password: { environment: PASSWORD } }
 x-inxt: { health: /api/hello, private-images: true }`
 
-/** `inxt app export` packs no files. */
-export const plainCompose = `
-services:
-  web: { image: "docker-archive:./web.tar", ports: ["8000"], mem_limit: 32m, cpus: 0.1 }
-  db:
-    image: docker-archive:./web.tar
-    command: [/bin/redis-server, --dir, /data, --appendonly, "yes"]
-    volumes: ["data:/data"]
-    mem_limit: 64m
-    cpus: 0.1
-volumes: { data: }`
-
 /** Podman's settings for images that a test builds. */
 export async function writeStorage(folder: string): Promise<string> {
   const file = join(folder, 'storage.conf')

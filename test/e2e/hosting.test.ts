@@ -2,7 +2,6 @@
 // which moves with its data when its machine is killed, and one that grows with its load.
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,16 +15,8 @@ import { OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import {
-  compose,
-  containerTools,
-  password,
-  plainCompose,
-  writeImage,
-  writeStorage,
-} from './container-image.ts'
+import { compose, containerTools, password, writeImage, writeStorage } from './container-image.ts'
 import {
   type Devnet,
   inxt,
@@ -86,7 +77,6 @@ describe('applications', { skip, concurrency: true }, () => {
     process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(place.folder)
     await writeFile(join(place.folder, 'compose.yaml'), compose)
     await writeFile(join(place.folder, 'growing.yaml'), growing)
-    await writeFile(join(place.folder, 'plain.yaml'), plainCompose)
   })
   after(async () => {
     await devnet?.stop()
@@ -323,41 +313,5 @@ describe('applications', { skip, concurrency: true }, () => {
       const uses = edges.flatMap(({ charges }) => charges.flatMap(charge => charge.uses))
       return uses.find(({ unit }) => unit === 'reserved-cpu-ms')
     })
-  })
-
-  test('have manifests for Kubernetes, which run in Podman', async () => {
-    const folder = join(place.folder, 'cluster')
-    await mkdir(folder)
-    const settings = '[engine]\ncgroup_manager="cgroupfs"\nevents_logger="none"\n[containers]\n'
-    await writeFile(
-      join(folder, 'containers.conf'),
-      `${settings}default_ulimits=["nofile=4096:4096", "nproc=4096:4096"]\n`,
-    )
-    const env = { ...process.env, CONTAINERS_CONF: join(folder, 'containers.conf') }
-    const running = join('/run', `inxt-test-${process.pid}`)
-    const podman = (...words: string[]): string => {
-      const common = ['--root', join(folder, 'store'), '--runroot', running, '--runtime', 'runc']
-      const { status, stdout, stderr } = spawnSync('podman', [...common, ...words], { env, encoding: 'utf8' })
-      assert.equal(status, 0, `podman ${words.join(' ')}: ${stderr}`)
-      return stdout.trim()
-    }
-    try {
-      podman('load', '--quiet', '--input', join(place.folder, 'web.tar'))
-      for (const service of ['web', 'db']) podman('tag', 'localhost/web', `localhost/web-${service}`)
-      const { stdout } = await inxt(['app', 'export', join(place.folder, 'plain.yaml'), 'web'])
-      await writeFile(join(folder, 'web.yaml'), stdout)
-      podman('play', 'kube', '--network', 'none', join(folder, 'web.yaml'))
-      const pid = podman('inspect', '--format', '{{.State.Pid}}', 'web-pod-0-web')
-      const words = ['--net', '--target', pid, 'curl', '-sS', 'http://127.0.0.1:8000/api/hello']
-      await until('the web server and Redis', 60_000, async () => {
-        const page = spawnSync('nsenter', words, { encoding: 'utf8' }).stdout
-        const isUp =
-          page === 'hello from a container' && podman('exec', 'web-pod-0-web', '/bin/redis-cli', 'ping')
-        return isUp === 'PONG' || undefined
-      })
-    } finally {
-      podman('pod', 'rm', '--all', '--force', '--time', '0')
-      await removeFolder(running)
-    }
   })
 })

@@ -1,4 +1,4 @@
-// Where main.ts puts what the checks need from npm's registry, which they cannot reach themselves.
+// Where main.ts puts what the checks need from registries, which they cannot reach themselves.
 
 import { join } from 'node:path'
 import packageJson from '../../package.json' with { type: 'json' }
@@ -12,3 +12,5 @@ export function releaseName(arch: string): string {
 export function archiveFor(arch: string): string {
   return join(downloads, `${releaseName(arch)}.tar.gz`)
 }
+
+export const clusterPrograms = join(downloads, 'kubernetes', 'bin')

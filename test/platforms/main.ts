@@ -1,12 +1,13 @@
-// `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and npm's registry.
+// `npm run platforms`: checks the program on what is too large for `npm test`. It needs root and the registries of
+// npm and conda-forge.
 //
-//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [arm64]
+//   npm run platforms -- [--reuse] [--prepare-only] [hardhat] [systemd] [arm64] [kubernetes]
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { archiveFor, downloads } from './downloads.ts'
+import { archiveFor, clusterPrograms, downloads } from './downloads.ts'
 
 const { values, positionals } = parseArgs({
   options: { reuse: { type: 'boolean' }, 'prepare-only': { type: 'boolean' } },
@@ -32,6 +33,24 @@ const preparations: Record<string, () => void> = {
   },
   systemd: () => bundle(process.arch),
   arm64: () => bundle('arm64'),
+  kubernetes() {
+    if (values.reuse && existsSync(clusterPrograms)) return
+    const packages = [
+      ...['server', 'node', 'client'].map(part => `kubernetes-${part}=1.34`),
+      'etcd',
+      'coredns',
+    ]
+    run(
+      'micromamba',
+      'create',
+      '--yes',
+      '--prefix',
+      join(clusterPrograms, '..'),
+      '-c',
+      'conda-forge',
+      ...packages,
+    )
+  },
 }
 
 mkdirSync(downloads, { recursive: true })

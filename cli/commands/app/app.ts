@@ -7,7 +7,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ApplicationResponse, hostingApi } from '../../../base/api/hosting.ts'
+import { type ApplicationResponse, type EngineName, hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
@@ -31,7 +31,10 @@ import {
   volumesOf,
 } from '../../../services/hosting/application.ts'
 import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
+import { EngineChoice, isCluster } from '../../../services/hosting/engine-choice.ts'
+import { readCopies } from '../../../services/hosting/io/read-copies.ts'
 import { sealFiles } from '../../../services/hosting/io/sealed-files.ts'
+import { checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
 import type { Needs } from '../../../services/hosting/placement.ts'
 import { imageArchitecture, type Machine, misfit } from '../../../services/hosting/placement.ts'
 import {
@@ -43,7 +46,14 @@ import {
   servicesFile,
 } from '../../../services/hosting/sealed-services.ts'
 import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
-import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
+import {
+  createTerminal,
+  durationText,
+  printJson,
+  printWarning,
+  quiet,
+  type Terminal,
+} from '../../terminal.ts'
 import { readLastLines } from '../logs.ts'
 import { counted, type PublishingOptions, sessionOptions } from '../publication-options.ts'
 import { readMachines } from './machines.ts'
@@ -53,6 +63,7 @@ import { sealKey, sealVolumeKeys } from './volume-keys.ts'
 
 interface DeployOptions extends PublishingOptions {
   near?: string
+  engine?: EngineName
   dropVolumes: boolean
 }
 
@@ -72,9 +83,11 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
   // Images of this machine run on machines of its kind.
   const architecture = compose.architecture ?? imageArchitecture(process.arch)
   const needs = { ...needsOf(unbuilt), priceMaxInxt, countries, bytesPerS, architecture }
-  const all = await readMachines(network, needs, options.near)
+  const all = await readMachines(network, needs, options.near, true)
   const before = await readBefore(network, name)
-  const machines = withData(before, chooseMachines(withOwnRoom(all, before), needs, compose))
+  const choice = new EngineChoice(before, options)
+  const candidates = choice.allowed(withOwnRoom(all, before))
+  chooseMachines(candidates, needs, compose)
   const folder = await mkdtemp(join(tmpdir(), 'inxt-app-'))
   try {
     const services = await packServices({ file, compose, architecture, before, folder, terminal })
@@ -89,6 +102,14 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
           hint: 'Keep their names, services and paths in the Compose file, or add --drop-volumes.',
         },
       )
+    const hasVolumes = described.version === 2
+    const { refusal, notes } = candidates.some(isCluster)
+      ? await checkForCluster(folder, services)
+      : { notes: [] }
+    const chosen = chooseMachines(choice.narrow(candidates, needs, hasVolumes, refusal), needs, compose)
+    if (chosen.some(isCluster)) for (const note of notes) printWarning(note)
+    const isInCluster = hasVolumes && isCluster(chosen[0]!)
+    const machines = withData(isInCluster || choice.isMove ? undefined : before, chosen)
     const key = randomBytes(32)
     const sealed: SealedServices = { owner: await ownerOf(name, options), hasPrivateImages, services }
     await writeFile(join(folder, servicesFile), JSON.stringify(sealed))
@@ -96,9 +117,15 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     const application = {
       ...described,
       machines,
+      ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
       serviceKeys: sealKey(key, machines, sealingPurpose(name)),
       ...(described.version === 2 && {
-        volumeKeys: await sealVolumeKeys(name, network.suffix, machines, kept.length === 0),
+        volumeKeys: await sealVolumeKeys(
+          name,
+          network.suffix,
+          machines,
+          kept.length === 0 || before?.volumeEngine !== undefined,
+        ),
       }),
     }
     await publish(folder, name, application, options, network, terminal)
@@ -126,6 +153,18 @@ function describe(
   )
   parseSealedServices(JSON.stringify({ services }), application)
   return application
+}
+
+async function checkForCluster(
+  folder: string,
+  services: readonly FullService[],
+): Promise<{ notes: string[]; refusal?: Fault }> {
+  try {
+    return { notes: checkPlan({ services, copies: await readCopies(folder, services) }) }
+  } catch (error) {
+    if (!isFault(error, 'config/invalid')) throw error
+    return { notes: [], refusal: error }
+  }
 }
 
 /** Returns who owns the name once it is published. A deploy key publishes for somebody else. */

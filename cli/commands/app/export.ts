@@ -1,16 +1,103 @@
-// `inxt app export`: the application of a Compose file as manifests for a Kubernetes cluster.
+// `inxt app export`: the objects that an edge would apply to a cluster, for the application of a Compose file.
 
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { Fault } from '../../../base/fault.ts'
+import { hostingSettings } from '../../../config/hosting-settings.ts'
 import { isApplicationName } from '../../../services/hosting/application.ts'
-import { manifestsOf } from '../../../services/hosting/kubernetes-manifests.ts'
+import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
+import type { ComposeService } from '../../../services/hosting/compose/compose-service.ts'
+import { readCopies } from '../../../services/hosting/io/read-copies.ts'
+import { ApplicationObjects } from '../../../services/hosting/kubernetes/application-objects.ts'
+import { type ClusterPlan, checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
+import { idOf, namespacePrefix } from '../../../services/hosting/kubernetes/object-names.ts'
+import { printWarning, quiet } from '../../terminal.ts'
+import { fullImageName } from './images.ts'
+import { packServices } from './pack-services.ts'
 import { readProject } from './project.ts'
 
-export async function appExport(file: string, name: string, options: { registry: string }): Promise<void> {
+interface ExportOptions {
+  registry: string
+  secrets: boolean
+}
+
+/** Shorter values of variables, such as `1`, occur in many commands by chance. */
+const passwordLengthMin = 4
+
+export async function appExport(file: string, name: string, options: ExportOptions): Promise<void> {
+  process.stdout.write(await exportedText(file, name, options))
+}
+
+export async function exportedText(file: string, name: string, options: ExportOptions): Promise<string> {
   if (!isApplicationName(name))
     throw new Fault('input/invalid', `${JSON.stringify(name)} is not a valid name: use a-z, 0-9 and "-"`)
-  const manifests = manifestsOf(name, await readProject(file), options.registry)
-  process.stdout.write(
-    manifests.map(manifest => stringify(manifest, { aliasDuplicateObjects: false })).join('---\n'),
+  const compose = withOneEntrance(await readProject(file))
+  const { entrance, count, architecture, insertedValues } = compose
+  const packed = await pack(file, compose, ({ name: service, source }) =>
+    'image' in source && !/^(oci|oci-archive|docker-archive):/.test(source.image)
+      ? fullImageName(source.image)
+      : `${options.registry}/${name}-${service}`,
   )
+  for (const note of checkPlan(packed)) printWarning(note)
+  const variables = packed.services.flatMap(one => Object.values(one.environment))
+  const privateValues = [...insertedValues, ...variables.filter(value => value.length >= passwordLengthMin)]
+  const all = new ApplicationObjects({
+    ...packed,
+    name,
+    namespace: namespacePrefix + (name.length > 54 ? idOf(name) : name),
+    entrance,
+    replicas: count,
+    isPrivate: word => privateValues.some(value => word.includes(value)),
+    helperImage: hostingSettings['hosting.helperImage'].default,
+    volumeBytes: hostingSettings['hosting.volumeBytesMax'].default,
+    storageClass: '',
+    hasUserNamespaces: false,
+    publicPorts: '1-65535',
+    architecture,
+    registryAuth: undefined,
+  }).all()
+  const withheld = options.secrets ? [] : all.filter(({ kind }) => kind === 'Secret')
+  if (withheld.length > 0)
+    printWarning(
+      `the pods need the Secrets ${withheld.map(one => one.metadata.name).join(', ')}; --secrets prints them too`,
+    )
+  printWarning('images are not read, so the Compose file must repeat their VOLUME and HEALTHCHECK')
+  // kubectl reads YAML 1.1, in which `yes` and `on` are no texts.
+  const format = { aliasDuplicateObjects: false, version: '1.1' } as const
+  return all.flatMap(one => (withheld.includes(one) ? [] : stringify(one, format))).join('---\n')
+}
+
+/** An edge tries each service if the file does not say which one has the port. A Service of a cluster cannot. */
+function withOneEntrance(compose: ComposeApplication): ComposeApplication {
+  const { services } = compose
+  if (services.filter(one => one.isEntrance).length === 1) return compose
+  const needed = services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service))
+  const front = services.find(({ name }) => !needed.includes(name))!
+  printWarning(`visitors reach ${front.name}; x-inxt.service chooses another service`)
+  return { ...compose, services: services.map(one => ({ ...one, isEntrance: one === front })) }
+}
+
+async function pack(
+  file: string,
+  compose: ComposeApplication,
+  nameImage: (service: ComposeService) => string,
+): Promise<Pick<ClusterPlan, 'services' | 'copies'>> {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-app-'))
+  try {
+    await mkdir(join(folder, 'images'))
+    const services = await packServices({
+      file,
+      compose,
+      architecture: '',
+      before: undefined,
+      folder,
+      terminal: quiet,
+      nameImage,
+    })
+    return { services, copies: await readCopies(folder, services) }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
 }

@@ -11,7 +11,12 @@ const timeoutMs = 10_000
 const limit = 100
 
 /** Sorts by the distance to the edges that store the site `near`, or else to this machine. Faults of the edges. */
-export async function readMachines(network: Network, needs: Needs, near?: string): Promise<Machine[]> {
+export async function readMachines(
+  network: Network,
+  needs: Needs,
+  near?: string,
+  hasEngines = false,
+): Promise<Machine[]> {
   const { processors, memoryBytes, countries = [], bytesPerS, priceMaxInxt } = needs
   const query = {
     country: countries,
@@ -21,6 +26,7 @@ export async function readMachines(network: Network, needs: Needs, near?: string
     bandwidth: bytesPerS,
     price: priceMaxInxt,
     near,
+    engines: hasEngines ? '1' : undefined,
   }
   const asked = network.edges.map(edge => callEdge(edge, hostingApi.machines, { query, timeoutMs }))
   const { machines } = await Promise.any(asked).catch(({ errors }: AggregateError) => {

@@ -27,6 +27,8 @@ export interface PackOptions {
   readonly before: Application | undefined
   readonly folder: string
   readonly terminal: Terminal
+  /** With this, images are only named. Their volumes and health checks are unknown then. */
+  readonly nameImage?: (service: ComposeService) => string
 }
 
 /** Faults: input/invalid, build/failed, tool/missing. */
@@ -37,7 +39,7 @@ export async function packServices(options: PackOptions): Promise<FullService[]>
     const packer = new Packer(options, copiesFolder)
     const services: FullService[] = []
     for (const service of compose.services) services.push(await packer.pack(service))
-    for (const { name, waitsFor } of services)
+    for (const { name, waitsFor } of options.nameImage ? [] : services)
       for (const { service, until } of waitsFor)
         if (until === 'service_healthy' && services.find(one => one.name === service)?.health === undefined)
           throw new Fault('input/invalid', `services.${name}.depends_on: ${service} has no healthcheck`)
@@ -65,11 +67,18 @@ class Packer {
   }
 
   async pack(service: ComposeService): Promise<FullService> {
-    const { file, folder, architecture, terminal, compose } = this.#options
+    const { file, folder, architecture, terminal, compose, nameImage } = this.#options
     const { name } = service
-    const { image, settings } = await terminal.step(`image of ${name} is packed`, () =>
-      writeImage(name, service.source, { file, folder, architecture, isPrivate: compose.hasPrivateImages }),
-    )
+    const { image, settings } = nameImage
+      ? { image: nameImage(service), settings: {} as ImageSettings }
+      : await terminal.step(`image of ${name} is packed`, () =>
+          writeImage(name, service.source, {
+            file,
+            folder,
+            architecture,
+            isPrivate: compose.hasPrivateImages,
+          }),
+        )
     const mounted = [...service.temporary, ...[...service.volumes, ...service.copies].map(({ path }) => path)]
     const declared = Object.keys(settings.Volumes ?? {}).map(withoutLastSlash)
     const unnamed = [...new Set([...service.unnamed, ...declared])].filter(path => !mounted.includes(path))

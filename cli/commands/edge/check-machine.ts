@@ -289,6 +289,13 @@ async function checkFunctions({ settings }: CheckContext): Promise<CheckResult> 
 async function checkHosting({ settings }: CheckContext): Promise<CheckResult> {
   const name = 'applications'
   if (settings['hosting.run'] === 'off') return ok(name, 'switched off by hosting.run')
+  if (settings['hosting.engine'] === 'kubernetes') {
+    const { checkCluster } = await import('../../../services/hosting/io/check-cluster.ts')
+    const { what, isGood } = await checkCluster(settings)
+    return isGood
+      ? ok(name, what)
+      : warning(name, what, 'Follow docs/operating/kubernetes.md, or set hosting.run to off.')
+  }
   const problem = await containerProblem()
   if (problem === undefined) return ok(name, 'run in containers')
   return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')

@@ -21,6 +21,8 @@ export interface ComposeApplication extends Pick<Application, 'count' | 'countMa
   /** It has the form that images use. It is undefined if the file names no platform. */
   readonly architecture: string | undefined
   readonly hasPrivateImages: boolean
+  /** The shell and the files of variables gave these values. */
+  readonly insertedValues: readonly string[]
   /** The user must see these differences from Compose. */
   readonly notes: readonly string[]
 }
@@ -70,6 +72,7 @@ export function readCompose(
     hasPrivateImages,
     entrance,
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
+    insertedValues: [...project.interpolation.inserted],
     notes,
   }
 }

@@ -15,6 +15,8 @@ const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '
 export class Interpolation {
   /** Compose replaces these variables with an empty text, and warns. */
   readonly unset = new Set<string>()
+  /** These values were put in, and may be passwords. */
+  readonly inserted = new Set<string>()
   readonly #report: (problem: string) => void
   #insertedCharacters = 0
 
@@ -91,6 +93,7 @@ export class Interpolation {
     const isSet = value !== undefined && !(operator.startsWith(':') && value === '')
     if (operator.endsWith('+')) return isSet ? word() : ''
     if (isSet) {
+      if (value !== '') this.inserted.add(value)
       if ((this.#insertedCharacters += value.length) <= insertedMax) return value
       throw new Fault('config/invalid', `variables insert more than ${insertedMax} characters, at ${name}`)
     }

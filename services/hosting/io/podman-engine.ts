@@ -14,6 +14,7 @@ import { startInstance } from './run-application.ts'
 import type { Session } from './sessions.ts'
 
 export class PodmanEngine implements Engine {
+  readonly name = 'podman'
   readonly volumes: Volumes
   readonly #host: Host
   readonly #podman: Podman

@@ -6,49 +6,23 @@
 // within its bandwidth.
 
 import { spawn } from 'node:child_process'
-import { connect, createServer, type Socket } from 'node:net'
-import { Transform } from 'node:stream'
+import { connect, createServer } from 'node:net'
 import { createPacer } from '../limit-byte-rate.ts'
+import { connectToFirst, passOn } from './pass-on.ts'
 
 const [bytesPerS, path, addresses, port, proxyPath = '', proxyPort, ...removal] = process.argv.slice(2)
 
-type Pace = ReturnType<typeof createPacer>
 const [incomingPace, outgoingPace] = [createPacer(Number(bytesPerS)), createPacer(Number(bytesPerS))]
 
-function join(from: Socket, to: Socket, pace: Pace): void {
-  const slowed = new Transform({
-    transform(chunk: Buffer, _, done) {
-      const waitMs = pace(chunk.length, performance.now())
-      if (waitMs > 0) setTimeout(done, waitMs, null, chunk)
-      else done(null, chunk)
-    },
-  })
-  from.pipe(slowed).pipe(to)
-  // An error is followed by `close`.
-  from.on('error', () => {})
-  from.on('close', () => to.destroy())
-}
-
 const server = createServer({ allowHalfOpen: true }, incoming => {
-  // The first address that accepts the connection gets it.
-  const outgoing = connect({
-    host: 'entrance',
-    port: Number(port),
-    allowHalfOpen: true,
-    autoSelectFamily: true,
-    lookup: (_, __, found) =>
-      found(
-        null,
-        addresses!.split(',').map(address => ({ address, family: 4 })),
-      ),
-  })
-  join(incoming, outgoing, incomingPace)
-  join(outgoing, incoming, outgoingPace)
+  const outgoing = connectToFirst(addresses!.split(','), Number(port))
+  passOn(incoming, outgoing, incomingPace)
+  passOn(outgoing, incoming, outgoingPace)
 })
 const proxy = createServer({ allowHalfOpen: true }, incoming => {
   const outgoing = connect({ path: proxyPath, allowHalfOpen: true })
-  join(incoming, outgoing, outgoingPace)
-  join(outgoing, incoming, incomingPace)
+  passOn(incoming, outgoing, outgoingPace)
+  passOn(outgoing, incoming, incomingPace)
 })
 proxy.on('error', () => {}) // the application uses the port itself
 if (proxyPath !== '') proxy.listen(Number(proxyPort), '0.0.0.0')

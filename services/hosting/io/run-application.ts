@@ -8,13 +8,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { http } from '../../../base/io/node-http.ts'
 import { type Application, needsOf } from '../application.ts'
 import type { Instance } from '../deployment.ts'
 import type { FullService } from '../sealed-services.ts'
 import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
 import { readCpuMs } from './cpu-time.ts'
+import { answers, slowMs } from './entrance-check.ts'
 import { type Internet, proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
 import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
 import type { Podman } from './podman.ts'
@@ -47,9 +47,6 @@ export interface InstanceOptions {
 const program = fileURLToPath(new URL('./port-forwarder.ts', import.meta.url))
 const startMs = 10_000
 const checkIntervalMs = 1000
-const checkMs = 3000
-/** An application that answers so slowly is busy, whatever it waits for. */
-const slowMs = 1000
 /** An instance counts as failing after this many failed checks in a row. */
 const failuresMax = 3
 const pausedTriesMax = 20
@@ -287,24 +284,4 @@ async function forward(
   await Promise.race([once(child, 'message'), ended])
   clearTimeout(timer)
   return () => void child.kill('SIGKILL')
-}
-
-/** Without a path, any response is enough. */
-function answers(socketPath: string, health: string): Promise<boolean> {
-  return new Promise(resolve => {
-    const options = {
-      socketPath,
-      path: health || '/',
-      agent: false,
-      timeout: checkMs,
-      headers: { host: 'localhost' },
-    }
-    const request = http.request(options, response => {
-      response.destroy()
-      resolve(health === '' || response.statusCode! < 400)
-    })
-    request.once('timeout', () => request.destroy())
-    request.once('error', () => resolve(false))
-    request.end()
-  })
 }

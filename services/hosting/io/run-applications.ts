@@ -10,6 +10,7 @@ import type { Host } from '../../host.ts'
 import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Running } from '../deployment.ts'
 import type { Engine } from '../engine.ts'
+import { engineProblem } from '../engine-choice.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
 import { exportFolder } from './export-folder.ts'
@@ -77,7 +78,7 @@ export class Runner {
   }
 
   answer(name: string): AppResponse {
-    return this.#reconciler.answer(name)
+    return { ...this.#reconciler.answer(name), engine: this.#engine.name }
   }
 
   free(): Room {
@@ -138,7 +139,9 @@ export class Runner {
   async #start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running> {
     const { settings, sites, date, log } = this.#host
     const { folder } = this.#options
-    const { name, tenure, root } = deployment
+    const { name, tenure, root, application } = deployment
+    const problem = engineProblem(application, this.#engine.name)
+    if (problem !== undefined) throw new Fault('app/failed', problem)
     const pod = `${name}-${root.slice(-8).toLowerCase()}`
     const bytesMax = settings['hosting.imageBytesMax']
     const images = await mkdtemp(join(folder, 'images-'))

@@ -1,0 +1,225 @@
+// Requests to the API server of a cluster.
+//
+// The official client reads the kubeconfig, authenticates, and opens the streams of commands. Its generated classes for
+// each kind are left out, because they have 25 MB of code (docs/decisions/0044-a-cluster-is-one-machine.md).
+
+import type { IncomingMessage } from 'node:http'
+import { Agent, type RequestOptions, request } from 'node:https'
+import { PassThrough, type Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
+import { WebSocketHandler } from '@kubernetes/client-node/dist/web-socket-handler.js'
+import { Fault } from '../../../base/fault.ts'
+import { http } from '../../../base/io/node-http.ts'
+import { type ClusterObject, type Kind, kinds } from '../kubernetes/application-objects.ts'
+
+/** Everybody can read the message. The cluster's own words may quote private values, so they are in `details`. */
+export class ClusterFault extends Fault {
+  /** It is 0 if the cluster did not answer. */
+  readonly status: number
+  readonly details: string
+
+  constructor(message: string, details: string, status = 0) {
+    super('app/failed', message)
+    this.status = status
+    this.details = details.slice(0, 2000)
+  }
+}
+
+export interface Execution {
+  readonly namespace: string
+  readonly pod: string
+  readonly container: string
+  readonly command: readonly string[]
+  readonly hasTerminal?: boolean
+  readonly input?: Readable
+  readonly signal: AbortSignal
+  /** The command waits while its output is not read. */
+  readonly read: (kind: 'output' | 'errorOutput', source: Readable) => Promise<unknown>
+}
+
+const timeoutMs = 20_000
+const channels = { input: 0, output: 1, errorOutput: 2, status: 3, close: 255 }
+
+export function pathOf(kind: Kind, namespace: string | undefined, name = ''): string {
+  const [version, plural] = kinds[kind]
+  const within = namespace === undefined ? '' : `/namespaces/${namespace}`
+  return `/${version === 'v1' ? 'api' : 'apis'}/${version}${within}/${plural}${name && `/${name}`}`
+}
+
+export class ClusterApi {
+  readonly #config = new KubeConfig()
+  /** The client's own agent makes a new TLS connection for each request. */
+  readonly #agent = new Agent({ keepAlive: true })
+  #isClosed = false
+
+  /** Without a file, it uses the service account of the pod that it runs in. Fault config/invalid. */
+  constructor(kubeconfig: string) {
+    if (kubeconfig === '' && process.env['KUBERNETES_SERVICE_HOST'] === undefined)
+      throw new Fault('config/invalid', 'hosting.kubeconfig is empty, and the edge does not run in a pod')
+    try {
+      if (kubeconfig === '') this.#config.loadFromCluster()
+      else this.#config.loadFromFile(kubeconfig)
+    } catch (error) {
+      // The message of a parser would quote lines with keys.
+      const why = (error as { code?: string }).code ?? 'it is no kubeconfig'
+      throw new Fault('config/invalid', `hosting.kubeconfig: ${kubeconfig} cannot be read: ${why}`)
+    }
+    if (!this.#config.getCurrentCluster()?.server.startsWith('https://'))
+      throw new Fault(
+        'config/invalid',
+        `hosting.kubeconfig: the current context of ${kubeconfig} names no HTTPS server`,
+      )
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#agent.destroy()
+  }
+
+  async call<T>(method: string, path: string, body?: object): Promise<T> {
+    const response = await this.open(method, path, AbortSignal.timeout(timeoutMs), body)
+    try {
+      return JSON.parse(await text(response))
+    } catch (error) {
+      throw silence(error)
+    }
+  }
+
+  /** Creates an object, or makes it equal to this one. */
+  apply(object: ClusterObject): Promise<unknown> {
+    const { kind, metadata } = object
+    return this.call(
+      'PATCH',
+      `${pathOf(kind, metadata.namespace, metadata.name)}?fieldManager=inxt&force=true`,
+      object,
+    )
+  }
+
+  async list<T>(kind: Kind, namespace: string | undefined, query: Record<string, string> = {}): Promise<T[]> {
+    const path = `${pathOf(kind, namespace)}?${new URLSearchParams(query)}`
+    return (await this.call<{ items: T[] }>('GET', path)).items
+  }
+
+  async userName(): Promise<string> {
+    const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
+    const path = `/apis/${review.apiVersion}/selfsubjectreviews`
+    return (await this.call<{ status: { userInfo: { username: string } } }>('POST', path, review)).status
+      .userInfo.username
+  }
+
+  /** Succeeds also if there is no such object. The object stays until what it owns is gone. */
+  async remove(path: string): Promise<void> {
+    await this.call('DELETE', path, { propagationPolicy: 'Foreground' }).catch(error => {
+      if (!(error instanceof ClusterFault && error.status === 404)) throw error
+    })
+  }
+
+  /** Returns a successful response before its body has arrived. */
+  async open(method: string, path: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
+    if (this.#isClosed) throw new Fault('app/failed', 'the edge is shutting down')
+    const { server, proxyUrl } = this.#config.getCurrentCluster()!
+    const content = body === undefined ? '' : JSON.stringify(body)
+    const headers = {
+      'content-type': method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json',
+      'content-length': Buffer.byteLength(content),
+    }
+    const options: RequestOptions = { method, signal, headers }
+    let [status, details] = [0, '']
+    try {
+      await this.#config.applyToHTTPSOptions(options)
+      if (!proxyUrl) options.agent = this.#agent
+      const response = await new Promise<IncomingMessage>((resolve, reject) =>
+        request(server.replace(/\/$/, '') + path, options, resolve)
+          .on('error', reject)
+          .end(content),
+      )
+      if (response.statusCode! < 300) return response
+      ;[status, details] = [response.statusCode!, await text(response)]
+    } catch (error) {
+      throw silence(error)
+    }
+    const object = path.split('?')[0]!.replace(/^.*\/v1\/(namespaces\/[^/]+\/)?/, '')
+    const message = /"message": ?"((?:\\.|[^"\\])*)"/.exec(details)?.[1]?.replaceAll('\\"', '"') ?? details
+    const what = `the cluster refuses ${method} ${object}: ${status} ${http.STATUS_CODES[status]}`
+    throw new ClusterFault(what, message, status)
+  }
+
+  /** Returns the exit code. The client's `Exec` would buffer any amount of input and output. */
+  async execute({
+    namespace,
+    pod,
+    container,
+    command,
+    hasTerminal = false,
+    input,
+    signal,
+    read,
+  }: Execution): Promise<number> {
+    const query = new URLSearchParams({
+      container,
+      stdout: 'true',
+      stderr: `${!hasTerminal}`,
+      tty: `${hasTerminal}`,
+    })
+    query.set('stdin', `${input !== undefined}`)
+    for (const word of command) query.append('command', word)
+    const outputs = { output: new PassThrough(), errorOutput: new PassThrough() }
+    let status = ''
+    const onMessage = (channel: number, bytes: Buffer): boolean => {
+      const output = channel === channels.output ? outputs.output : outputs.errorOutput
+      if (channel === channels.status) status += bytes
+      else if (channel !== channels.close && bytes.length > 0 && !output.write(bytes)) socket?.pause()
+      return true
+    }
+    let socket: Awaited<ReturnType<WebSocketHandler['connect']>> | undefined
+    const connecting = new WebSocketHandler(this.#config).connect(
+      `${pathOf('Pod', namespace, pod)}/exec?${query}`,
+      null,
+      onMessage,
+    )
+    const opened = await connecting.catch(event => {
+      throw new ClusterFault('the cluster cannot run the command', `${event.message}`)
+    })
+    socket = opened
+    const closed = new Promise(resolve => opened.once('close', resolve))
+    const end = (): void => opened.terminate()
+    signal.addEventListener('abort', end)
+    if (signal.aborted) end()
+    const send = (...parts: Uint8Array[]) =>
+      new Promise(resolve => opened.send(Buffer.concat(parts), resolve))
+    const sendInput = async (source: Readable): Promise<void> => {
+      for await (const bytes of source.iterator({ destroyOnReturn: false }))
+        await send(Uint8Array.of(channels.input), bytes)
+      await send(Uint8Array.of(channels.close, channels.input))
+    }
+    if (input !== undefined) sendInput(input).catch(end)
+    const reading = (['output', 'errorOutput'] as const).map(kind =>
+      read(
+        kind,
+        outputs[kind].on('drain', () => opened.resume()),
+      ),
+    )
+    void closed.then(() => Object.values(outputs).map(output => output.end()))
+    try {
+      await Promise.all([closed, ...reading])
+    } finally {
+      signal.removeEventListener('abort', end)
+      end()
+    }
+    return exitCodeOf(status)
+  }
+}
+
+function exitCodeOf(status: string): number {
+  if (status === '') throw new ClusterFault('the connection to the command has broken off', '')
+  const { status: outcome, reason, details, message } = JSON.parse(status)
+  if (outcome === 'Success') return 0
+  if (reason === 'NonZeroExitCode') return Number(details.causes[0].message)
+  // Only the owner reads this message.
+  throw new Fault('app/failed', `${message}`)
+}
+
+function silence(error: unknown): ClusterFault {
+  return new ClusterFault('the cluster does not answer', (error as Error).message)
+}

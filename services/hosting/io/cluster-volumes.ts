@@ -1,0 +1,196 @@
+// The volumes of applications as claims in a cluster. No other machine has a copy of them.
+
+import { randomUUID } from 'node:crypto'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { mkdir, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import type { V1PersistentVolumeClaim } from '@kubernetes/client-node/dist/gen/models/V1PersistentVolumeClaim.js'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../../base/fault.ts'
+import { readJson, writeWhole } from '../../../base/io/file.ts'
+import type { Host } from '../../host.ts'
+import type { Running } from '../deployment.ts'
+import { type ApplicationObjects, volumePodFolder } from '../kubernetes/application-objects.ts'
+import { dataFolder } from '../kubernetes/pod-template.ts'
+import type { ClusterApi, Execution } from './cluster-api.ts'
+import type { ClusterInstance, Place } from './cluster-instance.ts'
+import { ClusterNamespace } from './cluster-namespace.ts'
+
+interface Kept {
+  readonly namespace: string
+  /** These volumes have had a claim. */
+  readonly volumes: readonly string[]
+  /** No application has used them since this time, in ms since the epoch. */
+  readonly unusedSince?: number | undefined
+}
+
+const stateFile = 'claims.json'
+const unusedMs = 7 * 86_400_000
+const transferMs = 3_600_000
+const exportScript = `cd ${dataFolder} && tar -c --numeric-owner .`
+/** The old data stays until the whole archive is unpacked. */
+const importScript = `rm -rf new old && mkdir new
+tar -x --numeric-owner -C new || { rm -rf new; exit 1; }
+sync && mv ${dataFolder} old && mv new ${dataFolder} && rm -rf old`
+
+export class ClusterVolumes {
+  readonly #host: Host
+  readonly #api: ClusterApi
+  readonly #folder: string
+  readonly #instanceOf: (running: Running) => ClusterInstance
+  /** The keys are those of tenures. */
+  readonly #kept = new Map<string, Kept>()
+  readonly #inTurn = createKeyedMutex()
+
+  constructor(
+    host: Host,
+    api: ClusterApi,
+    folder: string,
+    instanceOf: (running: Running) => ClusterInstance,
+  ) {
+    this.#host = host
+    this.#api = api
+    this.#folder = folder
+    this.#instanceOf = instanceOf
+  }
+
+  async open(): Promise<void> {
+    await rm(join(this.#folder, 'archives'), { recursive: true, force: true })
+    await mkdir(join(this.#folder, 'archives'), { recursive: true, mode: 0o700 })
+    const state = (await readJson(join(this.#folder, stateFile))) as
+      | { tenures: Record<string, Kept> }
+      | undefined
+    for (const [tenure, kept] of Object.entries(state?.tenures ?? {})) this.#kept.set(tenure, kept)
+  }
+
+  /** Creates the claims of new volumes. Fault app/failed if a claim has vanished, because a new one would be empty. */
+  async claim(tenure: string, { namespace: { metadata }, claims }: ApplicationObjects): Promise<void> {
+    const known = this.#kept.get(tenure)?.volumes ?? []
+    const found = await this.#api.list<V1PersistentVolumeClaim>('PersistentVolumeClaim', metadata.name)
+    const present = found.flatMap(({ metadata }) => (metadata!.deletionTimestamp ? [] : metadata!.name!))
+    const missing = [...claims].filter(([, claim]) => !present.includes(claim.metadata.name))
+    const lost = missing.flatMap(([volume]) => (known.includes(volume) ? volume : []))
+    if (lost.length > 0)
+      throw new Fault(
+        'app/failed',
+        `the cluster has lost the volumes ${lost.join(', ')}: have them restored, or rename them to begin empty`,
+      )
+    for (const [, claim] of missing) await this.#api.apply(claim)
+    this.#kept.set(tenure, { namespace: metadata.name, volumes: [...new Set([...known, ...claims.keys()])] })
+    await this.#save()
+  }
+
+  /** The services are stopped meanwhile, so that the archive is consistent. Faults: app/failed, bytes/too-large. */
+  async export(running: Running, volume: string, send: (archive: Readable) => Promise<void>): Promise<void> {
+    await using draft = this.#draft()
+    const instance = this.#instanceOf(running)
+    try {
+      await instance.withVolume(volume, place =>
+        this.#run(place, exportScript, { read: (_, archive) => this.#receive(archive, draft.file) }),
+      )
+      await send(createReadStream(draft.file))
+    } finally {
+      // The owner has the archive, whether or not the application starts again.
+      await instance.untilRunning().catch(() => {})
+    }
+  }
+
+  /** If the archive is not valid, the volume keeps its data. Faults: bytes/too-large, bytes/malformed, app/failed. */
+  async import(running: Running, volume: string, archive: Readable): Promise<void> {
+    await using draft = this.#draft()
+    await this.#receive(archive, draft.file)
+    // tar takes an empty input for an empty archive.
+    if ((await stat(draft.file)).size === 0) throw new Fault('bytes/malformed', 'the archive is empty')
+    const instance = this.#instanceOf(running)
+    await using input = createReadStream(draft.file).on('error', () => {})
+    try {
+      await instance.withVolume(volume, place =>
+        this.#run(
+          place,
+          importScript,
+          { input, read: (_, output) => text(output) },
+          `${volume} is unchanged`,
+        ),
+      )
+    } catch (error) {
+      await instance.untilRunning().catch(() => {})
+      throw error
+    }
+    await instance.untilRunning()
+  }
+
+  /** Deletes the namespaces that have belonged to none of the tenures in `used` for a week. */
+  async clean(used: ReadonlySet<string>): Promise<void> {
+    const date = this.#host.date()
+    for (const [tenure, kept] of this.#kept) {
+      const unusedSince = used.has(tenure) ? undefined : (kept.unusedSince ?? date)
+      if (unusedSince !== undefined && date >= unusedSince + unusedMs) {
+        await new ClusterNamespace(this.#api, kept.namespace).remove()
+        this.#kept.delete(tenure)
+      } else if (unusedSince !== kept.unusedSince) this.#kept.set(tenure, { ...kept, unusedSince })
+      else continue
+      await this.#save()
+    }
+  }
+
+  snapshotOf(): undefined {}
+  isUnsaved(): boolean {
+    return false
+  }
+  read(): never {
+    throw new Fault('content/missing', 'a cluster has no copies of volumes')
+  }
+  async fetch(): Promise<void> {}
+  async save(): Promise<void> {}
+  async saveLast(): Promise<void> {}
+
+  #save(): Promise<void> {
+    const state = { version: 1, tenures: Object.fromEntries(this.#kept) }
+    return this.#inTurn('', () => writeWhole(join(this.#folder, stateFile), `${JSON.stringify(state)}\n`))
+  }
+
+  #draft(): { readonly file: string } & AsyncDisposable {
+    const file = join(this.#folder, 'archives', randomUUID())
+    return { file, [Symbol.asyncDispose]: () => rm(file, { force: true }) }
+  }
+
+  /** An archive has headers beside the data. */
+  #receive(archive: Readable, file: string): Promise<void> {
+    const bytesMax = 2 * this.#host.settings['hosting.volumeBytesMax']
+    const limited = async function* (parts: AsyncIterable<Uint8Array>) {
+      let bytes = 0
+      for await (const part of parts) {
+        if ((bytes += part.length) > bytesMax)
+          throw new Fault(
+            'bytes/too-large',
+            `the archive has more than the ${bytesMax} bytes that this machine allows`,
+          )
+        yield part
+      }
+    }
+    return pipeline(archive, limited, createWriteStream(file, { mode: 0o600 }))
+  }
+
+  async #run(
+    place: Place,
+    script: string,
+    streams: Pick<Execution, 'input' | 'read'>,
+    failure = 'tar failed',
+  ): Promise<void> {
+    let problem = ''
+    const code = await this.#api.execute({
+      ...place,
+      ...streams,
+      command: ['/bin/busybox', 'sh', '-c', `cd ${volumePodFolder} && ${script}`],
+      signal: AbortSignal.timeout(transferMs),
+      async read(kind, source) {
+        if (kind === 'output') await streams.read(kind, source)
+        else for await (const part of source) problem = `${problem}${part}`.slice(-500)
+      },
+    })
+    if (code !== 0) throw new Fault('app/failed', `${failure}: ${problem.trim()}`)
+  }
+}

@@ -1,0 +1,257 @@
+// A Kubernetes cluster of one node in the network namespace of a check: etcd, the control plane, a kubelet, containerd,
+// CoreDNS and a registry. It has no kube-proxy, and its network plugin enforces no policies.
+
+import assert from 'node:assert/strict'
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { generateKeyPairSync, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { existsSync, openSync, readdirSync, rmdirSync } from 'node:fs'
+import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { imageArchitecture } from '../../services/hosting/placement.ts'
+import { ran, until } from '../e2e/devnet.ts'
+import { clusterPrograms } from './downloads.ts'
+
+export const registry = '127.0.0.1:5000'
+export const helperImage = `${registry}/busybox:1`
+const nodeAddress = '10.88.0.1'
+const server = 'https://127.0.0.1:6443'
+const controlGroup = `inxt-cluster-${process.pid}`
+const hierarchies = existsSync('/sys/fs/cgroup/cgroup.procs')
+  ? ['/sys/fs/cgroup']
+  : readdirSync('/sys/fs/cgroup').map(name => join('/sys/fs/cgroup', name))
+
+/**
+ * The node has its own processes and mounts, which all end with the shell. The kubelet would change parameters of the
+ * machine's kernel, so it sees files that have the values that it wants.
+ */
+const nodeScript = `set -e
+for folder in /run /var/lib /var/log; do mount -t tmpfs tmpfs $folder; done
+for pair in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \\
+  kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
+  file=$(mktemp -p /run); echo \${pair#*=} > $file; mount --bind $file /proc/sys/\${pair%=*}
+done
+mount --make-rshared /
+containerd --config containerd.toml > containerd.log 2>&1 &
+until test -S /run/containerd/containerd.sock; do sleep 0.2; done
+"$0" --config kubelet.json --kubeconfig admin.json --root-dir "$PWD/kubelet" --cert-dir "$PWD/kubelet-keys" \\
+  --hostname-override node --node-ip ${nodeAddress} &
+wait`
+
+export class TestCluster {
+  readonly #folder: string
+  readonly #token = randomUUID()
+  readonly #children = new Map<string, ChildProcess>()
+
+  constructor(folder: string) {
+    this.#folder = folder
+  }
+
+  async start(): Promise<void> {
+    await mkdir(this.#file('cni'), { recursive: true })
+    execFileSync('ip', ['-batch', '-'], {
+      input: `link add cni0 type bridge\naddress add ${nodeAddress}/24 dev cni0\nlink set cni0 up\n`,
+    })
+    await Promise.all([this.#startControlPlane(), this.#startRegistry()])
+    await this.#startNode()
+    await this.#write(
+      'Corefile',
+      `.:53 {\nbind ${nodeAddress}\nkubernetes cluster.local {\nkubeconfig admin.json admin.json\n}\n}\n`,
+    )
+    this.#run('coredns')
+    const volumes = Array.from({ length: 6 }, (_, i) => ({
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name: `disk-${i}` },
+      spec: {
+        capacity: { storage: '1Gi' },
+        accessModes: ['ReadWriteOnce'],
+        hostPath: { path: this.#file(`disk-${i}`), type: 'DirectoryOrCreate' },
+      },
+    }))
+    await this.#write('volumes.json', { apiVersion: 'v1', kind: 'List', items: volumes })
+    await this.kubectl('apply', '-f', this.#file('volumes.json'))
+    await until('the node is ready', 180_000, async () => {
+      const [node] = (await this.get('/api/v1/nodes')).items
+      return (node !== undefined && node.spec.taints === undefined) || undefined
+    })
+  }
+
+  async kubectl(...words: string[]): Promise<string> {
+    const own = ['--kubeconfig', this.#file('admin.json'), '--cache-dir', this.#file('cache')]
+    const { code, stdout, stderr } = await ran(join(clusterPrograms, 'kubectl'), [...own, ...words])
+    assert.equal(code, 0, stderr)
+    return stdout
+  }
+
+  // biome-ignore lint/suspicious/noExplicitAny: objects of the API have many forms
+  async get(path: string): Promise<any> {
+    const words = ['-fsS', '--cacert', this.#file('keys/apiserver.crt'), '--oauth2-bearer', this.#token]
+    return JSON.parse((await ran('curl', [...words, server + path])).stdout)
+  }
+
+  /** Returns the path of the file. */
+  async writeKubeconfig(name: string, token: string): Promise<string> {
+    await this.#write(name, {
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters: [{ name, cluster: { server, 'certificate-authority': this.#file('keys/apiserver.crt') } }],
+      users: [{ name, user: { token } }],
+      contexts: [{ name, context: { cluster: name, user: name } }],
+      'current-context': name,
+    })
+    return this.#file(name)
+  }
+
+  /** The API server answers nothing during `action`. */
+  async whileSilent(action: () => Promise<void>): Promise<void> {
+    const child = this.#children.get('kube-apiserver')!
+    child.kill('SIGSTOP')
+    await action().finally(() => child.kill('SIGCONT'))
+  }
+
+  async stop(): Promise<void> {
+    for (const child of [...this.#children.values()].reverse())
+      if (child.kill('SIGKILL')) await once(child, 'exit')
+    const remove = (group: string): void => {
+      for (const entry of readdirSync(group, { withFileTypes: true }))
+        if (entry.isDirectory()) remove(join(group, entry.name))
+      rmdirSync(group)
+    }
+    await until('the control groups are empty', 60_000, async () => {
+      for (const root of hierarchies)
+        if (existsSync(join(root, controlGroup))) remove(join(root, controlGroup))
+      return true
+    })
+  }
+
+  #file(name: string): string {
+    return join(this.#folder, name)
+  }
+
+  #write(name: string, content: string | object): Promise<void> {
+    return writeFile(this.#file(name), typeof content === 'string' ? content : JSON.stringify(content))
+  }
+
+  #run(program: string, ...words: string[]): void {
+    const log = openSync(this.#file(`${program}.log`), 'a')
+    const env = { PATH: `${clusterPrograms}:${process.env['PATH']}` }
+    this.#children.set(
+      program,
+      spawn(program, words, { cwd: this.#folder, stdio: ['ignore', log, log], env }),
+    )
+  }
+
+  async #startControlPlane(): Promise<void> {
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    await this.#write('accounts.pem', `${privateKey.export({ type: 'sec1', format: 'pem' })}`)
+    await this.#write('tokens.csv', `${this.#token},admin,admin,system:masters\n`)
+    await this.writeKubeconfig('admin.json', this.#token)
+    this.#run('etcd', '--data-dir=etcd')
+    this.#run(
+      'kube-apiserver',
+      '--etcd-servers=http://127.0.0.1:2379',
+      '--cert-dir=keys',
+      '--bind-address=127.0.0.1',
+      `--advertise-address=${nodeAddress}`,
+      '--service-cluster-ip-range=10.96.0.0/24',
+      '--token-auth-file=tokens.csv',
+      '--authorization-mode=RBAC',
+      `--service-account-issuer=${server}`,
+      '--service-account-key-file=accounts.pem',
+      '--service-account-signing-key-file=accounts.pem',
+      '--kubelet-preferred-address-types=InternalIP',
+    )
+    await until('the API server answers', 240_000, () => this.get('/api/v1/namespaces/kube-system'))
+    const common = ['--kubeconfig=admin.json', '--leader-elect=false', '--secure-port=0']
+    this.#run('kube-controller-manager', ...common, '--service-account-private-key-file=accounts.pem')
+    this.#run('kube-scheduler', ...common)
+  }
+
+  /** Its image of BusyBox also holds the namespaces of pods. */
+  async #startRegistry(): Promise<void> {
+    await this.#write('registry.yaml', {
+      version: '0.1',
+      storage: { filesystem: { rootdirectory: this.#file('registry') } },
+      http: { addr: registry },
+    })
+    this.#run('docker-registry', 'serve', 'registry.yaml')
+    await mkdir(this.#file('busybox/bin'), { recursive: true })
+    await copyFile('/bin/busybox', this.#file('busybox/bin/busybox'))
+    for (const name of execFileSync('/bin/busybox', ['--list'], { encoding: 'utf8' }).trim().split('\n'))
+      if (name !== 'busybox') await symlink('busybox', this.#file(`busybox/bin/${name}`))
+    const run = (program: string, ...words: string[]) =>
+      execFileSync(program, words, { cwd: this.#folder, encoding: 'utf8' })
+    run('tar', '-C', 'busybox', '-cf', 'layer.tar', '.')
+    await this.#write('config.json', {
+      architecture: imageArchitecture(process.arch),
+      os: 'linux',
+      config: { Cmd: ['/bin/sleep', '86400'] },
+      rootfs: { type: 'layers', diff_ids: [`sha256:${run('sha256sum', 'layer.tar').slice(0, 64)}`] },
+    })
+    await this.#write('manifest.json', [{ Config: 'config.json', Layers: ['layer.tar'] }])
+    run('tar', '-cf', 'busybox.tar', 'manifest.json', 'config.json', 'layer.tar')
+    await until('the registry answers', 60_000, () => fetch(`http://${registry}/v2/`))
+    await this.push(this.#file('busybox.tar'), helperImage)
+  }
+
+  async push(archive: string, image: string): Promise<void> {
+    const words = ['copy', '--dest-tls-verify=false', `docker-archive:${archive}`, `docker://${image}`]
+    const { code, stderr } = await ran('skopeo', words)
+    assert.equal(code, 0, stderr)
+  }
+
+  async #startNode(): Promise<void> {
+    await this.#write('cni/bridge.conflist', {
+      cniVersion: '0.4.0',
+      name: 'pods',
+      plugins: [
+        {
+          type: 'bridge',
+          bridge: 'cni0',
+          ipam: { type: 'host-local', subnet: `${nodeAddress.slice(0, -1)}0/24` },
+        },
+      ],
+    })
+    await this.#write(
+      'containerd.toml',
+      `version = 2
+root = "${this.#file('containerd')}"
+disabled_plugins = ["io.containerd.internal.v1.opt"]
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "${helperImage}"
+restrict_oom_score_adj = true
+disable_apparmor = true
+cni = { bin_dir = "/usr/lib/cni", conf_dir = "${this.#file('cni')}" }
+`,
+    )
+    await this.#write('kubelet.json', {
+      apiVersion: 'kubelet.config.k8s.io/v1beta1',
+      kind: 'KubeletConfiguration',
+      address: nodeAddress,
+      authentication: { anonymous: { enabled: true }, webhook: { enabled: false } },
+      authorization: { mode: 'AlwaysAllow' },
+      cgroupRoot: `/${controlGroup}`,
+      clusterDNS: [nodeAddress],
+      clusterDomain: 'cluster.local',
+      resolvConf: '',
+      failSwapOn: false,
+      failCgroupV1: false,
+      oomScoreAdj: 0,
+      makeIPTablesUtilChains: false,
+      evictionHard: { 'nodefs.available': '0%' },
+      imageGCHighThresholdPercent: 100,
+      volumePluginDir: this.#file('plugins'),
+    })
+    for (const root of hierarchies) await mkdir(join(root, controlGroup), { recursive: true })
+    // A new group of this kind has no processors and no memory.
+    for (const name of ['cpuset.cpus', 'cpuset.mems'])
+      if (existsSync(`/sys/fs/cgroup/cpuset/${name}`))
+        await writeFile(
+          `/sys/fs/cgroup/cpuset/${controlGroup}/${name}`,
+          await readFile(`/sys/fs/cgroup/cpuset/${name}`),
+        )
+    const own = ['--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
+    this.#run('unshare', ...own, 'sh', '-c', nodeScript, join(clusterPrograms, 'kubelet'))
+  }
+}

@@ -1,0 +1,360 @@
+// Applications in a real cluster, which one edge of a devnet offers with the shipped rights. The other edge has Podman.
+
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, openSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { NetworkEdge } from '../../client/network-profile.ts'
+import { password, writeImage } from '../e2e/container-image.ts'
+import { inxt, projectRoot, type Ran, ran, reservePlace, startDevnet, until } from '../e2e/devnet.ts'
+import { fetchSite } from '../e2e/reader.ts'
+import { enterPrivateNetwork } from '../private-network.ts'
+import { helperImage, registry, TestCluster } from './cluster.ts'
+
+enterPrivateNetwork()
+
+/** Both servers use port 8000. Redis starts as root, and fails its health check once `/sick` exists in its volume. */
+const shop = (start: string) => `
+services:
+  web:
+    image: docker-archive:./web.tar
+    ports: ["8000"]
+    tmpfs: /data
+    secrets: [password]
+    depends_on: { setup: { condition: service_completed_successfully } }
+    stop_grace_period: 1s
+    mem_limit: 32m
+  setup:
+    image: docker-archive:./web.tar
+    command: [redis-cli, -h, db, -p, "8000", -a, "\${PASSWORD}", incr, "starts $$(PASSWORD)"]
+    tmpfs: /data
+    depends_on: { db: { condition: service_healthy } }
+    mem_limit: 32m
+  db:
+    image: docker-archive:./web.tar
+    command: ${start}
+    environment: [PASSWORD]
+    volumes: ["data:/data", "./settings:/etc/redis:ro"]
+    healthcheck:
+      test: "! busybox rm /data/sick && redis-cli -p 8000 -a \${PASSWORD} ping"
+      interval: 5s
+      retries: 1
+      start_period: 30s
+    mem_limit: 64m
+volumes: { data: }
+secrets: { password: { environment: PASSWORD } }
+x-inxt: { health: /api/hello }`
+
+const page = (text: string, more = '') => `
+services:
+  web:
+    image: docker-archive:./web.tar
+    command: [/bin/sh, -c, "echo ${text} > /data/index.html; echo serving ${text}; exec httpd -f -p 8000 -h /data"]
+    ports: ["8000"]
+    tmpfs: /data
+    stop_grace_period: 1s
+    mem_limit: 32m
+    ${more}`
+
+const place = await reservePlace(2)
+const data = join(place.folder, '.inxt')
+const cluster = new TestCluster(join(place.folder, 'cluster'))
+const stack = new AsyncDisposableStack()
+const deadlineMs = 180_000
+const account = 'system:serviceaccount:inxt:inxt-hosting'
+let other: NetworkEdge
+let own: NetworkEdge
+let edgeWords: string[]
+let edge: ChildProcess
+
+function app(command: string, ...words: string[]): Promise<Ran> {
+  return inxt(['app', ...command.split(' '), '--data', data, ...words])
+}
+
+async function output(running: Promise<Ran>): Promise<string> {
+  const { code, stdout, stderr } = await running
+  assert.equal(code, 0, stderr)
+  return stdout
+}
+
+async function deploy(name: string, compose: string, ...words: string[]): Promise<Ran> {
+  await writeFile(join(place.folder, `${name}.yaml`), compose)
+  return app('deploy', join(place.folder, `${name}.yaml`), name, ...words)
+}
+
+/** Visitors come by the edge that is not the cluster. */
+async function visit(name: string, path: string): Promise<string> {
+  const { status, body } = await fetchSite(other, `${name}.inxt`, path)
+  return status === 200 ? body.toString().trim() : `status ${status}`
+}
+
+function count(): Promise<number> {
+  return until(
+    'it counts',
+    deadlineMs,
+    async () => Number(await visit('shop', '/cgi-bin/visits')) || undefined,
+  )
+}
+
+async function keepsWrites(event: () => Promise<unknown>): Promise<void> {
+  const last = await count()
+  await event()
+  assert.equal(await count(), last + 1)
+}
+
+async function namespacesOf(name: string): Promise<string[]> {
+  const { items } = await cluster.get(`/api/v1/namespaces?labelSelector=app.kubernetes.io/name=${name}`)
+  return items.map((one: { metadata: { name: string } }) => one.metadata.name)
+}
+
+async function untilLogged(name: string, pattern: RegExp): Promise<string> {
+  return until(`${pattern}`, deadlineMs, async () => {
+    const text = await output(app('logs', name))
+    return pattern.test(text) ? text : assert.fail(text)
+  })
+}
+
+async function startEdge(): Promise<void> {
+  const log = openSync(join(place.folder, 'edge.log'), 'a')
+  edge = spawn(edgeWords[0]!, edgeWords.slice(1), { stdio: ['ignore', log, log] })
+  await until('both edges know the cluster', deadlineMs, async () => {
+    const answers = await Promise.all(
+      [own, other].map(one => callEdge(one, hostingApi.machines, { query: { engines: '1' } })),
+    )
+    return (
+      answers.every(({ machines }) => new Set(machines.flatMap(one => one.engine ?? [])).size === 2) ||
+      undefined
+    )
+  })
+}
+
+async function stopEdge(signal: NodeJS.Signals): Promise<void> {
+  if (edge?.kill(signal)) await once(edge, 'exit')
+}
+
+before(async () => {
+  stack.defer(() => place.remove())
+  stack.defer(() => cluster.stop())
+  await Promise.all([cluster.start(), writeImage(place.folder)])
+  await cluster.kubectl('apply', '-f', join(projectRoot, 'deploy/kubernetes/hosting/rights.yaml'))
+  const token = await cluster.kubectl('create', 'token', 'inxt-hosting', '-n', 'inxt')
+  const kubeconfig = await cluster.writeKubeconfig('edge.json', token.trim())
+  const devnet = await startDevnet(place)
+  stack.defer(async () => void (await devnet.stop()))
+  ;[other, own] = [await devnet.edge(1), await devnet.edge(2)]
+  edgeWords = (await readFile(`/proc/${own.pid}/cmdline`, 'utf8')).split('\0').slice(0, -1)
+  process.kill(own.pid, 'SIGTERM')
+  await until('the edge has ended', deadlineMs, async () => !existsSync(`/proc/${own.pid}`) || undefined)
+  const file = join(data, 'edge-2', 'edge.json')
+  // Debian's containerd has no user namespaces.
+  const hosting = {
+    run: 'on',
+    engine: 'kubernetes',
+    kubeconfig,
+    registry: `http://${registry}/apps`,
+    helperImage,
+    userNamespaces: 'off',
+    processors: 2,
+  }
+  await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), hosting }))
+  stack.defer(() => stopEdge('SIGKILL'))
+  await startEdge()
+})
+after(() => stack.disposeAsync())
+
+test('the rights of the edge suffice, and end at the namespaces of its applications', async () => {
+  const folder = join(data, 'edge-2')
+  const { stdout } = await inxt(['doctor', '--data', folder, '--config', join(folder, 'edge.json')])
+  assert.match(stdout, new RegExp(`run in a cluster with Kubernetes v1.*as ${account}`))
+  const refuses = (pattern: RegExp, words: string) =>
+    assert.rejects(cluster.kubectl(`--as=${account}`, ...words.split(' ')), pattern)
+  await refuses(/forbidden/, 'get pods -n kube-system')
+  await refuses(
+    /begin with inxt-app-/,
+    `create rolebinding x -n default --clusterrole inxt-namespace --user ${account}`,
+  )
+  await refuses(/begin with inxt-app-/, 'delete namespace inxt --wait=false')
+  await refuses(/must enforce the baseline/, 'create namespace inxt-app-open')
+})
+
+test('an application without volumes is updated without a gap, and leaves nothing', async () => {
+  await output(deploy('page', page('one'), '--engine', 'kubernetes'))
+  assert.equal(await visit('page', '/'), 'one')
+  const seen = new Set<string>()
+  const updating = output(deploy('page', page('two'), '--engine', 'kubernetes'))
+  await until(
+    'the new version answers',
+    deadlineMs,
+    async () => seen.add(await visit('page', `/?${Math.random()}`)).has('two') || undefined,
+  )
+  await updating
+  assert.deepEqual([...seen], ['one', 'two'])
+  await untilLogged('page', /web: serving one.*web: serving two/s)
+  const named = await deploy('page', page('three', 'user: redis'), '--engine', 'kubernetes')
+  assert.match(named.stderr, /services.web.user: a cluster needs numbers/)
+  const sick = await deploy(
+    'page',
+    page('four', 'healthcheck: { test: "echo no answer; exit 1", interval: 1s, retries: 1 }'),
+    '--engine',
+    'kubernetes',
+  )
+  assert.match(sick.stderr, /the service web fails its health check.*no answer/s)
+  await cluster.whileSilent(async () => {
+    await until(
+      'the edge notices',
+      deadlineMs,
+      async () =>
+        (await callEdge(own, hostingApi.instance, { params: { name: 'page' } })).why ===
+          'the cluster does not answer' || undefined,
+    )
+    assert.equal(await visit('page', '/?silent'), 'two')
+  })
+  await output(app('remove', 'page', '--yes'))
+  await until(
+    'its namespaces are gone',
+    deadlineMs,
+    async () => (await namespacesOf('page')).length === 0 || undefined,
+  )
+})
+
+test('services start in order, find each other, and run commands', async () => {
+  await output(deploy('shop', shop('/bin/start-redis'), '--engine', 'kubernetes'))
+  assert.deepEqual([await visit('shop', '/cgi-bin/visits'), await count()], ['1', 2])
+  const exec = ['shop', '--service', 'db', '--']
+  const redis = ['redis-cli', '-p', '8000', '-a', password]
+  assert.equal(await output(app('exec', ...exec, ...redis, 'get', 'starts $(PASSWORD)')), '1\n')
+  const probe = 'busybox grep CapBnd /proc/self/status; busybox ls /var/run/secrets /data; exit 7'
+  const inside = await app('exec', ...exec, '/bin/sh', '-c', probe)
+  assert.match(
+    `${inside.code} ${inside.stdout}${inside.stderr}`,
+    /^7 CapBnd:\s+0+405fb\n.*appendonly.*secrets: No such file/s,
+  )
+  const counting = [
+    join(projectRoot, 'cli/inxt.mjs'),
+    'app',
+    'exec',
+    '--data',
+    data,
+    '-i',
+    ...exec,
+    '/bin/cat',
+  ]
+  const piped = await ran('sh', [
+    '-c',
+    'head -c 30000000 /dev/zero | "$@" | wc -c',
+    'sh',
+    process.execPath,
+    ...counting,
+  ])
+  assert.equal(piped.stdout, '30000000\n', piped.stderr)
+  assert.match(await output(app('exec', '-t', ...exec, 'busybox', 'tty')), /^\/dev\/pts\//)
+  assert.match((await app('exec', ...exec, '/missing')).stderr, /missing.*no such file/)
+})
+
+test('no write is lost by updates, a failing health check, or restarts of the edge', async t => {
+  const [namespace] = await namespacesOf('shop')
+  const writers = async () =>
+    (await cluster.get(`/api/v1/namespaces/${namespace}/pods?labelSelector=app.kubernetes.io/component=db`))
+      .items
+  const watched = new AbortController()
+  t.after(() => watched.abort())
+  const mostWriters = new Set<number>()
+  const watching = until(
+    'the updates end',
+    10 * deadlineMs,
+    async () => (mostWriters.add((await writers()).length) && watched.signal.aborted) || undefined,
+  )
+  await keepsWrites(async () => {
+    const broken = await deploy('shop', shop(`[/bin/sh, -c, 'printf "cannot open "; echo my files; exit 3']`))
+    assert.match(
+      broken.stderr,
+      /the service db ended with exit code 3.*db: cannot open my files.*previous version/s,
+    )
+  })
+  await keepsWrites(() => output(deploy('shop', shop('/bin/start-redis'))))
+  watched.abort()
+  await watching
+  assert.deepEqual([...mostWriters].sort(), [0, 1])
+  await keepsWrites(async () => {
+    await output(app('exec', 'shop', '--service', 'db', '--', 'busybox', 'touch', '/data/sick'))
+    await until(
+      'the kubelet restarts it',
+      deadlineMs,
+      async () => (await writers())[0].status.containerStatuses[0].restartCount || undefined,
+    )
+  })
+  await keepsWrites(async () => {
+    await stopEdge('SIGTERM')
+    assert.deepEqual(await writers(), [])
+    await startEdge()
+  })
+  await keepsWrites(() => stopEdge('SIGKILL').then(startEdge))
+})
+
+test('a volume leaves the cluster and returns only by export and import', async () => {
+  const archive = join(place.folder, 'data.tar')
+  const move = (engine: string, ...words: string[]) =>
+    deploy('shop', shop('/bin/start-redis'), '--engine', engine, ...words)
+  await keepsWrites(async () => {
+    assert.match(
+      (await app('volume import', 'shop', 'data', join(place.folder, 'shop.yaml'), '--yes')).stderr,
+      /data is unchanged/,
+    )
+    assert.match((await move('podman')).stderr, /the volumes data cannot move from kubernetes to podman/)
+  })
+  for (const engine of ['podman', 'kubernetes'])
+    await keepsWrites(async () => {
+      await output(app('volume export', 'shop', 'data', archive))
+      await output(move(engine, '--drop-volumes'))
+      await output(app('volume import', 'shop', 'data', archive, '--yes'))
+    })
+})
+
+test('a claim that has vanished is not replaced by an empty one', async () => {
+  const [namespace] = await namespacesOf('shop')
+  await stopEdge('SIGTERM')
+  await cluster.kubectl('delete', 'pvc', 'data', '-n', namespace!)
+  await startEdge()
+  await until(
+    'it says so',
+    deadlineMs,
+    async () => /has lost the volumes data/.test(await output(app('status', 'shop'))) || undefined,
+  )
+})
+
+test('the objects of `app export` run without an edge', async () => {
+  const file = join(place.folder, 'copy.yaml')
+  await writeFile(file, shop('/bin/start-redis').replace('depends_on: { db', 'restart: on-failure\n    $&'))
+  for (const service of ['web', 'setup', 'db'])
+    await cluster.push(join(place.folder, 'web.tar'), `${registry}/copy-${service}`)
+  const objects = await output(inxt(['app', 'export', file, 'copy', '--registry', registry, '--secrets']))
+  await writeFile(file, objects.replaceAll(/docker.io\/library\/busybox\S+/g, helperImage))
+  await cluster.kubectl('apply', '--validate=strict', '-f', file)
+  await cluster.kubectl(
+    'wait',
+    '-n',
+    'inxt-app-copy',
+    '--for=condition=Available',
+    '--timeout=180s',
+    'deployments',
+    '--all',
+  )
+  await cluster.kubectl(
+    'wait',
+    '-n',
+    'inxt-app-copy',
+    '--for=condition=Complete',
+    '--timeout=180s',
+    'job/setup',
+  )
+  const { subsets } = await cluster.get('/api/v1/namespaces/inxt-app-copy/endpoints/copy')
+  const response = await fetch(
+    `http://${subsets[0].addresses[0].ip}:${subsets[0].ports[0].port}/cgi-bin/visits`,
+  )
+  assert.equal(await response.text(), '1\n')
+})
