@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { realClock } from '../../../base/io/clock.ts'
+import type { Engine } from './engine.ts'
+import { type Leading, RunningEngine } from './running-engine.ts'
+import type { StoreContext } from './store-context.ts'
+
+test('a replaced engine confirms its running writes, and leaves new ones to the next engine', async () => {
+  let isCommitted = false
+  const log = { last: { index: 1 }, bytes: 0, snapshot: { bytes: 0 } }
+  const leading = { log, append() {}, isConfirmed: () => isCommitted } as unknown as Leading
+  const engine = {
+    run: async () => ({}),
+    changes: async () => Uint8Array.of(1),
+    close() {},
+  } as unknown as Engine
+  const context = { clock: realClock, soon: setImmediate } as unknown as StoreContext
+  const running = new RunningEngine(context, leading, { engine, format: 0 }, assert.fail)
+  const request = { kind: 'delete', key: 'key' } as const
+  const written = running.run(request)
+  const closed = running.drain().then(() => running.close())
+  assert.equal(running.run(request), undefined)
+  for (let i = 0; i < 3; i++) await nextTurn()
+  isCommitted = true
+  running.release()
+  assert.deepEqual(await written, {})
+  await closed
+})
