@@ -98,7 +98,7 @@ export async function askNetwork(path: string, query: URLSearchParams): Promise<
   const now = Math.floor(Date.now() / 1000)
   if (path === '/network') return network.edges()
   if (path === '/why') return network.why(query)
-  if (path === '/earnings') return network.payments.earnings(query.get('edge') ?? '')
+  if (path === '/earnings') return network.payments.earnings(query.get('edge') ?? '', now)
   if (path !== '/account')
     throw new Error('This page is a site of the network.\nUse `inxt dashboard` for this.')
   const address = (query.get('address') ?? '').toLowerCase()

@@ -11,13 +11,15 @@ import { isFault } from '../base/fault.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { readSettings } from '../config/io/read-settings.ts'
+import { ContractOwners } from '../daemon/chain/contract-owners.ts'
 import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
 import { Billing, type Sender } from '../daemon/payments/billing.ts'
-import { createSender } from '../daemon/payments/io/claim-sender.ts'
+import { createSender, openEdgeWallet } from '../daemon/payments/io/claim-sender.ts'
 import { Ledger, openLedgerFile } from '../daemon/payments/io/ledger.ts'
 import { type CopyParts, LedgerCopies } from '../daemon/payments/io/ledger-copies.ts'
-import { reportRoutes } from '../daemon/payments/payments.ts'
+import { type ReportParts, reportRoutes, signReport } from '../daemon/payments/report-routes.ts'
 import { statementRoute } from '../daemon/payments/statement-route.ts'
+import { VoucherExchange } from '../daemon/payments/voucher-exchange.ts'
 import { openUsageStore, type UsageStore } from '../daemon/usage/io/usage-store.ts'
 import type { Route } from '../edge/dependencies.ts'
 import { faultJson, json } from '../edge/json-response.ts'
@@ -26,14 +28,16 @@ import { serve } from '../edge/serve-route.ts'
 import { openSealedBox, sealBox } from '../overlay/io/sealed-box.ts'
 import { type TestEdge, TestEdges } from '../overlay/io/testing-channel.ts'
 import { publicKeyOf } from '../overlay/peer-id.ts'
-import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { type Addresses, networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { deploymentPresets } from '../registry-contract/deployment/parameters.ts'
+import { viewsAt } from '../registry-contract/io/contract-signatures.ts'
 import { devnetMnemonic } from '../registry-contract/io/deployment/anvil.ts'
 import { createSend } from '../registry-contract/io/deployment/gas.ts'
 import type { Send } from '../registry-contract/io/deployment/gas-payments.ts'
 import { type Devchain, startDevchain } from '../registry-contract/io/deployment/testing-chain.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { childNode } from '../registry-contract/names/label.ts'
+import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import { periodStart } from '../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../registry-contract/payments/prices.ts'
@@ -84,6 +88,7 @@ export class PaymentNetwork implements AsyncDisposable {
       billing.count(this.now - 3600)
       await billing.settle(this.now)
     }
+    for (const { vouchers } of edges) await vouchers?.step()
   }
 
   nodeOf(label: string): string {
@@ -128,6 +133,7 @@ export class PaymentNetwork implements AsyncDisposable {
 
 interface EdgeChanges {
   readonly isFree?: boolean
+  readonly addresses?: Addresses
   readonly rpc?: Pick<Devchain['rpc'], 'call'>
   readonly members?: CopyParts['members']
   readonly channel?: CopyParts['overlay']['channel']
@@ -149,6 +155,9 @@ export class BillingEdge {
   usage!: UsageStore
   ledger!: Ledger
   billing!: Billing
+  vouchers: VoucherExchange | undefined
+  registration!: EdgeEntry
+  #reports!: ReportParts
 
   constructor(network: PaymentNetwork, node: TestEdge, wallet: Wallet, account: number) {
     this.#network = network
@@ -174,22 +183,25 @@ export class BillingEdge {
     }
     await (await chain.operator(this.#account)).registerEdge(place, node.identity.sign)
     this.entry = (await contracts.entryOf(peerKey, wallet.address)).entry
+    const owner = wallet.address
+    this.registration = { ...place, owner, operatorKey: owner, ipv6: '', stakeWei: 0n, withdrawableAt: 0 }
     const statement = statementRoute({
+      contractOwners: new ContractOwners(viewsAt(chain.rpc), Date.now),
       networkId: networkIdOf(chain.addresses),
       ledger: async () => this.ledger,
       isOperator: account => account === wallet.address,
     })
     serveApiOverChannel(node.channel, address, handlerOf(Object.values(statement)[0]!), silentLog)
-    const entryOf = () => ({ peerKey, owner: wallet.address, address, ipv6: '' })
-    const { chainId } = chain.addresses
-    const reports = reportRoutes({
-      chainId,
+    this.#reports = {
       contracts,
       prices,
-      lists: { addReported() {} },
-      entryOf,
+      now: () => this.#network.now,
+      entryOf: (key = peerKey) => edges.find(edge => edge.peerKey === key)?.registration,
       sign: node.identity.sign,
-    })
+      vouchers: () => this.vouchers,
+      onReport() {},
+    }
+    const reports = reportRoutes(this.#reports)
     const why = serve(edgeApi.why, () => explanationOf(edges))
     await serveRoutes({ ...statement, ...reports, ...why }, address, httpPort, stack)
   }
@@ -221,6 +233,11 @@ export class BillingEdge {
       { settings, folder, log },
       { endpoints: [chain.rpc], addresses: chain.addresses },
     )!
+    const contracts = new PaymentContracts({
+      rpc: changes.rpc ?? chain.rpc,
+      addresses: changes.addresses ?? chain.addresses,
+    })
+    const ownerOf = (site: string) => network.owners.get(site)
     this.ledger = new Ledger(database, periodS)
     this.billing = new Billing({
       peerKey,
@@ -228,15 +245,35 @@ export class BillingEdge {
       prices: changes.isFree ? {} : prices,
       ledger: this.ledger,
       copies: new LedgerCopies({ database, overlay, members, networkId: networkIdOf(chain.addresses), log }),
-      contracts: new PaymentContracts({ rpc: changes.rpc ?? chain.rpc, addresses: chain.addresses }),
+      contracts,
       usage: this.usage,
       sender: changes.wrapSender?.(sender) ?? sender,
       log,
-      ownerOf: site => network.owners.get(site),
+      ownerOf,
       registeredOwner: () => (this.hasLeft ? undefined : this.wallet.address),
       passesAudits: () => !this.isExcluded,
     })
     this.billing.count(network.now)
+    const registered = () => network.edges.map(({ registration }) => registration)
+    this.vouchers =
+      contracts.voucherContract === undefined
+        ? undefined
+        : new VoucherExchange({
+            peerKey,
+            contracts,
+            database,
+            usage: this.usage,
+            log,
+            sender,
+            ownerOf,
+            registered,
+            now: () => network.now,
+            neighbours: () =>
+              registered().flatMap(edge => (edge.peerKey === peerKey ? [] : { ...edge, isVerified: true })),
+            signReport: facts => signReport(this.#reports, facts),
+            openWallet: () => openEdgeWallet({ settings, folder, log }, chain.addresses, chain.rpc),
+          })
+    await this.vouchers?.step()
   }
 
   stop(): void {

@@ -2,9 +2,8 @@
 // each has owners of its own.
 
 import assert from 'node:assert/strict'
-import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { Interface } from 'ethers/abi'
@@ -15,7 +14,12 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
 import { createDashboard } from '../cli/dashboard/dashboard-api.ts'
 import { openChainFor } from '../cli/open-chain.ts'
-import type { AccountDetails, AccountOverview, EarningsDetails } from '../client/dashboard/payment-sums.ts'
+import type {
+  AccountDetails,
+  AccountOverview,
+  EarningsDetails,
+  EarningsOverview,
+} from '../client/dashboard/payment-sums.ts'
 import { PublicNetwork } from '../client/dashboard/public-network.ts'
 import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
@@ -23,12 +27,15 @@ import { Statements } from '../client/payments/statements.ts'
 import { ledgerFile } from '../daemon/payments/io/ledger.ts'
 import type { CopyParts } from '../daemon/payments/io/ledger-copies.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
+import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'
+import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../registry-contract/io/wallet/powers.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { total } from '../registry-contract/payments/bills.ts'
 import { fundedUntil } from '../registry-contract/payments/funds.ts'
 import { billsOn, termsCall } from '../registry-contract/payments/io/payment-contract.ts'
+import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { Economy, styles, timings } from '../sim/economy/attacks.ts'
@@ -110,6 +117,13 @@ describe('payments', () => {
     `--data ${folder} --set chain.rpc=${network.chain.anvil.url} --set chain.addresses=${addresses}`.split(
       ' ',
     )
+
+  const dashboardOn = (options: Awaited<ReturnType<typeof network.optionsOf>>) => {
+    const profile = { version: 1, suffix: 'inxt', rpc: options.rpc, edges: [] } as unknown as Network
+    return createDashboard(async () => profile, options, new Map())
+  }
+  const noWallet = (addresses = join(network.chain.folder, 'addresses.json')): string[] =>
+    `--rpc ${network.chain.anvil.url} --addresses ${addresses}`.split(' ')
 
   test('an owner pays at most the caps, to allowed edges, for accepted names from then on', async () => {
     await freshEdges()
@@ -357,8 +371,7 @@ describe('payments', () => {
     assert.ok(Math.abs(Date.parse(review.expectedUntil) / 1000 - expected) < 3600, review.expectedUntil)
 
     const options = await network.optionsOf(owner.account)
-    const profile = { version: 1, suffix: 'inxt', rpc: options.rpc, edges: [] } as unknown as Network
-    await using dashboard = createDashboard(async () => profile, options, new Map())
+    await using dashboard = dashboardOn(options)
     const client = createDashboardClient(dashboard)
     const act = async <Result>(wallet: Wallet, name: string, fields: object): Promise<Result> => {
       const event = await client.act(wallet, name, fields)
@@ -389,16 +402,51 @@ describe('payments', () => {
     const overview = JSON.parse(await client.get('/account')) as AccountOverview
     assert.deepEqual([overview.dailyMaxWei, overview.withdrawal?.wei], [`${2n * one}`, `${(3n * one) / 2n}`])
     assert.doesNotMatch(await client.get('/spending.csv'), /shop/)
+    assert.equal(overview.warnsFrom, overview.fundedUntil! - 7 * 86_400_000)
+    const [{ day, site, service, wei }] = overview.spending as [AccountOverview['spending'][number]]
+    const row = `/receipts?address=${owner.address}&day=${day}&service=${service}`
+    const [receipt] = JSON.parse(await client.get(`${row}&site=${site}`))
+    assert.deepEqual([receipt.edge, receipt.wei], [edges[1].address, wei])
+    await assert.rejects(client.get(`${row}&site=shop`), /The use of a site is private/)
+    const billed = JSON.parse(await client.get(`/earnings?edge=${edges[1].address}`)) as EarningsOverview
+    assert.deepEqual(
+      [billed.days, billed.dueWei, billed.monthWei],
+      [overview.spending, null, `${120n * BigInt(wei)}`],
+    )
     const page = new PublicNetwork({ ...network.chain, suffix: 'inxt', askAny: assert.fail })
     assert.deepEqual((await page.payments.account(owner.address, network.now)).spending, overview.spending)
 
     const [verified] = await inxt('earnings', 'verify', ...words)
     assert.deepEqual([verified.address, verified.recomputed], [edges[1].address, verified.claimed])
+    const listed = (await inxt('earnings', 'verify', ...noWallet())).at(-1)
+    assert.deepEqual(
+      [listed.claimed, listed.recomputed, listed.unchecked],
+      [verified.claimed, null, 'private'],
+    )
     const { peerKey, wallet } = edges[2]
     const padded = { payer: owner.address, ...verified.epoch, amount: one / 2n }
     await wallet.send(network.contracts.claimCall({ peerKey, owner: wallet.address }, [padded]))
     assert.equal((await commands.run(['earnings', 'verify', ...words])).code, 1)
     assert.match((await commands.run(['account', 'review', ...words])).stdout, /billed 0\.459\d+ INXT more/)
+
+    await inxt('account', 'drop', edges[2].address, ...words, '--yes')
+    const kept = await inxt('account', 'allow', '--keep', ...words, '--yes')
+    assert.deepEqual([allowed(kept).length, kept.transaction], [2, undefined], 'dropped edges stay out')
+    assert.equal(allowed(await inxt('account', 'allow', '--count', '1', ...words, '--yes')).length, 1)
+    assert.deepEqual(
+      allowed(await inxt('account', 'allow', '--keep', ...words, '--yes')),
+      edges.slice(0, 2).map(({ address }) => address),
+    )
+    assert.equal((await inxt('account', 'accept', ...words, '--yes')).transaction, undefined)
+    assert.match(
+      (await commands.run(['account', 'accept', 'capped', ...words])).stderr,
+      /does not own the name/,
+    )
+
+    // The account becomes a contract that accepts every signature (ERC-1271).
+    const asSigner = ['account', 'review', ...(await as(0)), '--account', owner.address]
+    await network.chain.rpc.call('anvil_setCode', [owner.address, '0x631626ba7e60e01b60005260206000f3'])
+    assert.equal((await inxt(...asSigner)).edges[0].trafficWei, `${one / 50n}`)
 
     await using chain = await openChainFor(options)
     await using statements = await Statements.open(chain, edges[1].wallet)
@@ -419,13 +467,13 @@ describe('payments', () => {
     const { chain } = network
     const [edge, approver] = edges
     const [governor, owner] = [await chain.wallet(deployerAccount), await newOwner('veteran')]
+    const rider = await newOwner('rider')
     const fixture = new URL('../registry-contract/test/released-payments.json.gz', import.meta.url)
     const released = JSON.parse(gunzipSync(await readFile(fixture)).toString())
-    const oldPayments = new Interface(released.EdgePayments.abi)
     const create = async (name: string, values: unknown[]) => {
       const data = released[name].bytecode + new Interface(released[name].abi).encodeDeploy(values).slice(2)
       const { contract, blockNumber } = await governor.send({ data })
-      const codeHash = await createChain(chain.rpc).codeHash(contract!)
+      const codeHash = (await createChain(chain.rpc).codeHash(contract!))!
       return { address: contract!, codeHash, creationHash: '0'.repeat(64), blockNumber }
     }
     const collector = getCreateAddress({ from: governor.address, nonce: (await governor.nonce()) + 1 })
@@ -442,59 +490,76 @@ describe('payments', () => {
     const folder = join(chain.folder, 'released')
     const file = join(folder, '31337.json')
     await mkdir(folder)
-    await writeFile(
-      file,
-      JSON.stringify({ ...rest, contracts: { ...contracts, PaymentAccounts, EdgePayments } }),
-    )
+    const addresses: Addresses = { ...rest, contracts: { ...contracts, PaymentAccounts, EdgePayments } }
+    await writeFile(file, JSON.stringify(addresses))
     const on = async (account: number) => [...(await as(account)), '--addresses', file]
-
-    const approvers = [1, [approver.wallet.address]]
-    await inxt(
-      'account',
-      'deposit',
-      '300',
-      '--approvers',
-      approver.wallet.address,
-      ...(await on(owner.account)),
-      '--yes',
+    const { approvers } = await inxt('account', 'deposit', '300', ...(await on(owner.account)), '--yes')
+    assert.deepEqual(approvers, {
+      needed: 2,
+      keys: edges
+        .slice(0, 3)
+        .map(({ wallet }) => wallet.address)
+        .sort(),
+    })
+    for (const one of edges) await one.loseDisk()
+    for (const one of edges) await one.start({ addresses })
+    /** Each edge earns 0.5 INXT. It returns the start of the period. */
+    const servePeriod = async (): Promise<number> => {
+      for (const one of edges) one.serve('veteran', 50)
+      await network.endPeriod(edges)
+      return network.now - 3600 - periodS
+    }
+    edge.serve('rider', 10)
+    const first = await servePeriod()
+    await edge.billing.checkCredit(network.now, one / 100n)
+    assert.deepEqual(
+      [edge.billing.isRefused('veteran', owner.address), edge.billing.isRefused('rider', rider.address)],
+      [false, true],
     )
-    // The edge has reported 0.5 INXT in each of three periods, and collected the first.
-    const starts = [0, 1, 2].map(i => network.now - 3600 + i * periodS) as [number, number, number]
-    await network.advance(3)
-    for (const name of ['identity.pem', 'operator.json'])
-      await copyFile(join(edge.folder, name), join(folder, name))
-    {
-      using database = new DatabaseSync(join(folder, ledgerFile))
-      database.exec(`
-        CREATE TABLE report1 (start INTEGER, peer TEXT, report TEXT, PRIMARY KEY (start, peer)) STRICT, WITHOUT ROWID;
-        CREATE TABLE counted1 (id INTEGER PRIMARY KEY, counted TEXT) STRICT`)
-      const uses = [
-        { site: 'veteran', payer: owner.address, service: 'traffic', unit: 'bytes', amount: 50e9 },
-      ]
-      for (const start of starts)
-        for (const { peerKey, wallet } of [edge, approver]) {
-          const report = { peerKey, owner: wallet.address, start, prices: pricesToJson(prices), uses }
-          database.prepare('INSERT INTO report1 VALUES (?, ?, ?)').run(start, peerKey, JSON.stringify(report))
-        }
+    const second = await servePeriod()
+
+    const payee = edge.wallet.address
+    const askFor = (amount: bigint, start = first) => {
+      const voucher = {
+        entry: edge.entry,
+        payee,
+        start,
+        end: start + periodS,
+        bills: [{ payer: owner.address, amount: `${amount}` }],
+      }
+      return callEdge(approver.registration, paymentApi.voucher, { body: { peerKey: edge.peerKey, voucher } })
     }
-    const claimAsBefore = async (start: number) => {
-      const fields = (text: string) =>
-        text.split(',').map(field => ({ type: field.split(' ')[0]!, name: field.split(' ')[1]! }))
-      const bills = [{ payer: owner.address, amount: one / 2n }]
-      const message = { entry: edge.entry, payee: edge.wallet.address, start, end: start + periodS, bills }
-      const signature = await approver.wallet.signTyped({
-        domain: { name: 'INXT EdgePayments', version: '1', chainId: 31_337, verifyingContract: collector },
-        types: {
-          Voucher: fields('uint48 entry,address payee,uint40 start,uint40 end,Bill[] bills'),
-          Bill: fields('address payer,uint96 amount'),
-        },
-        message,
-      })
-      return edge.wallet.send({
-        to: collector,
-        data: oldPayments.encodeFunctionData('claim', [message, approvers, signature]),
-      })
-    }
+    await askFor(one / 2n)
+    for (const [amount, start] of [
+      [0n, first],
+      [one, first],
+      [one / 2n, second],
+    ] as const)
+      await assert.rejects(askFor(amount, start), /other unpaid amounts/, 'nobody erases or raises earnings')
+    await using dashboard = dashboardOn({ ...(await network.optionsOf(owner.account)), addresses: file })
+    const client = createDashboardClient(dashboard)
+    const shown = JSON.parse(await client.get(`/earnings?edge=${edge.address}`)) as EarningsOverview
+    near(inxtOf(shown.dueWei!), 1 + 1.5 / 280)
+    assert.deepEqual(
+      [shown.seen, shown.verified],
+      [
+        { periods: 1, of: 1 },
+        { by: 3, of: 3 },
+      ],
+    )
+    const [{ day }] = JSON.parse(await client.get('/account')).spending
+    const [receipt] = JSON.parse(
+      await client.get(`/receipts?day=${day}&site=veteran&service=traffic&edge=${edge.address}`),
+    )
+    assert.ok(receipt.isConfirmed && (await (await fetch(receipt.url)).text()).includes('veteran'))
+    const claim = ['earnings', 'claim', ...onEdge(edge.folder, file), '--yes', '--no-bonus']
+    const [voucher] = await inxt(...claim)
+    assert.deepEqual(
+      [voucher.earnedWei, voucher.approvers, voucher.uses[0].isConfirmed],
+      [`${one / 2n}`, approvers, true],
+    )
+    const [verified] = await inxt('earnings', 'verify', ...noWallet(file))
+    assert.deepEqual([verified.claimed, verified.recomputed], [`${one / 2n}`, `${one / 2n}`])
     const operator = await chain.operator(0)
     const { stake } = await operator.edgeState(edge.peerKey)
 
@@ -514,24 +579,35 @@ describe('payments', () => {
     assert.match((await commands.run(replace)).stderr, /does not collect yet/)
     await inxt('powers', 'grant', 'collector', successor, ...(await on(deployerAccount)), '--yes')
     await inxt('powers', 'revoke', 'collector', collector, ...(await on(deployerAccount)), '--yes')
-    await claimAsBefore(starts[0])
-    const moved = await inxt('account', 'allow', edge.address, ...(await on(owner.account)), '--yes')
+    const replaced = (await readAddresses(file))!
+    const payments = new PaymentContracts({ rpc: chain.rpc, addresses: replaced })
+    const paidSpans = async () =>
+      (
+        await billsOn({ rpc: chain.rpc, addresses: replaced }, payments.billFilter({ entry: edge.entry }))
+      ).map(({ start }) => start)
+    for (const one of edges) await one.start({ addresses: replaced })
+    await network.advance(116)
+    for (let i = 0; i < 2; i++) await network.endPeriod(edges)
     assert.deepEqual(
-      [moved.balanceWei, moved.approvers],
-      [`${(599n * one) / 2n}`, { needed: 1, keys: approvers[1] }],
+      await paidSpans(),
+      [first, second],
+      'the edge collects before the end, without terms of the owner',
     )
-    const claim = ['earnings', 'claim', ...onEdge(folder, file), '--yes', '--no-bonus']
-    assert.match((await commands.run(claim)).stderr, /does not accept bills/)
 
-    await network.advance(121)
-    const [{ epoch, earnedWei }] = await inxt(...claim)
-    assert.deepEqual([epoch, earnedWei], [{ start: starts[1], end: starts[2] + periodS }, `${one}`])
-    await assert.rejects(claimAsBefore(starts[1]), /PowerMissing/)
-    const { balanceWei } = await inxt('account', 'show', ...(await on(owner.account)))
-    assert.deepEqual(
-      [balanceWei, (await operator.edgeState(edge.peerKey)).stake],
-      [`${(597n * one) / 2n}`, stake],
-    )
+    const last = await servePeriod()
+    await network.advance(1)
+    await network.endPeriod(edges)
+    await assert.rejects(askFor(one / 2n, last), /takes no vouchers/)
+    const { reports, withheld } = await callEdge(edge.registration, paymentApi.reports, {
+      query: { until: network.now },
+    })
+    assert.deepEqual([reports.flatMap(report => checkReport(report).uses), typeof withheld], [[], 'string'])
+    assert.deepEqual(await inxt(...claim), [])
+    const { balanceWei } = await inxt('account', 'allow', edge.address, ...(await on(owner.account)), '--yes')
+    near(inxtOf(balanceWei), 300 - (4 * (1 + 1.5 / 280) - 0.5 / 280))
+    const [bill] = await inxt(...claim)
+    assert.deepEqual([bill.earnedWei, await paidSpans()], [`${one / 2n}`, [first, second, last]])
+    assert.equal((await operator.edgeState(edge.peerKey)).stake, stake)
   })
 
   test('the simulated attacker gets the caps of allowed edges at most, and otherwise nothing', async () => {

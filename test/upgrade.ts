@@ -2,10 +2,10 @@
 //
 // A devnet of the earlier program starts. One edge after the other is then stopped and started again by the program of
 // this checkout, with the same data folder, while readers look a site up at every edge and read it. The exit code is 1
-// if a reader met a failure, or if old and new edges do not share their stored values. It installs the packages of the
-// earlier commit, which takes a minute or two.
+// if a reader met a failure, if old and new edges do not share their stored values, or if one is not paid
+// (upgrade-payments.ts). It installs the packages of the earlier commit, which takes a minute or two.
 
-import { execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +17,7 @@ import { sendCommand } from './e2e/cache-load.ts'
 import { projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
 import { edgeView, fetchSite } from './e2e/reader.ts'
 import { digShort } from './e2e/tools.ts'
+import { PaymentUpgrade } from './upgrade-payments.ts'
 
 /** The first release. */
 const { values } = parseArgs({ options: { from: { type: 'string', default: '97878b6' } } })
@@ -33,7 +34,8 @@ execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd
 
 const devnet = await startDevnet(place, join(earlier, 'cli', 'inxt.mjs'))
 stack.defer(async () => void (await devnet.stop()))
-const { edges } = await devnet.network()
+const network = await devnet.network()
+const { edges } = network
 console.log(`${edges.length} edges of ${values.from} serve`)
 
 const counts = { requests: 0, failures: [] as string[] }
@@ -44,41 +46,64 @@ const earlierUrls = hasValues ? await redisUrls(programs[0]) : []
 if (hasValues) await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
 const over = new AbortController()
 const readers = edges.map(edge => readOn(edge, over.signal))
+const hasVouchers = existsSync(join(earlier, 'daemon', 'payments', 'approve-voucher.ts'))
+const payments = hasVouchers ? new PaymentUpgrade(join(place.folder, '.inxt'), network, programs) : undefined
+const upgraded = new Map<NetworkEdge, ChildProcess>()
+stack.defer(async () => {
+  over.abort()
+  await Promise.all([...upgraded.values()].map(stop))
+})
+await payments?.begin()
 for (const edge of edges) {
   process.kill(edge.pid, 'SIGTERM')
-  const folder = join(place.folder, '.inxt', `edge-${edge.number}`)
-  const words = ['edge', '--preset', 'devnet', '--data', folder, '--config', join(folder, 'edge.json')]
-  const child = await until('the edge starts with its old folder', 60_000, async () => {
-    const started = spawn(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...words], {
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    })
-    const [message] = await Promise.race([once(started, 'message'), once(started, 'exit')])
-    return typeof message === 'object' && 'ready' in (message as IpcMessage) ? started : undefined
-  })
-  stack.defer(async () => {
-    const ended = once(child, 'exit')
-    child.kill('SIGTERM')
-    await ended
-  })
-  await until('every edge names it again', 60_000, async () => {
-    const named = await Promise.all(edges.map(({ address, dnsPort }) => digShort(address, dnsPort, site)))
-    return named.every(addresses => addresses.includes(edge.address)) || undefined
-  })
+  await startAgain(edge)
   if (hasValues) await checkValues(edge.number)
   const { counts: own } = await edgeView(edge)
   console.log(`edge ${edge.number} is of this checkout now and serves (${Object.keys(own).length} counters)`)
+  if (edge.number === 1) await payments?.claimSideBySide()
 }
+await payments?.replaceContract(async () => {
+  for (const edge of edges) {
+    await stop(upgraded.get(edge)!)
+    await startAgain(edge)
+  }
+})
 over.abort()
 await Promise.all(readers)
 console.log(`${counts.requests} requests, ${counts.failures.length} failures`)
 for (const failure of counts.failures.slice(0, 20)) console.log(failure)
 process.exitCode = counts.failures.length > 0 ? 1 : 0
 
+async function stop(child: ChildProcess): Promise<void> {
+  const ended = once(child, 'exit')
+  if (child.kill('SIGTERM')) await ended
+}
+
+/** Starts the program of this checkout with the folder of the edge. */
+async function startAgain(edge: NetworkEdge): Promise<void> {
+  const folder = join(place.folder, '.inxt', `edge-${edge.number}`)
+  const words = ['edge', '--preset', 'devnet', '--data', folder, '--config', join(folder, 'edge.json')]
+  // The commands collect, so that their amounts can be checked.
+  words.push('--set', 'payments.inxtPerEth=0')
+  const child = await until('the edge starts with its old folder', 60_000, async () => {
+    const started = spawn(process.execPath, [programs[1], ...words], {
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    })
+    const [message] = await Promise.race([once(started, 'message'), once(started, 'exit')])
+    return typeof message === 'object' && 'ready' in (message as IpcMessage) ? started : undefined
+  })
+  upgraded.set(edge, child)
+  await until('every edge names it again', 60_000, async () => {
+    const named = await Promise.all(edges.map(({ address, dnsPort }) => digShort(address, dnsPort, site)))
+    return named.every(addresses => addresses.includes(edge.address)) || undefined
+  })
+}
+
 /** Reads like a browser: it asks an edge for the addresses, or another edge if that is away, and tries them in turn. */
 async function readOn(first: NetworkEdge, signal: AbortSignal): Promise<void> {
   const order = [first, ...edges.filter(edge => edge !== first)]
   while (!signal.aborted) {
-    await delay(50)
+    await delay(200)
     counts.requests++
     const problems: string[] = []
     const isRead = await readOnce(order, problems)

@@ -1,8 +1,14 @@
-// The routes for payments: the statements behind the bills of an edge, and its prices.
+// The routes for payments: the statements behind the bills of an edge, its prices, and the reports and vouchers for the
+// contract of release 42b76520.
 
 import * as v from 'valibot'
-import { about, hex, recordOf, wholeNumber } from '../schema.ts'
+import { about, hex, type Infer, recordOf, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter } from './route.ts'
+
+/** Routes give this reason for what they answered in release 42b76520. */
+export const privateUse =
+  'The use of a site is private on this network. Its owner reads it with `inxt account review`, and the operator of ' +
+  'an edge with `inxt earnings show`.'
 
 const reports = about(v.array(v.unknown()), 'Signed reports.')
 const second = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0')
@@ -28,6 +34,21 @@ const periodUse = v.object({
 })
 
 const place = v.object({ payer: hex(20), start: wholeNumber })
+
+const voucher = v.object({
+  entry: about(wholeNumber, 'The number of the entry of the edge in the registry.'),
+  payee: about(hex(20), 'The payout address of that entry.'),
+  start: about(wholeNumber, 'The use begins at this time, in seconds since 1970.'),
+  end: wholeNumber,
+  bills: v.pipe(
+    v.array(
+      v.object({ payer: hex(20), amount: about(v.pipe(v.string(), v.regex(/^\d{1,28}$/)), 'INXT wei.') }),
+    ),
+    v.maxLength(500),
+  ),
+})
+
+export type Voucher = Infer<typeof voucher>
 
 /** An account signs this text to read statements. It is valid only on a channel that `holder` has opened. */
 export function statementText(network: string, holder: string): string {
@@ -59,23 +80,25 @@ export const paymentApi = defineRoutes({
   reports: {
     method: 'GET',
     path: '/inxt/usage-reports',
-    summary: 'Returns the prices of this edge, as a signed report of the last period that lists no use.',
+    summary:
+      'Returns the signed prices of this edge, or the reports of all edges while a network takes vouchers.',
     caller: 'page',
     rate: { perS: 10, burst: 100 },
     query: v.object({
       from: about(second, 'The period begins at this time or later, in seconds since 1970.'),
       until: about(second, 'The period begins before this time.'),
-      after: about(
-        v.optional(v.string()),
-        'Edges of release 42b76520 return the reports of all edges in pages.',
-      ),
     }),
-    response: v.object({ reports, next: v.nullable(wholeNumber), after: v.optional(v.string()) }),
+    response: v.object({
+      reports,
+      next: about(v.nullable(wholeNumber), 'The `from` of the next page, or null.'),
+      withheld: about(v.optional(v.string()), 'This says why the reports list no use.'),
+    }),
   },
   sendReports: {
     method: 'POST',
     path: '/inxt/usage-reports',
-    summary: 'Delivers reports of edges of release 42b76520. The edge keeps only their prices.',
+    summary:
+      'Delivers reports. Once the contract of release 42b76520 is replaced, the edge keeps only their prices.',
     caller: 'anybody',
     refusal: 'payment/refused',
     rate: { perS: 20, burst: 200 },
@@ -87,10 +110,12 @@ export const paymentApi = defineRoutes({
     method: 'POST',
     path: '/inxt/vouchers',
     summary:
-      'Tells `inxt earnings claim` of release 42b76520 that this edge approves no vouchers, and what to do.',
+      'Signs a voucher for all that is due to another edge, while the contract of release 42b76520 pays.',
     caller: 'anybody',
     refusal: 'payment/refused',
+    rate: { perS: 1, burst: 100 },
     bytesMax: 64 * 1024,
-    response: v.object({}),
+    body: v.object({ peerKey: hex(32), voucher }),
+    response: v.object({ signature: hex(65) }),
   },
 })

@@ -74,16 +74,19 @@ function accountJson({ payer, funds, terms, approvers, now, names, edges }: Over
   }
 }
 
-function warningsOf({ funds, contracts, names, edges }: Overview): string[] {
+function warningsOf({ funds, contracts, takesVouchers, names, edges }: Overview): string[] {
   const unaccepted = names?.flatMap(({ name, isAccepted }) => (isAccepted ? [] : name)) ?? []
   const warnings = isLow(funds) ? ['The account is low. Add INXT with `inxt account deposit`.'] : []
-  if (!contracts.hasTerms)
-    return [
-      ...warnings,
-      'The payment contract of this network is of an earlier release. It pays only old edges, through approvers.',
-    ]
+  if (takesVouchers)
+    warnings.push(
+      'The network pays through its first contract, where a few dishonest edges can take the daily maximum.',
+    )
+  else if (!contracts.hasTerms)
+    warnings.push('The network has replaced its payment contract. Add its new profile.')
+  if (!contracts.hasTerms) return warnings
+  const when = takesVouchers ? ' when that contract ends' : ''
   if (edges.length === 0)
-    warnings.push('No edge may bill the account. Choose edges with `inxt account allow`.')
+    warnings.push(`No edge may bill the account${when}. Choose edges with \`inxt account allow\`.`)
   else if (unaccepted.length > 0)
     warnings.push(`The account does not pay for ${unaccepted.join(', ')}. Use \`inxt account accept NAME\`.`)
   if (periodsPerDay * total(edges, ({ cap }) => cap) > funds.dailyMax)
@@ -97,7 +100,7 @@ async function show(account: OwnerAccount, options: { json: boolean }, transacti
   const overview = await overviewOf(account)
   if (options.json)
     return printJson({ ...accountJson(overview), ...(transaction !== undefined && { transaction }) })
-  const { payer, funds, terms, now, names, edges } = overview
+  const { payer, funds, terms, approvers, takesVouchers, now, names, edges } = overview
   const { balance, available, dailyMax, leaving, withdrawableAt } = funds
   const until = fundedUntil(funds, now)
   const taken = `at most ${amountText(dailyMax)} INXT a day; ${amountText(available)} INXT have accrued`
@@ -110,15 +113,20 @@ async function show(account: OwnerAccount, options: { json: boolean }, transacti
     rows.push(['funded until', `${timeText(until)} UTC, even if edges take all they may`])
   if (withdrawableAt !== 0)
     rows.push(['withdrawal', `${amountText(leaving)} INXT from ${timeText(withdrawableAt)} UTC on`])
-  if (terms !== undefined) {
-    rows.push(['terms from', `${timeText(terms.from)} UTC`], ['prices up to', pricesText(terms.pricesMax)])
+  if (takesVouchers && approvers !== undefined)
     rows.push([
-      'pays for',
-      names?.flatMap(({ name, isAccepted }) => (isAccepted ? name : [])).join(', ') ?? 'unknown',
+      'approvers',
+      `${approvers.needed} of these edges must sign a bill: ${approvers.keys.join(', ')}`,
     ])
+  if (terms !== undefined) {
+    const accepted =
+      names?.flatMap(({ name, isAccepted }) => (isAccepted ? name : [])).join(', ') ?? 'unknown'
+    rows.push(['terms from', `${timeText(terms.from)} UTC`], ['prices up to', pricesText(terms.pricesMax)])
+    rows.push(['pays for', accepted || 'no name'])
   }
   for (const { entry, address, cap } of edges)
-    rows.push([`edge ${entry}`, `${address ?? 'not registered'} may bill ${amountText(cap)} INXT a period`])
+    rows.push([`entry ${entry}`, `${address ?? 'not registered'} may bill ${amountText(cap)} INXT a period`])
+  if (terms?.dropped?.length) rows.push(['dropped', `entry ${terms.dropped.join(', ')}`])
   if (transaction !== undefined) rows.push(['transaction', transaction])
   const terminal = createTerminal()
   terminal.line()
@@ -157,18 +165,18 @@ async function change(options: Spending, plan: AccountPlan): Promise<void> {
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
   const account = await OwnerAccount.read(chain, wallet.address)
-  const transaction = await send(account, wallet, [await plan(account)].flat(), options)
+  const changes = [await plan(account)].flat()
+  if (changes.length === 0 && !options.json) createTerminal().line('\n  Nothing needs to change.')
+  const transaction = await send(account, wallet, changes, options)
   await show(await OwnerAccount.read(chain, wallet.address), options, transaction)
 }
 
-function approverChanges(account: OwnerAccount, { approvers }: RuleOptions): AccountChange[] {
-  const keys = approvers?.split(',').map(one => requireAddress(one.trim(), 'an address (--approvers)'))
-  if (keys === undefined) return []
-  if (!account.state.contracts.hasTerms) return [account.setApprovers(keys)]
-  printWarning(
-    '--approvers has no effect on this network. `inxt account allow` names the edges that may bill.',
-  )
-  return []
+function approversIn({ state }: OwnerAccount, { approvers }: RuleOptions): string[] | undefined {
+  if (approvers !== undefined && !state.takesVouchers)
+    printWarning(
+      '--approvers has no effect on this network. `inxt account allow` names the edges that may bill.',
+    )
+  return approvers?.split(',').map(one => requireAddress(one.trim(), 'an address (--approvers)'))
 }
 
 const amountIn = (text: string | undefined): bigint | undefined =>
@@ -176,20 +184,14 @@ const amountIn = (text: string | undefined): bigint | undefined =>
 
 export async function accountDeposit(text: string, options: Spending & RuleOptions): Promise<void> {
   const [amount, dailyMax] = [requireAmount(text), amountIn(options.dailyMax)]
-  await change(options, async account => [
-    ...(await account.deposit(amount, dailyMax)),
-    ...approverChanges(account, options),
-  ])
+  await change(options, account => account.deposit(amount, dailyMax, approversIn(account, options)))
 }
 
 export async function accountSet(options: Spending & RuleOptions): Promise<void> {
   const dailyMax = amountIn(options.dailyMax)
   if (dailyMax === undefined && options.approvers === undefined)
     throw new Fault('input/invalid', 'There is nothing to set.', { hint: 'Use --daily-max.' })
-  await change(options, account => [
-    ...(dailyMax === undefined ? [] : [account.setDailyMax(dailyMax)]),
-    ...approverChanges(account, options),
-  ])
+  await change(options, account => account.setRules(dailyMax, approversIn(account, options)))
 }
 
 /** Announces a withdrawal, or takes the one that is due. */
@@ -207,19 +209,27 @@ interface AllowOptions extends Spending {
   priceMax?: string
   scoreMin: string
   arrears: boolean
+  keep: boolean
 }
 
 export async function accountAllow(named: string[], options: AllowOptions): Promise<void> {
-  const { count, arrears: hasArrears } = options
+  const { count, arrears: hasArrears, keep: isKeeping } = options
   if (!/^(0(\.\d+)?|1(\.0+)?)$/.test(options.scoreMin))
     throw new Fault(
       'input/invalid',
       `--score-min: ${JSON.stringify(options.scoreMin)} is not a number from 0 to 1`,
     )
+  if (isKeeping && options.priceMax !== undefined)
+    throw new Fault(
+      'input/invalid',
+      '--keep leaves the highest prices as they are, so it takes no --price-max.',
+    )
   const pricesMax = parsePrices(options.priceMax ?? '', '--price-max')
   const cap = amountIn(options.cap)
   const scoreMin = Number(options.scoreMin)
-  await change(options, account => account.allow({ named, cap, count, pricesMax, scoreMin, hasArrears }))
+  await change(options, account =>
+    account.allow({ named, cap, count, pricesMax, scoreMin, hasArrears, isKeeping }),
+  )
 }
 
 export async function accountDrop(named: string[], options: Spending): Promise<void> {
@@ -248,7 +258,7 @@ function printReview({ edges, expectedUntil }: Review): void {
   terminal.line(edges.length === 0 ? '\n  No edge may bill the account.\n' : '')
   if (edges.length === 0) return
   terminal.table(
-    ['edge', '', 'cap, INXT', 'last week', 'of it traffic', 'not collected', ''],
+    ['entry', 'edge', 'cap, INXT', 'last week', 'of it traffic', 'not collected', ''],
     edges.map(({ entry, address = '', cap, week, traffic, due, failure, problems }) => [
       `${entry}`,
       address,
@@ -256,7 +266,9 @@ function printReview({ edges, expectedUntil }: Review): void {
       ...[week, traffic, due].map(wei => (failure === undefined ? amountText(wei) : '')),
       terminal.paint(
         'yellow',
-        [...problems, ...(failure === undefined ? [] : [`no statement: ${failure}`])].join('; '),
+        [...problems, ...(failure === undefined || address === '' ? [] : [`no statement: ${failure}`])].join(
+          '; ',
+        ),
       ),
     ]),
   )

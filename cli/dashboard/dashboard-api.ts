@@ -10,6 +10,7 @@
 //   GET /account?address=          balance and bills of an owner; without an address that of the wallet
 //   GET /spending.csv?address=     the bills for a spreadsheet
 //   GET /earnings?edge=            what an edge collected
+//   GET /receipts?day=&site=&service=&address=  what is behind one row of either; or `edge` in place of `address`
 //
 // Everything else needs a sign-in (visitor-api.ts).
 
@@ -55,6 +56,7 @@ export function createDashboard(
     '/domain': query => network.domain(query.get('name') ?? '', query.get('owner') ?? ''),
     '/account': (query, now) => payments.account(query.get('address'), now),
     '/earnings': (query, now) => payments.earnings(query.get('edge') ?? '', now),
+    '/receipts': (query, now) => payments.receipts(query, now),
   }
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {

@@ -7,15 +7,17 @@ import {
   type EarningsDetails,
   useByDay,
 } from '../../client/dashboard/payment-sums.ts'
-import { type AccountPlan, OwnerAccount } from '../../client/payments/owner-account.ts'
+import { type Unpaid, unpaidByReports, unpaidOnTerms } from '../../client/payments/claims.ts'
+import { type AccountPlan, newestTime, OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { Statements } from '../../client/payments/statements.ts'
 import type { Steps } from '../../client/progress.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { chargeOf, claimsOf, dueOf } from '../../registry-contract/payments/bills.ts'
+import { type Charge, chargeOf, dueOf } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
+import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { ownEdges } from './owned-edges.ts'
 
 export class PaymentActions {
@@ -64,26 +66,26 @@ export class PaymentActions {
       throw new Fault('wallet/refused', `The edge ${address} does not belong to ${wallet.address}.`, {
         hint: 'Sign in with the account that owns or runs the edge.',
       })
-    await using statements = await Statements.open(chain, wallet)
-    const { contracts, time } = statements
+    const contracts = new PaymentContracts(chain)
+    const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
     const edge = { ...own, ...(await contracts.entryOf(own.peerKey, own.owner)), address: own.addresses[0]! }
-    const read = async () => {
+    await using statements = (await contracts.takesVouchers())
+      ? undefined
+      : await Statements.open(chain, wallet)
+    const read = async (): Promise<Unpaid & { charges: readonly Charge[] }> => {
+      if (statements === undefined) return unpaidByReports(chain, contracts, edge, time)
       const all = await statements.all(edge)
-      return {
-        dues: all.map(({ payer, periods, standing }) => dueOf(payer, periods, standing, time)),
-        charges: all.flatMap(({ periods, standing }) => periods.map(period => chargeOf(period, standing))),
-      }
+      const dues = all.map(({ payer, periods, standing }) => dueOf(payer, periods, standing, time))
+      const charges = all.flatMap(({ periods, standing }) =>
+        periods.map(period => chargeOf(period, standing)),
+      )
+      return { ...unpaidOnTerms(contracts, edge, dues), charges }
     }
     const before = await this.#steps.step('the edge sends its statement', read)
-    const claims = isCollecting ? claimsOf(before.dues) : []
-    for (const claim of claims) {
-      const call = contracts.claimCall(
-        edge,
-        claim.flatMap(({ bills }) => bills),
-      )
-      await this.#steps.step('the claim is paid', () => wallet.send(call))
-    }
-    const { dues, charges } = claims.length === 0 ? before : await read()
-    return { ...detailEarnings(address, dues, charges, time), claims: claims.length }
+    const claims = isCollecting ? before.claims : []
+    for (const { prepare } of claims)
+      await this.#steps.step('the claim is paid', async () => wallet.send(await prepare()))
+    const after = claims.length === 0 ? before : await read()
+    return { ...detailEarnings(address, after, time), claims: claims.length }
   }
 }

@@ -1,12 +1,13 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { PaymentOverviews } from '../../client/dashboard/payment-overviews.ts'
-import type { AccountOverview, EarningsOverview } from '../../client/dashboard/payment-sums.ts'
+import type { AccountOverview, EarningsOverview, Receipt } from '../../client/dashboard/payment-sums.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { openChainFor } from '../open-chain.ts'
@@ -15,6 +16,7 @@ interface PaymentAnswers {
   /** The default address is that of the wallet. It throws the Faults of `PaymentOverviews`. */
   account(address: string | null, now: number): Promise<AccountOverview>
   earnings(edge: string, now: number): Promise<EarningsOverview>
+  receipts(query: URLSearchParams, now: number): Promise<Receipt[]>
   /** Call this after a payment, so that the next answer shows it. */
   forget(): void
 }
@@ -47,7 +49,15 @@ export function createPaymentAnswers(options: AccountOptions): PaymentAnswers {
         const payer = address ? requireAddress(address, 'an address') : await walletAddress(chain)
         return overviewsOn(chain).account(payer.toLowerCase(), nowS)
       }),
-    earnings: (edge, now) => shared(`edge ${edge}`, now, chain => overviewsOn(chain).earnings(edge)),
+    earnings: (edge, now) =>
+      shared(`edge ${edge}`, now, (chain, nowS) => overviewsOn(chain).earnings(edge, nowS)),
+    receipts(query, now) {
+      const text = (name: string): string => query.get(name) ?? ''
+      const [payer, edge] = [text('address').toLowerCase() || undefined, text('edge') || undefined]
+      if (payer !== undefined) requireAddress(payer, 'an address')
+      const request = { day: text('day'), site: text('site'), service: text('service'), payer, edge }
+      return shared(`receipts ${query}`, now, (chain, nowS) => overviewsOn(chain).receipts(request, nowS))
+    },
     forget: () => kept.clear(),
   }
 }
@@ -59,6 +69,7 @@ function overviewsOn(chain: OpenChain): PaymentOverviews {
     addresses,
     registeredEdges: () => listEdges(chain),
     bills: filter => billsOn(chain, filter),
+    vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await listEdges(chain))),
   })
 }
 

@@ -2,16 +2,7 @@
 
 import type { Command } from 'commander'
 import { defaultPolicy, outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
-import {
-  collect,
-  example,
-  onChain,
-  printing,
-  spending,
-  wholeNumber,
-  withJson,
-  withWallet,
-} from './options.ts'
+import { collect, example, granting, onChain, printing, spending, wholeNumber, withJson } from './options.ts'
 
 const amountWords = 'amount in INXT, such as 12.5'
 
@@ -48,12 +39,13 @@ export function addPayments(program: Command): void {
     .description('choose the edges that may bill your account, from the next period on')
     .argument(
       '[edges...]',
-      'addresses or entries of edges to add (default: choose all edges anew, oldest first)',
+      'addresses or entries of edges to add (default: choose all edges anew, oldest first, except dropped ones)',
     )
     .option(
       '--cap <inxt>',
       'most that each may bill for a period (default: an equal share of the daily maximum)',
     )
+    .option('--keep', 'keep the allowed edges and the highest prices, and only fill free places', false)
     .option('--count <edges>', 'number of edges to choose', wholeNumber, defaultPolicy.count)
     .option(
       '--price-max <prices>',
@@ -119,7 +111,7 @@ export function addPayments(program: Command): void {
     .option('--no-bonus', 'leave the bonuses out')
     .action(async options => (await import('../commands/earnings.ts')).earningsClaim(options))
 
-  example(withWallet(onChain(earnings.command('verify'))), 'inxt earnings verify')
+  example(granting(earnings.command('verify')), 'inxt earnings verify')
     .description('recompute the bills of your account and of your edges from the statements of the edges')
     .action(async options => (await import('../commands/earnings.ts')).earningsVerify(options))
 }

@@ -29,8 +29,8 @@ describe('the spending table', () => {
 test('the forecast of an edge counts only whole periods that owners pay for', () => {
   const charges = [charge(0, 3n), charge(day, 5n, 900n), charge(2 * day, 100n)]
   const time = { now: 2 * day + 60, periodS: day / 4 }
-  assert.equal(detailEarnings('192.0.2.1', [], charges, time).monthWei, `${8 * 15}`)
-  assert.equal(detailEarnings('192.0.2.1', [], [], time).monthWei, '0')
+  assert.equal(detailEarnings('192.0.2.1', { dues: [], uncovered: 0n, charges }, time).monthWei, `${8 * 15}`)
+  assert.equal(detailEarnings('192.0.2.1', { dues: [], uncovered: 0n, charges: [] }, time).monthWei, '0')
 })
 
 test('a row of a day has the receipts of each edge, which add up to it', () => {
@@ -41,7 +41,7 @@ test('a row of a day has the receipts of each edge, which add up to it', () => {
   const [second, first] = useByDay(edges, 2 * day)
   assert.deepEqual([second!.day, second!.wei, first!.wei], ['1970-01-02', '5', '9'])
   assert.deepEqual(first!.receipts, [
-    { edge: '192.0.2.1', unit: 'bytes', amount: 2000, wei: '7' },
-    { edge: '192.0.2.2', unit: 'bytes', amount: 1000, wei: '2' },
+    { edge: '192.0.2.1', payer: '0xa', unit: 'bytes', amount: 2000, wei: '7', isConfirmed: false },
+    { edge: '192.0.2.2', payer: '0xa', unit: 'bytes', amount: 1000, wei: '2', isConfirmed: false },
   ])
 })

@@ -1,5 +1,6 @@
 // What the dashboard shows of payments. Everybody can see the funds and the bills on the chain. The use behind them
 // comes from the statements of edges, and needs the signature of the account.
+// Under the contract of release 42b76520, the use comes from public reports.
 //
 // Amounts are INXT wei as decimal text, days are in UTC, and times are in ms since the epoch.
 
@@ -11,9 +12,12 @@ import type { SentBill } from '../../registry-contract/payments/io/read-payments
 export interface Receipt {
   /** The edge is named by its IP address. */
   readonly edge: string
+  readonly payer: string
   readonly unit: string
   readonly amount: number
   readonly wei: string
+  /** The reports of other edges support the amount. */
+  readonly isConfirmed: boolean
 }
 
 export interface UseOfDay {
@@ -21,7 +25,7 @@ export interface UseOfDay {
   readonly site: string
   readonly service: string
   readonly wei: string
-  /** Only rows from statements have receipts. */
+  /** Rows of bills have no receipts. */
   readonly receipts?: readonly Receipt[]
 }
 
@@ -31,10 +35,14 @@ export interface AccountOverview {
   readonly dailyMaxWei: string
   /** The balance lasts so long even if edges take all they may. It is null if they may take nothing. */
   readonly fundedUntil: number | null
+  /** A week before `fundedUntil`, it is time to deposit more. */
+  readonly warnsFrom: number | null
   readonly isLow: boolean
   readonly withdrawal: { readonly wei: string; readonly at: number } | null
-  /** These are the bills on the chain. The newest day is first. */
+  /** The newest day is first. */
   readonly spending: readonly UseOfDay[]
+  /** This says why `spending` has only the bills on the chain. */
+  readonly withheld?: string
 }
 
 export interface AccountDetails {
@@ -51,10 +59,19 @@ export interface AccountDetails {
   }[]
 }
 
-export interface EarningsOverview {
+export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'monthWei' | 'days'> {
   readonly peerKey: string
   readonly address: string
   readonly paidWei: string
+  /** These are null where the use is private. */
+  readonly dueWei: string | null
+  readonly lostWei: string | null
+  /** Reports of others list the edge in so many periods of the last week. Both are 0 without public reports. */
+  readonly seen: { readonly periods: number; readonly of: number }
+  /** So many of the other edges have reported correct data from it. Both are 0 without public reports. */
+  readonly verified: { readonly by: number; readonly of: number }
+  /** This says why `days` and `monthWei` follow only from the bills on the chain. */
+  readonly withheld?: string
   readonly payments: readonly { readonly start: number; readonly end: number; readonly wei: string }[]
 }
 
@@ -70,13 +87,15 @@ export interface EarningsDetails {
   readonly days: readonly UseOfDay[]
 }
 
-/** Days of use that are shown. */
-const daysShown = 30
+/** The use of so many seconds is shown. */
+export const shownS = 30 * 86_400
 const dayS = 86_400
+/** A bill on the chain does not name the sites. */
+export const allSites = 'all sites'
 
 const dayOf = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 
-interface EdgeCharges {
+export interface EdgeCharges {
   readonly address?: string | undefined
   readonly charges: readonly Charge[]
 }
@@ -85,15 +104,27 @@ interface EdgeCharges {
 export function useByDay(edges: readonly EdgeCharges[], now: number): UseOfDay[] {
   const parts = edges.flatMap(({ address: edge = '', charges }) =>
     charges
-      .filter(({ start }) => start >= now - daysShown * dayS)
-      .flatMap(({ start, uses }) => uses.map(use => ({ ...use, edge, day: dayOf(start) }))),
+      .filter(({ start }) => start >= now - shownS)
+      .flatMap(({ start, uses, payer, isConfirmed }) =>
+        uses.map(use => ({ ...use, edge, payer, isConfirmed, day: dayOf(start) })),
+      ),
   )
   const weiOf = (some: typeof parts): string => `${total(some, ({ cost }) => cost)}`
   const rows = [...Map.groupBy(parts, ({ day, site, service }) => `${day} ${site} ${service}`).values()].map(
     row => {
-      const receipts = [...Map.groupBy(row, ({ edge, unit }) => `${edge} ${unit}`).values()].map(same => {
-        const { edge, unit } = same[0]!
-        return { edge, unit, amount: same.reduce((sum, { amount }) => sum + amount, 0), wei: weiOf(same) }
+      const receipts = [
+        ...Map.groupBy(row, ({ edge, payer, unit }) => `${edge} ${payer} ${unit}`).values(),
+      ].map(same => {
+        const { edge, payer, unit } = same[0]!
+        const amount = same.reduce((sum, part) => sum + part.amount, 0)
+        return {
+          edge,
+          payer,
+          unit,
+          amount,
+          wei: weiOf(same),
+          isConfirmed: same.every(part => part.isConfirmed),
+        }
       })
       const { day, site, service } = row[0]!
       return { day, site, service, wei: weiOf(row), receipts }
@@ -102,46 +133,56 @@ export function useByDay(edges: readonly EdgeCharges[], now: number): UseOfDay[]
   return rows.sort((a, b) => b.day.localeCompare(a.day) || Number(b.wei) - Number(a.wei))
 }
 
+/** A bill counts for the day on which its span ends. */
+export function chargeOfBill({ payer, end, amount }: SentBill): Charge {
+  const uses = [{ site: allSites, service: 'bills', unit: 'bills', amount: 1, cost: amount }]
+  return { payer, start: end - 1, amount, uncovered: 0n, uses: amount > 0n ? uses : [] }
+}
+
 /** `now` is in seconds. */
 export function summarizeAccount(
   payer: string,
   funds: Funds,
-  bills: readonly SentBill[],
   now: number,
-): AccountOverview {
+): Omit<AccountOverview, 'spending'> {
   const until = fundedUntil(funds, now)
-  const recent = bills.filter(({ end, amount }) => amount > 0n && end >= now - daysShown * dayS)
   return {
     address: payer,
     balanceWei: `${funds.balance}`,
     dailyMaxWei: `${funds.dailyMax}`,
     fundedUntil: until === undefined ? null : until * 1000,
+    warnsFrom: until === undefined ? null : (until - 7 * dayS) * 1000,
     isLow: isLow(funds),
     withdrawal:
       funds.withdrawableAt === 0 ? null : { wei: `${funds.leaving}`, at: funds.withdrawableAt * 1000 },
-    spending: [...Map.groupBy(recent, ({ end }) => dayOf(end - 1))]
-      .map(([day, ofDay]) => ({
-        day,
-        site: 'all sites',
-        service: 'bills',
-        wei: `${total(ofDay, bill => bill.amount)}`,
-      }))
-      .sort((a, b) => b.day.localeCompare(a.day)),
   }
 }
 
-/** `charges` are those of all periods, paid or not. */
+/** Projects the amounts that were earned in the shown days before `until` to 30 days. */
+export function monthOf(
+  amounts: readonly Pick<Charge, 'start' | 'amount'>[],
+  until: number,
+  spanSMin: number,
+): string {
+  const earned = amounts.filter(({ amount }) => amount > 0n)
+  const spanS = until - earned.reduce((first, { start }) => Math.min(first, start), until - spanSMin)
+  return `${(total(earned, ({ amount }) => amount) * BigInt(shownS)) / BigInt(spanS)}`
+}
+
+export interface Earned {
+  readonly dues: readonly Pick<Due, 'amount' | 'payable' | 'bills'>[]
+  readonly uncovered: bigint
+  /** These are the charges of all periods, paid or not. */
+  readonly charges: readonly Charge[]
+}
+
 export function detailEarnings(
   address: string,
-  dues: readonly Due[],
-  charges: readonly Charge[],
+  { dues, uncovered, charges }: Earned,
   { now, periodS }: BillingTime,
 ): EarningsDetails {
   const until = now - (now % periodS)
-  const shown = charges.filter(
-    ({ start, amount }) => amount > 0n && start < until && start >= now - daysShown * dayS,
-  )
-  const shownS = until - shown.reduce((first, { start }) => Math.min(first, start), until - periodS)
+  const shown = charges.filter(({ start }) => start < until && start >= now - shownS)
   const dueSince = dues.reduce(
     (first, due) => (due.payable > 0n ? Math.min(first, due.bills[0]!.start) : first),
     now,
@@ -149,9 +190,9 @@ export function detailEarnings(
   return {
     address,
     dueWei: `${total(dues, ({ amount }) => amount)}`,
-    lostWei: `${total(dues, due => total(due.charges, ({ uncovered }) => uncovered))}`,
+    lostWei: `${uncovered}`,
     dueSince: dueSince === now ? null : 1000 * dueSince,
-    monthWei: `${(total(shown, ({ amount }) => amount) * BigInt(daysShown * dayS)) / BigInt(shownS)}`,
+    monthWei: monthOf(shown, until, periodS),
     days: useByDay([{ address, charges }], now),
   }
 }

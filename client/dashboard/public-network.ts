@@ -42,7 +42,7 @@ export class PublicNetwork {
       addresses,
       registeredEdges: () => this.#registered(),
       async bills(filter) {
-        const fromBlock = `0x${addresses.contracts.EdgePayments!.blockNumber.toString(16)}`
+        const fromBlock = `0x${addresses.contracts.PaymentAccounts!.blockNumber.toString(16)}`
         const logs = await rpc.call('eth_getLogs', [{ ...filter, fromBlock, toBlock: 'latest' }])
         return parseLogs(logs, billsMax).map(billIn)
       },

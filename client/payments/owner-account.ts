@@ -1,30 +1,30 @@
 // The account of an owner of sites, and the transactions that change it: funds in PaymentAccounts, and the terms for
 // edges in EdgePayments. Commands and the dashboard show them to the owner before they are sent.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { Spender } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
+import { least, total } from '../../registry-contract/payments/bills.ts'
 import {
   type Candidate,
   chooseEdges,
-  defaultCap,
   defaultPolicy,
   type EdgePolicy,
+  periodsPerDay,
+  withEdges,
 } from '../../registry-contract/payments/choose-edges.ts'
 import type { Funds } from '../../registry-contract/payments/funds.ts'
 import {
-  type Approvers,
   accountInterface,
   paymentInterface,
-  readApprovers,
   readTerms,
   type Terms,
   termsCall,
 } from '../../registry-contract/payments/io/payment-contract.ts'
-import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
+import { type Approvers, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, priceNames, pricesText } from '../../registry-contract/payments/prices.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { batchSize, examine, inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
@@ -46,6 +46,8 @@ export type AccountPlan = (account: OwnerAccount) => Changes | Promise<Changes>
 export interface EdgeChoice extends Partial<EdgePolicy> {
   /** These addresses or entries are added to the allowed edges. Without any, the policy chooses all edges anew. */
   readonly named?: readonly string[]
+  /** The policy only fills free places. The allowed edges and the highest prices stay. */
+  readonly isKeeping?: boolean
   /** Each edge may bill this many INXT wei for a period. */
   readonly cap?: bigint | undefined
   /** An account of release 42b76520 also pays what it has not paid under the former contract. That is the default. */
@@ -56,6 +58,7 @@ export interface EdgeChoice extends Partial<EdgePolicy> {
 const daysDefault = 30n
 /** A policy looks at this many of the oldest edges, or at ten for each edge that it wants. */
 const examinedMin = 200
+const approverCount = 3
 
 /** A development chain makes blocks only on demand, so the time of its newest block may be old. */
 export async function newestTime({ reader }: Pick<OpenChain, 'reader'>): Promise<number> {
@@ -79,7 +82,9 @@ interface AccountState {
   readonly contracts: PaymentContracts
   readonly funds: Funds
   readonly terms: Terms | undefined
-  readonly approvers: Approvers | undefined
+  /** These sign for the contract of release 42b76520, through which the account has paid `since` that second. */
+  readonly approvers: (Approvers & { readonly since: number }) | undefined
+  readonly takesVouchers: boolean
   readonly now: number
 }
 
@@ -90,13 +95,18 @@ export class OwnerAccount {
 
   static async read(chain: OpenChain, payer: string): Promise<OwnerAccount> {
     const contracts = new PaymentContracts(chain)
-    const [funds, terms, approvers, now] = await Promise.all([
+    const [funds, terms, approvals, takesVouchers, now] = await Promise.all([
       contracts.funds(payer),
       readTerms(chain.reader, contracts, payer),
-      readApprovers(chain.reader, contracts, payer),
+      contracts.approvals(payer),
+      contracts.takesVouchers(),
       newestTime(chain),
     ])
-    return new OwnerAccount(chain, { payer, contracts, funds, terms, approvers, now })
+    const approvers = approvals[0] && {
+      ...(await contracts.approvers(approvals[0].id)),
+      since: approvals.at(-1)!.from,
+    }
+    return new OwnerAccount(chain, { payer, contracts, funds, terms, approvers, takesVouchers, now })
   }
 
   private constructor(chain: OpenChain, state: AccountState) {
@@ -115,28 +125,33 @@ export class OwnerAccount {
   }
 
   /** The first deposit of an account also chooses edges, and accepts the names that the owner has. */
-  async deposit(amount: bigint, dailyMax?: bigint): Promise<AccountChange[]> {
+  async deposit(
+    amount: bigint,
+    dailyMax?: bigint,
+    approverKeys?: readonly string[],
+  ): Promise<AccountChange[]> {
     const { payer, funds, terms, contracts, approvers } = this.state
     const daily = dailyMax ?? (funds.dailyMax || amount / daysDefault)
-    const calls = [fundsCall('deposit', payer, amount)]
+    const calls = [fundsCall('deposit', payer, amount), ...(await this.#approverCalls(approverKeys))]
     if (daily !== funds.dailyMax) calls.push(fundsCall('setDailyMax', daily))
     const deposit = { ...this.#funds(`deposit ${amountText(amount)} INXT`, calls), inxt: amount }
     // An account with approvers has arrears to decide on, so its owner moves it explicitly.
-    if (terms !== undefined || approvers !== undefined || !contracts.hasTerms) return [deposit]
-    const edges = await this.#choose({})
-    return edges.length === 0 ? [deposit] : [deposit, await this.#allow(edges, {}, daily)]
+    if (terms !== undefined || approvers !== undefined || !contracts.hasTerms || daily === 0n)
+      return [deposit]
+    return [deposit, ...(await this.#allow(await this.#choose({}), {}, daily))]
   }
 
-  setDailyMax(dailyMax: bigint): AccountChange {
-    return this.#funds(`edges take at most ${amountText(dailyMax)} INXT a day`, [
-      fundsCall('setDailyMax', dailyMax),
-    ])
-  }
-
-  /** Only the contract of release 42b76520 asks for approvers. More than half of them must sign. */
-  setApprovers(addresses: readonly string[]): AccountChange {
-    const keys = [...new Set(addresses.map(address => address.toLowerCase()))].sort()
-    return this.#funds('name the approvers', [fundsCall('setApprovers', [(keys.length >> 1) + 1, keys])])
+  /** Either value may be left as it is. */
+  async setRules(dailyMax: bigint | undefined, approverKeys?: readonly string[]): Promise<AccountChange[]> {
+    const { terms, funds } = this.state
+    const calls = await this.#approverCalls(approverKeys)
+    if (dailyMax === undefined) return calls.length === 0 ? [] : [this.#funds('name the approvers', calls)]
+    const title = `edges take at most ${amountText(dailyMax)} INXT a day`
+    const change = this.#funds(title, [fundsCall('setDailyMax', dailyMax), ...calls])
+    if (terms === undefined || dailyMax <= funds.dailyMax) return [change]
+    return [
+      { ...change, details: ['The caps of the edges do not rise. `inxt account allow` sets new ones.'] },
+    ]
   }
 
   /** Takes the withdrawal that is due, or announces one of `amount` INXT wei, by default of everything. */
@@ -161,20 +176,20 @@ export class OwnerAccount {
   }
 
   /** The first terms of an account also accept the names that the owner has. */
-  async allow(choice: EdgeChoice): Promise<AccountChange> {
-    const { dailyMax } = this.state.funds
-    this.#requireTerms()
-    if (dailyMax === 0n)
+  async allow(choice: EdgeChoice): Promise<AccountChange[]> {
+    const { funds, terms } = this.state
+    this.requireTerms()
+    if (funds.dailyMax === 0n)
       throw new Fault('input/invalid', 'The account has no daily maximum, so edges could take nothing.', {
         hint: 'Begin with `inxt account deposit`.',
       })
     const edges = await this.#choose(choice)
-    if (edges.length > 0) return this.#allow(edges, choice, dailyMax)
+    if (edges.length > 0 || (choice.isKeeping && terms)) return this.#allow(edges, choice, funds.dailyMax)
     throw new Fault(
       'input/invalid',
       'No edge with prices answers and meets the policy. Nothing was changed.',
       {
-        hint: 'Raise --price-max or lower --score-min. Free edges need no permission.',
+        hint: 'Raise --price-max, lower --score-min, or name a dropped edge. Free edges need no permission.',
       },
     )
   }
@@ -197,41 +212,82 @@ export class OwnerAccount {
           },
         )
     }
-    return this.#terms(`drop ${named.join(', ')}`, [termsCall({ ...terms!, from: 0, caps })])
+    const gone = [...terms!.caps.keys()].filter(entry => !caps.has(entry))
+    const dropped = [...gone, ...(terms!.dropped ?? [])].filter(entry =>
+      all.some(edge => edge.entry === entry),
+    )
+    const nameOf = (entry: number) => all.find(edge => edge.entry === entry)?.address ?? `entry ${entry}`
+    const title = `drop ${gone.map(nameOf).join(', ')}`
+    return this.#terms(title, [termsCall({ ...terms!, from: 0, caps, dropped })])
   }
 
   /** Without labels, it accepts all names that the owner has. */
-  async accept(labels: readonly string[]): Promise<AccountChange> {
-    this.#requireTerms()
+  async accept(labels: readonly string[]): Promise<AccountChange[]> {
+    this.requireTerms()
     const names = labels.length > 0 ? labels : await this.#unaccepted()
-    if (names.length === 0)
-      throw new Fault('input/invalid', 'The account pays for all names of this wallet already.')
-    return this.#terms(`pay for ${names.join(', ')}`, this.#acceptCalls(names, 0))
+    const owned = labels.length > 0 ? await this.names().catch(withoutFault) : undefined
+    const foreign = owned && labels.find(label => !owned.some(({ name }) => name === label))
+    if (foreign !== undefined)
+      throw new Fault('input/invalid', `${this.state.payer} does not own the name ${foreign}.`, {
+        hint: `\`inxt name show ${foreign}\` prints its owner, who alone can pay for it.`,
+      })
+    return names.length === 0 ? [] : [this.#terms(`pay for ${names.join(', ')}`, this.#acceptCalls(names, 0))]
   }
 
-  async #choose({ named = [], ...given }: EdgeChoice): Promise<(PaidEdge & Candidate)[]> {
-    const { payer, contracts } = this.state
+  requireTerms(): void {
+    if (this.state.contracts.hasTerms) return
+    throw new Fault(
+      'input/invalid',
+      'The payment contract of this network is of an earlier release, and has no terms.',
+      {
+        hint: 'Its governor runs `inxt deploy --replace-payments`. Then add the new profile of the network.',
+      },
+    )
+  }
+
+  /** Only the contract of release 42b76520 asks for approvers. The default is the oldest edges of different owners. */
+  async #approverCalls(given: readonly string[] | undefined): Promise<string[]> {
+    const { approvers, takesVouchers, contracts } = this.state
+    if (!takesVouchers || (given === undefined && approvers !== undefined)) return []
+    const all = await paidEdges(this.chain, contracts)
+    const oldest = [...Map.groupBy(all, ({ owner }) => owner).values()].slice(0, approverCount)
+    const wanted = given?.map(key => key.toLowerCase()) ?? oldest.flatMap(([edge]) => edge!.operatorKey ?? [])
+    const stranger = wanted.find(key => !all.some(({ operatorKey }) => operatorKey === key))
+    if (stranger !== undefined)
+      throw new Fault('input/invalid', `No registered edge uses the account ${stranger}.`)
+    const keys = [...new Set(wanted)].sort()
+    return keys.length === 0 ? [] : [fundsCall('setApprovers', [(keys.length >> 1) + 1, keys])]
+  }
+
+  async #choose({ named = [], isKeeping, ...given }: EdgeChoice): Promise<Candidate[]> {
+    const { payer, contracts, terms } = this.state
     const [all, periodS] = await Promise.all([paidEdges(this.chain, contracts), contracts.periodS()])
     const examineAll = (edges: readonly PaidEdge[]) =>
       inBatches(edges, edge => examine(edge, all, periodS, this.chain.addresses.suffix))
     if (named.length > 0) return examineAll([...new Set(named.map(text => requireEdge(all, text)))])
-    const policy = { ...defaultPolicy, ...given }
+    const kept = all.filter(({ entry }) => isKeeping && terms?.caps.has(entry))
+    const pricesMax = { ...(isKeeping && terms?.pricesMax), ...given.pricesMax }
+    const policy = { ...defaultPolicy, ...given, pricesMax }
     const waiting = all
-      .filter(({ owner }) => owner !== payer)
+      .filter(edge => edge.owner !== payer && !kept.includes(edge) && !terms?.dropped?.includes(edge.entry))
       .slice(0, Math.max(examinedMin, 10 * policy.count))
-    const examined: (PaidEdge & Candidate)[] = []
-    while (waiting.length > 0 && chooseEdges(examined, policy).length < policy.count)
+    const examined: Candidate[] = []
+    while (waiting.length > 0 && kept.length + chooseEdges(examined, policy, kept).length < policy.count)
       examined.push(...(await examineAll(waiting.splice(0, batchSize))))
-    return chooseEdges(examined, policy)
+    return chooseEdges(examined, policy, kept)
   }
 
-  async #allow(edges: readonly Candidate[], choice: EdgeChoice, dailyMax: bigint): Promise<AccountChange> {
+  /** Returns no change without edges. */
+  async #allow(edges: readonly Candidate[], choice: EdgeChoice, dailyMax: bigint): Promise<AccountChange[]> {
     const { terms, approvers } = this.state
-    const kept = choice.named?.length ? terms : undefined
-    const caps = new Map(kept?.caps)
-    const cap =
-      choice.cap ?? defaultCap(dailyMax, new Set([...caps.keys(), ...edges.map(({ entry }) => entry)]).size)
-    for (const { entry } of edges) caps.set(entry, cap)
+    if (edges.length === 0) return []
+    const kept = choice.named?.length || choice.isKeeping ? terms : undefined
+    const [before, entries] = [kept?.caps ?? new Map<number, bigint>(), edges.map(({ entry }) => entry)]
+    const { cap } = choice
+    const caps =
+      cap === undefined
+        ? withEdges(before, entries, dailyMax)
+        : new Map([...before, ...entries.map(entry => [entry, cap] as const)])
     const pricesMax = {
       ...highest([kept?.pricesMax ?? {}, ...edges.map(({ prices }) => prices)]),
       ...choice.pricesMax,
@@ -246,19 +302,26 @@ export class OwnerAccount {
       )
     const from = terms === undefined && choice.hasArrears !== false ? (approvers?.since ?? 0) : 0
     const names = terms === undefined ? await this.#unaccepted() : []
-    const addresses = edges.map(({ address }) => address).join(', ')
-    const details = [
-      `These edges may each bill ${amountText(cap)} INXT a period: ${addresses}`,
+    const details = [...Map.groupBy(edges, ({ entry }) => caps.get(entry)!)].map(
+      ([each, some]) =>
+        `These edges may each bill ${amountText(each)} INXT a period: ${some.map(({ address }) => address).join(', ')}`,
+    )
+    const lowered = [...(terms?.caps ?? [])].filter(([entry, old]) => (caps.get(entry) ?? 0n) < old)
+    for (const [to, some] of Map.groupBy(lowered, ([entry]) => caps.get(entry) ?? 0n))
+      details.push(
+        `The caps of these entries fall to ${amountText(to)} INXT: ${some.map(([entry]) => entry).join(', ')}`,
+      )
+    const daily = least(periodsPerDay * total([...caps.values()], each => each), dailyMax)
+    details.push(
       `The highest prices are ${pricesText(pricesMax)}.`,
-    ]
+      `Traffic cannot be proved, so dishonest edges could take ${amountText(daysDefault * daily)} INXT in 30 days.`,
+    )
     if (names.length > 0) details.push(`The account pays for these names: ${names.join(', ')}`)
     if (from !== 0)
       details.push(`The terms also cover unpaid periods since ${timeText(from)} UTC, 90 days at most.`)
-    const calls = [termsCall({ from, pricesMax, caps }), ...this.#acceptCalls(names, from)]
-    return {
-      ...this.#terms(`allow ${edges.length === 1 ? 'one edge' : `${edges.length} edges`} to bill`, calls),
-      details,
-    }
+    const calls = [termsCall({ ...terms, from, pricesMax, caps }), ...this.#acceptCalls(names, from)]
+    const title = `allow ${edges.length === 1 ? 'one edge' : `${edges.length} edges`} to bill`
+    return [{ ...this.#terms(title, calls), details }]
   }
 
   async #unaccepted(): Promise<string[]> {
@@ -269,17 +332,6 @@ export class OwnerAccount {
     const { suffixNode } = this.chain.addresses
     return names.map(name =>
       paymentInterface.encodeFunctionData('acceptName', [since, childNode(suffixNode, name)]),
-    )
-  }
-
-  #requireTerms(): void {
-    if (this.state.contracts.hasTerms) return
-    throw new Fault(
-      'input/invalid',
-      'The payment contract of this network is of an earlier release, and has no terms.',
-      {
-        hint: 'Its governor runs `inxt deploy --replace-payments`. Then add the new profile of the network.',
-      },
     )
   }
 

@@ -45,7 +45,6 @@ async function pricesOf(edge: PaidEdge, periodS: number): Promise<Prices> {
   const query = {
     from: Math.floor(Date.now() / 1000) - 3 * periodS,
     until: Number.MAX_SAFE_INTEGER,
-    after: '',
   }
   try {
     const { reports } = await callEdge(edge, paymentApi.reports, { query, timeoutMs })

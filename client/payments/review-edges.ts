@@ -1,11 +1,10 @@
 // Compares what edges bill with their statements, and with each other. Nobody can prove the traffic of browsers, so
 // this finds an edge that stands out, and not every edge that lies. Amounts are in INXT wei.
 
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
-  billableSpan,
   type Charge,
   chargeOf,
   dueOf,
@@ -16,58 +15,10 @@ import {
 } from '../../registry-contract/payments/bills.ts'
 import { usualBeside } from '../../registry-contract/payments/choose-edges.ts'
 import { lastsUntil } from '../../registry-contract/payments/funds.ts'
-import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
-import type { SentBill } from '../../registry-contract/payments/io/read-payments.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
 import type { OwnerAccount } from './owner-account.ts'
-import { inBatches, type PaidEdge, paidEdges, scoreOf } from './paid-edges.ts'
-import { type Statement, Statements } from './statements.ts'
-
-/** Returns the amount that follows from the statement. An edge may have left the bonuses out. */
-function recompute({ start, end, amount }: SentBill, { periods, standing }: Statement): bigint {
-  const billed = periods.filter(period => period.start >= start && period.start < end)
-  const sum = (hasBonus: boolean): bigint =>
-    total(billed, period => chargeOf(period, standing, hasBonus).amount)
-  return amount === sum(false) ? amount : sum(true)
-}
-
-/** Edges keep no statements for older bills. */
-async function recentBills(
-  chain: OpenChain,
-  { contracts, time }: Statements,
-  payer?: string,
-): Promise<SentBill[]> {
-  const { from } = billableSpan(time.now, time.periodS)
-  const bills = await billsOn(chain, contracts.billFilter(payer === undefined ? {} : { payer }))
-  return bills.filter(({ start, amount }) => start >= from && amount > 0n)
-}
-
-export interface VerifiedBill extends SentBill {
-  /** It is undefined for an edge that is no longer registered. */
-  readonly edge: PaidEdge | undefined
-  /** It is undefined if the edge gives no statement. */
-  readonly recomputed: bigint | undefined
-}
-
-/** Checks the bills that the wallet's account got, and those that its edges sent. Faults of the chain. */
-export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
-  await using statements = await Statements.open(chain, wallet)
-  const account = wallet.address.toLowerCase()
-  const edges = new Map((await paidEdges(chain, statements.contracts)).map(edge => [edge.entry, edge]))
-  const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
-  const bills = (await recentBills(chain, statements)).filter(
-    ({ payer, entry }) => payer === account || isOwn(edges.get(entry)),
-  )
-  const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])
-  const billing = [...new Set(bills.flatMap(({ entry }) => edges.get(entry) ?? []))]
-  const found = new Map(
-    await inBatches(billing, async edge => [edge.entry, await read(edge).catch(withoutFault)] as const),
-  )
-  return bills.map(bill => {
-    const statement = found.get(bill.entry)?.find(({ payer }) => payer === bill.payer)
-    return { ...bill, edge: edges.get(bill.entry), recomputed: statement && recompute(bill, statement) }
-  })
-}
+import { inBatches, paidEdges, scoreOf } from './paid-edges.ts'
+import { Statements } from './statements.ts'
+import { recentBills, recompute } from './verify-bills.ts'
 
 export interface EdgeReview {
   readonly entry: number
@@ -95,17 +46,15 @@ export interface Review {
 }
 
 /** An edge is an outlier if its traffic costs `factor` times as much as that of the median. Faults of the chain. */
-export async function reviewEdges(
-  { chain, state }: OwnerAccount,
-  wallet: Wallet,
-  factor: number,
-): Promise<Review> {
-  const { payer, terms, funds } = state
+export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor: number): Promise<Review> {
+  account.requireTerms()
+  const { chain } = account
+  const { payer, terms, funds } = account.state
   await using statements = await Statements.open(chain, wallet)
   const { now, periodS } = statements.time
   const [all, bills] = await Promise.all([
     paidEdges(chain, statements.contracts),
-    recentBills(chain, statements, payer),
+    recentBills(chain, statements.contracts, payer),
   ])
   const weekEnd = periodStart(now, periodS)
   const ofWeek = (charges: readonly Charge[]): Charge[] =>
@@ -116,7 +65,8 @@ export async function reviewEdges(
     const edge = all.find(one => one.entry === entry)
     const known = { entry, address: edge?.address, cap: terms?.caps.get(entry) ?? 0n }
     const none = { ...known, charges: [], week: 0n, traffic: 0n, due: 0n, failure: undefined }
-    if (edge === undefined) return { ...none, problems: ['has left the registry'] }
+    if (edge === undefined)
+      return { ...none, failure: 'it has no address', problems: ['has left the registry'] }
     const problems =
       (await scoreOf(edge, all, chain.addresses.suffix)) === 0 ? ['fails the audits of other edges'] : []
     const statement = await statements

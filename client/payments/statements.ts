@@ -43,9 +43,13 @@ export class Statements implements AsyncDisposable {
     const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
     await using stack = new AsyncDisposableStack()
     const channel = stack.use(await PrivateEdges.open(chain))
-    const authorization = `INXT ${await wallet.sign(statementText(channel.holder.network, channel.holder.key))}`
+    const account = wallet.address.toLowerCase()
+    const signature = await wallet.sign(statementText(channel.holder.network, channel.holder.key))
     stack.move()
-    return new Statements(contracts, time, channel, { account: wallet.address.toLowerCase(), authorization })
+    return new Statements(contracts, time, channel, {
+      account,
+      authorization: `INXT ${account} ${signature}`,
+    })
   }
 
   private constructor(

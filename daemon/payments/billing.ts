@@ -127,12 +127,22 @@ export class Billing {
   async checkCredit(now: number, credit: bigint): Promise<boolean> {
     const { ledger, contracts, periodS } = this.#parts
     const edge = await this.#entry()
-    if (edge === undefined || !(await contracts.isOpen())) return false
+    const takesVouchers = await contracts.takesVouchers()
+    if (edge === undefined || !(takesVouchers || (await contracts.isOpen()))) {
+      // No owner could pay this edge now.
+      const hadRefused = this.#refused.size > 0
+      this.#refused.clear()
+      this.#active = undefined
+      return hadRefused
+    }
     const payers = new Set([...(this.#active ?? ledger.payers()), ...this.#refused.keys()])
     this.#active = new Set()
     let isChanged = false
     for (const payer of payers) {
-      const standing = await contracts.standing(edge.entry, payer, ledger.unaccepted(payer))
+      const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
+      const standing = await (takesVouchers
+        ? contracts.voucherStanding(...asked)
+        : contracts.standing(...asked))
       const periods = [...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS))]
       const sites = new Set(sitesBeyondCredit(periods, standing, credit, { now, periodS }))
       isChanged ||= sites.symmetricDifference(this.#refused.get(payer) ?? new Set()).size > 0

@@ -1,34 +1,34 @@
 // Connects payments to an edge: its ledger and bills, its prices, and the statements for owners. Networks without the
 // payment contracts have none of this.
 
-import { paymentApi } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { isEnvironmental } from '../../base/io/database.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { serve } from '../../edge/serve-route.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
-import { periodStart } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { type Prices, parsePrices, pricesToJson } from '../../registry-contract/payments/prices.ts'
-import { checkReport, reportBytes } from '../../registry-contract/payments/usage-report.ts'
+import { parsePrices } from '../../registry-contract/payments/prices.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
+import { agreedViews } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
+import { ContractOwners } from '../chain/contract-owners.ts'
 import type { ServiceContext } from '../edge-context.ts'
-import { createClientLimits } from '../http/api-rate-limits.ts'
+import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 import type { EdgePrices } from '../selection/admitted-edges.ts'
 import { Billing } from './billing.ts'
 import { PriceLists } from './edge-prices.ts'
-import { createSender } from './io/claim-sender.ts'
+import { createSender, openEdgeWallet } from './io/claim-sender.ts'
 import { Ledger, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
+import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
 import { statementRoute } from './statement-route.ts'
+import type { Neighbour, VoucherExchange } from './voucher-exchange.ts'
 
 export interface PaymentPart {
   readonly routes: Routes
@@ -67,14 +67,39 @@ export async function openPayments(
       firstAnswer(endpoints, one => one.call(method, params)),
   }
   const contracts = new PaymentContracts({ rpc, addresses })
-  if (!contracts.hasTerms && settings['payments.prices'] !== '')
-    log.warn({}, 'the payment contract is of an earlier release: earnings are recorded until it is replaced')
   const database = await openLedgerFile(context.folder, log)
   stack.defer(() => database.close())
   const [peerKey, networkId] = [`0x${toHex(overlay.publicKey)}`, networkIdOf(addresses)]
   const entryOf = (key = peerKey): EdgeEntry | undefined =>
     follower.registry.edges().find(edge => edge.peerKey === key)
   const copies = new LedgerCopies({ database, overlay, members: network.members, networkId, log })
+  const [sender, ownerOf] = [createSender(context, chain), (site: string) => network.name(site)?.owner]
+  const reports: ReportParts = {
+    contracts,
+    prices,
+    entryOf,
+    now: nowS,
+    sign: overlay.sign,
+    vouchers: () => vouchers,
+    onReport: report => (report ? lists.addReported(report) : context.meter.count('payments.reportsRefused')),
+  }
+  const vouchers: VoucherExchange | undefined =
+    contracts.voucherContract === undefined
+      ? undefined
+      : new (await import('./voucher-exchange.ts')).VoucherExchange({
+          peerKey,
+          contracts,
+          database,
+          usage,
+          log,
+          sender,
+          ownerOf,
+          now: nowS,
+          registered: () => follower.registry.edges(),
+          neighbours: () => neighboursOf(network, reputation),
+          signReport: facts => signReport(reports, facts),
+          openWallet: () => openEdgeWallet(context, addresses, endpoints[0]!),
+        })
   // The length of a period is on the chain, which need not answer at the start.
   let opened: { billing: Billing; ledger: Ledger; periodS: number } | undefined
   const logError = (error: unknown): void => {
@@ -98,12 +123,13 @@ export async function openPayments(
       contracts,
       usage,
       log,
-      sender: createSender(context, chain),
-      ownerOf: site => network.name(site)?.owner,
+      sender,
+      ownerOf,
       registeredOwner: () => entryOf()?.owner,
       passesAudits: () => !reputation.of(overlay.peer).excluded,
     })
     billing.count(nowS())
+    vouchers?.step().catch(logError)
     return (opened = { billing, ledger, periodS })
   }
   const untilCountMs = (): number => {
@@ -121,6 +147,8 @@ export async function openPayments(
   stack.defer(() => opened && count().catch(logError))
   stack.defer(startInterval(untilCountMs, count, logError))
   stack.defer(startInterval(untilCountMs, async () => opened?.billing.settle(nowS()), logError))
+  if (vouchers !== undefined)
+    stack.defer(startInterval(untilCountMs, async () => opened && vouchers.step(), logError))
   const credit = parseAmount(settings['payments.credit'])
   if (credit !== undefined)
     stack.defer(
@@ -132,10 +160,11 @@ export async function openPayments(
     )
   const isOperator = (account: string): boolean =>
     [entryOf()?.owner, entryOf()?.operatorKey].includes(account)
+  const contractOwners = new ContractOwners(agreedViews(endpoints), realClock.now)
   return {
     routes: {
-      ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator }),
-      ...reportRoutes({ chainId: addresses.chainId, contracts, prices, lists, entryOf, sign: overlay.sign }),
+      ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator, contractOwners }),
+      ...reportRoutes(reports),
     },
     isRefused: ({ label, owner }) => opened?.billing.isRefused(label, owner) ?? false,
     prices: lists.current,
@@ -143,53 +172,13 @@ export async function openPayments(
   }
 }
 
-interface ReportParts {
-  readonly chainId: number
-  readonly contracts: PaymentContracts
-  readonly prices: Prices
-  readonly lists: Pick<PriceLists, 'addReported'>
-  /** Without a key, it returns the entry of this edge. */
-  readonly entryOf: (
-    peerKey?: string,
-  ) => Pick<EdgeEntry, 'peerKey' | 'owner' | 'address' | 'ipv6'> | undefined
-  readonly sign: (bytes: Uint8Array) => Uint8Array
-}
-
-/** The routes of release 42b76520, which now carry only prices. */
-export function reportRoutes({ chainId, contracts, prices, lists, entryOf, sign }: ReportParts): Routes {
-  const limits = createClientLimits(realClock.now)
-  return {
-    ...serve(paymentApi.reports, async ({ query: { from, until } }) => {
-      const [periodS, self] = [await contracts.periodS(), entryOf()]
-      const start = periodStart(nowS(), periodS) - periodS
-      if (self === undefined || start < from || start >= until) return { reports: [], next: null }
-      const { peerKey, owner } = self
-      const address = self.address || self.ipv6
-      const facts = {
-        chainId,
-        peerKey,
-        owner,
-        address,
-        start,
-        prices: pricesToJson(prices),
-        near: [],
-        verified: [],
-        uses: [],
-      }
-      return { reports: [{ ...facts, signature: `0x${toHex(sign(reportBytes(facts)))}` }], next: null }
-    }),
-    ...serve(paymentApi.sendReports, ({ body, client }) => {
-      for (const json of body.reports) {
-        limits.countSignature(client)
-        const report = checkReport(json)
-        if (report.chainId === chainId && entryOf(report.peerKey) !== undefined) lists.addReported(report)
-      }
-      return {}
-    }),
-    ...serve(paymentApi.voucher, () => {
-      throw new Fault('payment/refused', 'this edge approves no vouchers any more', {
-        hint: 'Upgrade your edge: it bills its unpaid periods through the new payment contract (docs/payments.md).',
-      })
-    }),
-  }
+function neighboursOf({ overlay, members }: Network, reputation: Reputation): Neighbour[] {
+  const distance = ({ peer }: LiveEdge): number => overlay.rttMs(peer) ?? Number.MAX_VALUE
+  return members()
+    .filter(({ peer }) => peer !== overlay.peer)
+    .sort((a, b) => distance(a) - distance(b))
+    .map(edge => {
+      const { excluded, evidence } = reputation.of(edge.peer)
+      return { ...edge, isVerified: !excluded && evidence.some(({ kind }) => kind === 'verified-data') }
+    })
 }

@@ -31,9 +31,19 @@ test('a large statement comes in pages, and only on the channel that its signatu
   for (const start of [10, 20, 30]) ledger.add({ start, prices: { gb: '1' }, servedS: 10, uses }, undefined)
   const operator = new Wallet(`0x${'11'.repeat(32)}`)
   const isOperator = (account: string): boolean => account === operator.address.toLowerCase()
-  const [route] = Object.values(statementRoute({ networkId: 'net', ledger: async () => ledger, isOperator }))
+  const [route] = Object.values(
+    statementRoute({
+      networkId: 'net',
+      ledger: async () => ledger,
+      isOperator,
+      contractOwners: { hasSigned: async () => false },
+    }),
+  )
   const fields = [
-    ['Authorization', `INXT ${await operator.signMessage(statementText('net', 'holder'))}`],
+    [
+      'Authorization',
+      `INXT ${operator.address.toLowerCase()} ${await operator.signMessage(statementText('net', 'holder'))}`,
+    ],
   ] as const
   const ask = async (next: Page['next'], peer = 'holder'): Promise<Page> => {
     const body = Readable.from([utf8(JSON.stringify({ from: 0, hasAllPayers: true, next }))])

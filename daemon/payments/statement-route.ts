@@ -8,6 +8,7 @@ import { fieldValue } from '../../edge/semantics/message.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import { pricesToJson } from '../../registry-contract/payments/prices.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import type { ContractOwners } from '../chain/contract-owners.ts'
 import type { Ledger } from './io/ledger.ts'
 
 export interface StatementParts {
@@ -15,6 +16,7 @@ export interface StatementParts {
   readonly ledger: () => Promise<Pick<Ledger, 'payers' | 'periodsOf'>>
   /** Whether the account is the owner or the operator key of this edge. */
   readonly isOperator: (account: string) => boolean
+  readonly contractOwners: Pick<ContractOwners, 'hasSigned'>
 }
 
 type Statement = ResponseOf<typeof paymentApi.statement>
@@ -22,14 +24,17 @@ type Statement = ResponseOf<typeof paymentApi.statement>
 /** A page ends after the period that reaches this many uses, which take about 1 MB. */
 const usesMax = 10_000
 
-export function statementRoute({ networkId, ledger, isOperator }: StatementParts): Routes {
+export function statementRoute({ networkId, ledger, isOperator, contractOwners }: StatementParts): Routes {
   const accounts: CallerCheck<'account', string> = {
     caller: 'account',
-    check({ fields, peer }) {
-      const [, signature] =
-        /^INXT (0x[0-9a-fA-F]{130})$/.exec(fieldValue(fields, 'authorization') ?? '') ?? []
-      const account = peer && signature && signerOfText(statementText(networkId, peer), signature)
-      if (account) return account
+    async check({ fields, peer, client }) {
+      const [, account, signature] =
+        /^INXT (0x[0-9a-f]{40}) (0x[0-9a-fA-F]*)$/.exec(fieldValue(fields, 'authorization') ?? '') ?? []
+      if (peer && account && signature) {
+        const text = statementText(networkId, peer)
+        if (signerOfText(text, signature) === account) return account
+        if (await contractOwners.hasSigned(account, text, signature, client)) return account
+      }
       throw new Fault(
         'access/denied',
         'a statement needs the encrypted channel and the signature of an account',

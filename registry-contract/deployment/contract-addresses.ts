@@ -37,6 +37,8 @@ export interface Addresses {
   readonly format: 1 | 2
   /** It is absent if EdgePayments is that of release 42b76520. */
   readonly paymentFormat?: 2
+  /** This is the address of that contract, in a network that has replaced it. It pays until its notice ends. */
+  readonly voucherContract?: string
   readonly chainId: number
   /** Every name lies under this domain, which is `inxt` or has several labels. */
   readonly suffix: string
@@ -58,12 +60,12 @@ export interface BuiltInChain {
 }
 
 const hash = /^0x[0-9a-f]{64}$/
-const createdForm: Record<keyof Created, RegExp | 'number'> = {
+const createdForm = {
   address: /^0x[0-9a-f]{40}$/,
   codeHash: hash,
   creationHash: /^[0-9a-f]{64}$/,
   blockNumber: 'number',
-}
+} as const satisfies Record<keyof Created, RegExp | 'number'>
 
 /** The name of the first invalid field. */
 function invalidField(value: unknown, form: Readonly<Record<string, RegExp | 'number'>>): string | undefined {
@@ -95,7 +97,7 @@ export function parseAddresses(value: unknown, file: string): Addresses {
     suffixNode: hash,
     deployedAtBlock: 'number',
   } as const
-  const { contracts: listed, format = 1 } = (value ?? {}) as Partial<Addresses>
+  const { contracts: listed, format = 1, voucherContract } = (value ?? {}) as Partial<Addresses>
   const contracts = parseCreated(listed)
   const optional: readonly ContractName[] =
     format === 1 ? ['TokenSale', 'Treasury', 'NameResolver', ...paymentNames] : ['TokenSale', ...paymentNames]
@@ -105,6 +107,9 @@ export function parseAddresses(value: unknown, file: string): Addresses {
     invalidField(value, form) ??
     (format === 1 || format === 2 ? undefined : 'format') ??
     contractNames.find(isMissing) ??
+    (voucherContract === undefined || createdForm.address.test(voucherContract)
+      ? undefined
+      : 'voucherContract') ??
     (fitsChain(value as Addresses) ? undefined : 'builtIn')
   if (missing === undefined) return { ...(value as Addresses), format }
   throw new Fault('state/broken', `${file} has no valid ${missing}.`, {

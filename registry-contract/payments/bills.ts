@@ -72,6 +72,8 @@ export interface Charge {
   readonly uncovered: bigint
   /** Bonuses are uses of their own, and all costs add up to `amount`. */
   readonly uses: readonly PaidUse[]
+  /** The reports of other edges support the amount. Only the contract of release 42b76520 asks for that. */
+  readonly isConfirmed?: boolean
 }
 
 export interface Bill {
@@ -102,8 +104,8 @@ export function costOfUse(use: Use, prices: Prices, pricesMax = prices): bigint 
   return costOf(name, BigInt(use.amount), least(prices[name] ?? 0n, pricesMax[name] ?? 0n))
 }
 
-function bonusesOn(served: readonly PaidUse[], availablePeriods: number): PaidUse[] {
-  const further = BigInt(Math.max(0, new Set(served.map(({ service }) => service)).size - 1))
+export function bonusesOn(served: readonly PaidUse[], availablePeriods: number, services: number): PaidUse[] {
+  const further = BigInt(Math.max(0, services - 1))
   return [...Map.groupBy(served, ({ site }) => site)].flatMap(([site, uses]) => {
     const price = total(uses, ({ cost }) => cost)
     const costs = {
@@ -121,6 +123,21 @@ function bonusesOn(served: readonly PaidUse[], availablePeriods: number): PaidUs
   })
 }
 
+export function withoutBonus<T extends Charge>(charge: T): T {
+  const uses = charge.uses.filter(({ service }) => !service.endsWith(' bonus'))
+  return { ...charge, uses, amount: total(uses, ({ cost }) => cost) }
+}
+
+/** Returns the first uses that cost `cap` together, the last of them in part. */
+export function upTo(uses: readonly PaidUse[], cap: bigint): PaidUse[] {
+  let left = cap
+  return uses.flatMap(use => {
+    const cost = least(use.cost, left)
+    left -= cost
+    return cost > 0n ? { ...use, cost } : []
+  })
+}
+
 /** Charges all uses of the period, whether their names are accepted or not. */
 export function chargeUnder(offer: Offer | undefined, period: PeriodUse, hasBonus = true): Charge {
   const { payer, start, prices, availablePeriods } = period
@@ -130,13 +147,10 @@ export function chargeUnder(offer: Offer | undefined, period: PeriodUse, hasBonu
       return { site, service, unit, amount, cost: costOfUse(use, prices, offer?.pricesMax ?? {}) }
     })
     .filter(({ cost }) => cost > 0n)
-  const uses: PaidUse[] = []
-  let amount = 0n
-  for (const use of hasBonus ? [...served, ...bonusesOn(served, availablePeriods)] : served) {
-    const cost = least(use.cost, (offer?.cap ?? 0n) - amount)
-    if (cost > 0n) uses.push({ ...use, cost })
-    amount += cost
-  }
+  const services = new Set(served.map(({ service }) => service)).size
+  const bonuses = hasBonus ? bonusesOn(served, availablePeriods, services) : []
+  const uses = upTo([...served, ...bonuses], offer?.cap ?? 0n)
+  const amount = total(uses, ({ cost }) => cost)
   const listed = total(period.uses, use => costOfUse(use, prices))
   return { payer, start, amount, uncovered: listed - least(listed, amount), uses }
 }

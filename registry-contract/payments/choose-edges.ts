@@ -1,6 +1,7 @@
 // The owner's side of payments: which edges may bill an account, and which of them stand out.
 
 import { networkOf } from '../../base/ip-address.ts'
+import { least, total } from './bills.ts'
 import { type Prices, priceNames } from './prices.ts'
 
 export interface Candidate {
@@ -24,24 +25,28 @@ export interface EdgePolicy {
 /** An edge that nobody knows has a score of 0.6. */
 export const defaultPolicy: EdgePolicy = { count: 20, scoreMin: 0.5, pricesMax: {} }
 
+/** One machine can run many edges in one IP prefix. All edges of a devnet are on loopback addresses. */
+export const prefixOf = (address: string): string =>
+  address.startsWith('127.') ? address : networkOf(address, 24)
+
 /**
  * Returns the oldest edges with prices that meet the policy, one for each owner and IP prefix. Age is the one property
- * that an attacker cannot buy at the last moment.
+ * that an attacker cannot buy at the last moment. The `kept` edges have their places already, and are not returned.
  */
 export function chooseEdges<Edge extends Candidate>(
   candidates: readonly Edge[],
   { count, scoreMin, pricesMax }: EdgePolicy,
+  kept: readonly Pick<Candidate, 'owner' | 'address'>[] = [],
 ): Edge[] {
-  const taken = new Set<string>()
+  const taken = new Set(kept.flatMap(({ owner, address }) => [owner, prefixOf(address)]))
   const chosen: Edge[] = []
   for (const edge of candidates.toSorted((a, b) => a.entry - b.entry)) {
     const { owner, address, prices, score } = edge
-    // All edges of a devnet are on loopback addresses.
-    const network = address.startsWith('127.') ? address : networkOf(address, 24)
+    const prefix = prefixOf(address)
     const isCheap = priceNames.every(name => (prices[name] ?? 0n) <= (pricesMax[name] ?? prices[name] ?? 0n))
     const isFit = Object.keys(prices).length > 0 && isCheap && score >= scoreMin
-    if (!isFit || taken.has(owner) || taken.has(network) || chosen.length === count) continue
-    taken.add(owner).add(network)
+    if (!isFit || taken.has(owner) || taken.has(prefix) || kept.length + chosen.length >= count) continue
+    taken.add(owner).add(prefix)
     chosen.push(edge)
   }
   return chosen
@@ -53,6 +58,26 @@ export const periodsPerDay = 4n
 /** The caps of all edges add up to the daily maximum, so no edge can take what another one has earned. */
 export function defaultCap(dailyMax: bigint, edges: number): bigint {
   return dailyMax / periodsPerDay / BigInt(edges)
+}
+
+/**
+ * Adds edges to the caps. They join the edges with the most common cap, and all of these share what the other caps
+ * leave of the daily maximum. No cap rises, and nothing changes without a new edge.
+ */
+export function withEdges(
+  caps: ReadonlyMap<number, bigint>,
+  entries: readonly number[],
+  dailyMax: bigint,
+): Map<number, bigint> {
+  const added = entries.filter(entry => !caps.has(entry))
+  if (added.length === 0) return new Map(caps)
+  const [common = []] = [...Map.groupBy(caps, ([, cap]) => cap).values()].sort((a, b) => b.length - a.length)
+  const others = total([...caps], ([, cap]) => cap) - total(common, ([, cap]) => cap)
+  const sharing = [...common.map(([entry]) => entry), ...added]
+  const share = defaultCap(dailyMax - periodsPerDay * others, sharing.length)
+  const usual = common[0]?.[1] ?? share
+  const cap = share > 0n ? least(share, usual) : usual
+  return new Map([...caps, ...sharing.map(entry => [entry, cap] as const)])
 }
 
 export const outlierFactor = 5

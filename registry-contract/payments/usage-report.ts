@@ -1,7 +1,6 @@
-// The signed report of release 42b76520, whose edges send it to all others at the end of each period.
+// The signed report of an edge for one period. Commands read its prices when an owner chooses edges.
 //
-// Its prices still matter: commands read them when an owner chooses edges, and edges of both versions apply `price-max`
-// to them. A present edge leaves the lists empty, because the use of a site is private.
+// The lists are filled only while a network pays through the contract of release 42b76520 (reported-earnings.ts).
 
 import { createPublicKey, verify } from 'node:crypto'
 import * as v from 'valibot'
@@ -10,20 +9,35 @@ import { Fault } from '../../base/fault.ts'
 import { hex, type Infer, parse, recordOf, wholeNumber } from '../../base/schema.ts'
 import { priceNames } from './prices.ts'
 
-const text = v.string()
+export const [nearMax, verifiedMax, usesMax] = [8, 64, 10_000]
+
+const text = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
+const keys = (countMax: number) => v.pipe(v.array(hex(32)), v.maxLength(countMax))
+const word = text(/^[a-z0-9-]{1,63}$/)
+const use = v.object({ site: word, payer: hex(20), service: word, unit: word, amount: wholeNumber })
+
+export function useKey({ site, payer, service, unit }: Infer<typeof use>): string {
+  return `${site} ${payer} ${service} ${unit}`
+}
 
 const usageReport = v.object({
   chainId: wholeNumber,
   peerKey: hex(32),
   owner: hex(20),
-  address: text,
+  address: text(/^[0-9a-f.:]{2,45}$/),
   /** The period begins at this time, in seconds since the epoch. */
   start: wholeNumber,
   /** The prices are INXT wei in decimal digits. */
-  prices: recordOf(v.picklist(priceNames), v.pipe(text, v.regex(/^\d{1,30}$/))),
-  near: v.array(text),
-  verified: v.array(text),
-  uses: v.array(v.object({ site: text, payer: text, service: text, unit: text, amount: wholeNumber })),
+  prices: recordOf(v.picklist(priceNames), text(/^\d{1,30}$/)),
+  /** These are the keys of the nearest edges that were alive in the period. */
+  near: keys(nearMax),
+  /** These edges have sent data that matched its hash. */
+  verified: keys(verifiedMax),
+  uses: v.pipe(
+    v.array(use),
+    v.maxLength(usesMax),
+    v.check(uses => new Set(uses.map(useKey)).size === uses.length, 'a use is listed twice'),
+  ),
   signature: hex(64),
 })
 

@@ -63,7 +63,7 @@ function termsText(grant: Omit<Grant, 'signature'>): string {
 }
 
 export function isGrantText(text: string): boolean {
-  return /^INXT (upload|statistics|logs|secret names|stored values|command)\n/.test(text)
+  return /^INXT (upload|statistics|logs|secret names|stored values|command|statements of use)\n/.test(text)
 }
 
 /** Returns the value of an Authorization header. */

@@ -1,7 +1,9 @@
-// Sends the claims of an edge with the key on its server. The code that signs is loaded with the first claim.
+// Signs and sends for an edge with the key on its server. The code that signs is loaded with the first claim.
 
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { parseQuantity } from '../../../registry-contract/sync/parse-answers.ts'
 import type { ChainPart } from '../../chain/chain.ts'
@@ -9,9 +11,31 @@ import { operatorKey } from '../../chain/edge-registration.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { Sender } from '../billing.ts'
 
+type Context = Pick<EdgeContext, 'settings' | 'folder' | 'log'>
+
+/** Fault `payment/refused` if the server has no key. */
+export async function openEdgeWallet(
+  context: Context,
+  addresses: ChainPart['addresses'],
+  rpc: Rpc,
+): Promise<Wallet> {
+  const key = await operatorKey(context, addresses)
+  if (key === undefined)
+    throw new Fault('payment/refused', 'this edge has no wallet', {
+      hint: 'Its owner collects with `inxt earnings claim`.',
+    })
+  const { createWallet } = await import('../../../registry-contract/io/wallet/wallet.ts')
+  return createWallet({
+    rpc,
+    chainId: addresses.chainId,
+    key,
+    sentFolder: join(context.folder, 'transactions'),
+  })
+}
+
 /** Returns undefined if the operator collects by hand. */
 export function createSender(
-  context: Pick<EdgeContext, 'settings' | 'folder' | 'log'>,
+  context: Context,
   { endpoints, addresses }: Pick<ChainPart, 'endpoints' | 'addresses'>,
 ): Sender | undefined {
   const inxtPerEth = BigInt(context.settings['payments.inxtPerEth'])
@@ -24,15 +48,7 @@ export function createSender(
   return {
     gasPrice: async () => BigInt((await readPrice()).wei) * inxtPerEth,
     async send(call, worth) {
-      const key = await operatorKey(context, addresses)
-      if (key === undefined)
-        throw new Fault('payment/refused', 'this edge has no wallet', {
-          hint: 'Collect with `inxt earnings claim` and the wallet of its owner.',
-        })
-      const { createWallet } = await import('../../../registry-contract/io/wallet/wallet.ts')
-      const { rpc } = await readPrice()
-      const sentFolder = join(context.folder, 'transactions')
-      const wallet = await createWallet({ rpc, chainId: addresses.chainId, key, sentFolder })
+      const wallet = await openEdgeWallet(context, addresses, (await readPrice()).rpc)
       wallet.limitGasCost(worth / inxtPerEth)
       await wallet.send(call)
     },

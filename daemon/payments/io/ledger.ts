@@ -176,16 +176,13 @@ export class Ledger {
       // The availability of a period depends on the week before it.
       this.#sql.run`DELETE FROM period2 WHERE start < ${start - weekPeriods * this.#periodS}`
       this.#sql.run`DELETE FROM copy2 WHERE start < ${start}`
-      if (this.#hasReports()) this.#sql.run`DELETE FROM report1 WHERE start < ${start}`
     })
   }
 
-  /**
-   * Takes over this edge's own reports of release 42b76520, until the edge has counted by itself. Their table stays
-   * until its periods expire, so that the release can still be started to claim them.
-   */
+  /** Takes over this edge's own reports of release 42b76520, until the edge has counted by itself. */
   importReports(peerKey: string): void {
-    if (!this.#hasReports() || this.#state('hasCounted')) return
+    const table = this.#sql.get`SELECT 1 FROM sqlite_schema WHERE name = 'report1'`
+    if (table === undefined || this.#state('hasCounted')) return
     inOneStep(this.#database, () => {
       let at: number | undefined
       const rows = this.#sql.all`
@@ -206,10 +203,6 @@ export class Ledger {
       const counted = this.#sql.get`SELECT counted FROM counted1`?.['counted']
       if (at !== undefined) this.#setState('reading', { at, counted: JSON.parse(`${counted ?? '{}'}`) })
     })
-  }
-
-  #hasReports(): boolean {
-    return this.#sql.get`SELECT 1 FROM sqlite_schema WHERE name = 'report1'` !== undefined
   }
 
   #add({ start, prices, servedS, uses }: Page): void {

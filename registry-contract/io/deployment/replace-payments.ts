@@ -61,5 +61,7 @@ export async function withSuccessor(
     throw new Fault('chain/reverted', `Transaction ${transaction} has created no contract.`)
   const creationHash = createHash('sha256').update(creation).digest('hex')
   const EdgePayments = { address: contract, codeHash, creationHash, blockNumber }
-  return { ...addresses, paymentFormat: 2, contracts: { ...addresses.contracts, EdgePayments } }
+  const { voucherContract } = new PaymentContracts({ rpc, addresses })
+  const contracts = { ...addresses.contracts, EdgePayments }
+  return { ...addresses, paymentFormat: 2, ...(voucherContract && { voucherContract }), contracts }
 }

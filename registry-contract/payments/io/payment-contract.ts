@@ -10,7 +10,7 @@ import { logsOf } from '../../io/name-history.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { parseQuantity } from '../../sync/parse-answers.ts'
 import { type Prices, priceNames } from '../prices.ts'
-import { billIn, type PaymentContracts, type SentBill } from './read-payments.ts'
+import { billIn, type PaymentContracts, type SentBill, voucherEvent } from './read-payments.ts'
 
 export const accountInterface = new Interface(accountCalls)
 export const paymentInterface = new Interface(edgePaymentCalls)
@@ -21,6 +21,8 @@ export interface Terms {
   readonly pricesMax: Prices
   /** Each entry of the EdgeRegistry may bill this many INXT wei for a period. */
   readonly caps: ReadonlyMap<number, bigint>
+  /** No policy chooses these entries again. The contract stores them with a cap of 0. */
+  readonly dropped?: readonly number[]
 }
 
 /** EdgePayments.sol stores the edges as bits, in this many groups at most. */
@@ -46,12 +48,16 @@ export async function readTerms(
     for (let i = 0; i < groupSize; i++)
       if ((members >> BigInt(i)) & 1n) caps.set(Number(group) * groupSize + i, cap)
   const pricesMax = Object.fromEntries(priceNames.map((name, i) => [name, prices[i]]))
-  return { from: Number(from), pricesMax, caps: new Map([...caps].sort(([a], [b]) => a - b)) }
+  const sorted = [...caps].sort(([a], [b]) => a - b)
+  const dropped = sorted.flatMap(([entry, cap]) => (cap === 0n ? entry : []))
+  return { from: Number(from), pricesMax, caps: new Map(sorted.filter(([, cap]) => cap > 0n)), dropped }
 }
 
 /** `from` is 0 for the next period. Fault `input/invalid` for terms that the contract cannot store. */
-export function termsCall({ from, pricesMax, caps }: Terms): string {
-  const groups = Map.groupBy(caps, ([entry, cap]) => `${Math.floor(entry / groupSize)} ${cap}`)
+export function termsCall({ from, pricesMax, caps, dropped = [] }: Terms): string {
+  const groupOf = ([entry, cap]: readonly [number, bigint]): string =>
+    `${Math.floor(entry / groupSize)} ${cap}`
+  const groups = Map.groupBy(caps, groupOf)
   if (groups.size > limitsMax)
     throw new Fault(
       'input/invalid',
@@ -60,11 +66,15 @@ export function termsCall({ from, pricesMax, caps }: Terms): string {
         hint: 'Allow fewer edges, or give more of them the same cap.',
       },
     )
-  const limits = [...groups.values()].map(group => {
-    const [first, cap] = group[0]!
-    const members = group.reduce((bits, [entry]) => bits | (1n << BigInt(entry % groupSize)), 0n)
-    return [cap, Math.floor(first / groupSize), members]
-  })
+  const zeros = dropped.flatMap(entry => (caps.has(entry) ? [] : [[entry, 0n] as const]))
+  // An owner can always drop an edge, even if there is no room to remember it.
+  const limits = [...groups.values(), ...Map.groupBy(zeros, groupOf).values()]
+    .slice(0, limitsMax)
+    .map(group => {
+      const [first, cap] = group[0]!
+      const members = group.reduce((bits, [entry]) => bits | (1n << BigInt(entry % groupSize)), 0n)
+      return [cap, Math.floor(first / groupSize), members]
+    })
   return paymentInterface.encodeFunctionData('setTerms', [
     from,
     priceNames.map(name => pricesMax[name] ?? 0n),
@@ -72,34 +82,37 @@ export function termsCall({ from, pricesMax, caps }: Terms): string {
   ])
 }
 
-/** The edges that signed the bills of an account for the contract of release 42b76520. */
-export interface Approvers {
-  readonly needed: number
-  readonly keys: readonly string[]
-  /** The account has paid edges since this second. */
-  readonly since: number
-}
+type Source = { readonly rpc: Rpc; readonly addresses: Addresses }
 
-export async function readApprovers(
-  reader: Reader,
-  { accounts }: PaymentContracts,
-  payer: string,
-): Promise<Approvers | undefined> {
-  const callView = createViewCaller(reader)
-  const [account] = await callView(accounts, accountInterface, 'account', payer)
-  if (account.approversFrom === 0n) return undefined
-  // By position: `keys` is a method of the result.
-  const [[needed, keys]] = await callView(accounts, accountInterface, 'approversOf', account.approvers)
-  const since = Number(account.formerFrom || account.approversFrom)
-  return { needed: Number(needed), keys: [...keys].map(key => String(key).toLowerCase()), since }
+async function paymentLogs({ rpc, addresses }: Source, filter: object) {
+  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
+  return logsOf(rpc, filter, Math.min(addresses.contracts.PaymentAccounts!.blockNumber, height), height)
 }
 
 /** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of `logsOf`. */
-export async function billsOn(
-  { rpc, addresses }: { readonly rpc: Rpc; readonly addresses: Addresses },
-  filter: object,
-): Promise<SentBill[]> {
-  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-  const from = Math.min(addresses.contracts.EdgePayments!.blockNumber, height)
-  return (await logsOf(rpc, filter, from, height)).map(billIn)
+export async function billsOn(source: Source, filter: object): Promise<SentBill[]> {
+  return (await paymentLogs(source, filter)).map(billIn)
+}
+
+const chargedEvent = new Interface([
+  'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
+])
+
+/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of `logsOf`. */
+export async function vouchersOn(source: Source, { accounts, voucherContract }: PaymentContracts) {
+  const topics = [[chargedEvent.getEvent('Charged')!.topicHash, voucherEvent]]
+  const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
+  let [payers, amount] = [[] as string[], 0n]
+  // The charges of a voucher are logged right before it.
+  for (const log of await paymentLogs(source, { address: [accounts, voucherContract], topics })) {
+    const charge = chargedEvent.parseLog({ topics: [...log.topics], data: log.data })?.args
+    if (charge === undefined) {
+      vouchers.push({ ...billIn(log), payers, amount })
+      ;[payers, amount] = [[], 0n]
+    } else {
+      payers.push(`${charge['payer']}`.toLowerCase())
+      amount += charge['amount'] + charge['unpaid']
+    }
+  }
+  return vouchers
 }

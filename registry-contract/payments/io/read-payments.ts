@@ -11,6 +11,7 @@ import { parseData } from '../../sync/parse-answers.ts'
 import type { Bill, Offer, Standing } from '../bills.ts'
 import type { Funds } from '../funds.ts'
 import { priceNames } from '../prices.ts'
+import type { VoucherRules } from '../reported-earnings.ts'
 
 type Caller = Pick<Rpc, 'call'>
 /** A text is hexadecimal, with 0x. */
@@ -45,6 +46,7 @@ export interface EntryOnChain {
   /** 0 means that there is no entry. */
   readonly entry: number
   readonly hasLeft: boolean
+  readonly payout: string
   /** It is 0.0.0.0 if the edge has none. */
   readonly ipv4: string
 }
@@ -58,7 +60,7 @@ export async function readEdgeEntry(
 ): Promise<EntryOnChain> {
   const word = await read(rpc, registry, 'edge(bytes32,address)', peerKey, owner)
   const ipv4 = hexToBytes(digitsOf(word(5)).slice(0, 8)).join('.')
-  return { peerKey, owner, entry: Number(word(3)), hasLeft: word(4) !== 0n, ipv4 }
+  return { peerKey, owner, entry: Number(word(3)), hasLeft: word(4) !== 0n, payout: addressOf(word(2)), ipv4 }
 }
 
 /** A bill on the chain. */
@@ -68,11 +70,41 @@ export interface SentBill extends Bill {
   readonly received: bigint
 }
 
+const billedEvent = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
+/** The contract of release 42b76520 logs this for a voucher. */
+export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)')
+
+/** A voucher has several payers, so its `payer` is empty, and its `amount` is what the edge received. */
 export function billIn({ topics, data }: { topics: readonly string[]; data: string }): SentBill {
   const word = wordsOf(`0x${topics.slice(1).map(digitsOf).join('')}${data.slice(2)}`)
-  const [entry, start, end] = [Number(word(0)), Number(word(2)), Number(word(3))]
-  return { entry, payer: addressOf(word(1)), start, end, amount: word(4), received: word(5) }
+  const [entry, received] = [Number(word(0)), word(5)]
+  return topics[0] === voucherEvent
+    ? { entry, payer: '', start: Number(word(3)), end: Number(word(4)), amount: received, received }
+    : {
+        entry,
+        payer: addressOf(word(1)),
+        start: Number(word(2)),
+        end: Number(word(3)),
+        amount: word(4),
+        received,
+      }
 }
+
+/** `needed` of the edges with these operator keys must sign a voucher. */
+export interface Approvers {
+  readonly needed: number
+  readonly keys: readonly string[]
+}
+
+/** The approvers with this id sign for the periods that begin in [from, until). */
+interface Approval {
+  readonly id: string
+  readonly from: number
+  readonly until: number
+}
+
+const collector = `0x${bytesToHex(utf8ToBytes('collector')).padEnd(64, '0')}`
+const unlimited = 2n ** 128n
 
 /** One call asks for this many names. */
 const namesMax = 500
@@ -82,8 +114,11 @@ export class PaymentContracts {
   /** These are the addresses of PaymentAccounts and EdgePayments. */
   readonly accounts: string
   readonly payments: string
-  /** It is false for the EdgePayments of release 42b76520, which has no terms and pays no present edge. */
+  /** It is false if `payments` is the contract of release 42b76520. */
   readonly hasTerms: boolean
+  /** This is the address of that contract, if the network began with it. */
+  readonly voucherContract: string | undefined
+  readonly chainId: number
   readonly #rpc: Caller
   readonly #addresses: Addresses
   #periodS: number | undefined
@@ -98,6 +133,8 @@ export class PaymentContracts {
     this.accounts = PaymentAccounts.address
     this.payments = EdgePayments.address
     this.hasTerms = addresses.paymentFormat === 2
+    this.voucherContract = this.hasTerms ? addresses.voucherContract : this.payments
+    this.chainId = addresses.chainId
     this.#rpc = rpc
     this.#addresses = addresses
   }
@@ -109,6 +146,67 @@ export class PaymentContracts {
   /** Whether edges can bill now. They cannot during the notice of a new contract. */
   async isOpen(): Promise<boolean> {
     return this.hasTerms && (await read(this.#rpc, this.payments, 'isOpen()'))(0) !== 0n
+  }
+
+  /** Whether the network still pays through the contract of release 42b76520. */
+  async takesVouchers(): Promise<boolean> {
+    if (this.voucherContract === undefined) return false
+    return (
+      (await read(this.#rpc, this.accounts, 'holds(bytes32,address)', collector, this.voucherContract))(0) !==
+      0n
+    )
+  }
+
+  /** Returns the second at which that contract stops. It is infinite until the governor has announced it. */
+  async vouchersUntil(): Promise<number> {
+    const word = await read(
+      this.#rpc,
+      this.accounts,
+      'grants(bytes32,address)',
+      collector,
+      this.voucherContract!,
+    )
+    return Number(word(1)) || Number.POSITIVE_INFINITY
+  }
+
+  async voucherRules(): Promise<VoucherRules> {
+    const unconfirmedMax = (await read(this.#rpc, this.voucherContract!, 'unconfirmedMax()'))(0)
+    return { periodS: await this.periodS(), unconfirmedMax }
+  }
+
+  /** Returns the end of the last voucher that these approvers signed for an edge. */
+  async voucherEnd(entry: number, id: string): Promise<number> {
+    return Number((await read(this.#rpc, this.voucherContract!, 'paidUntil(uint48,bytes24)', entry, id))(0))
+  }
+
+  /** Returns the present approvers of an account, and then the former ones. */
+  async approvals(payer: string): Promise<Approval[]> {
+    const word = await read(this.#rpc, this.accounts, 'account(address)', payer)
+    return [
+      { id: `0x${digitsOf(word(7))}`, from: Number(word(8)), until: Number.POSITIVE_INFINITY },
+      { id: `0x${digitsOf(word(9))}`, from: Number(word(10)), until: Number(word(8)) },
+    ].filter(({ from }) => from !== 0)
+  }
+
+  async approvers(id: string): Promise<Approvers> {
+    const word = await read(this.#rpc, this.accounts, 'approversOf(bytes24)', id)
+    const keys: string[] = []
+    while (keys.length < word(3)) keys.push(addressOf(word(4 + keys.length)))
+    return { needed: Number(word(1)), keys }
+  }
+
+  /** Under that contract, an account with approvers pays every edge for all its names. */
+  async voucherStanding(entry: number, payer: string, sites: readonly string[]): Promise<Standing> {
+    const approvals = await this.approvals(payer)
+    const pricesMax = Object.fromEntries(priceNames.map(name => [name, unlimited]))
+    const ends = await Promise.all(approvals.map(({ id }) => this.voucherEnd(entry, id)))
+    return {
+      ...(await this.funds(payer)),
+      paidUntil: Math.max(0, ...ends),
+      owed: 0n,
+      offers: approvals.map(({ from }) => ({ from, cap: unlimited, pricesMax })),
+      acceptedFrom: new Map(sites.map(site => [site, 0])),
+    }
   }
 
   entryOf(peerKey: string, owner: string): Promise<EntryOnChain> {
@@ -165,10 +263,14 @@ export class PaymentContracts {
     return { to: this.payments, data: encode(signature, [peerKey, owner, 96, bills.length, ...words]) }
   }
 
-  /** Returns the filter for the logs of bills, which `billIn` reads. */
+  /** Returns the filter for the logs of bills, which `billIn` reads. Those of an entry include its vouchers. */
   billFilter({ entry, payer }: { entry?: number; payer?: string }): object {
     const topicOf = (word?: Word): string | null => (word === undefined ? null : `0x${digitsOf(word)}`)
-    const event = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
-    return { address: this.payments, topics: [event, topicOf(entry), topicOf(payer)] }
+    return entry !== undefined && payer === undefined && this.voucherContract !== undefined
+      ? {
+          address: [...new Set([this.payments, this.voucherContract])],
+          topics: [[billedEvent, voucherEvent], topicOf(entry)],
+        }
+      : { address: this.payments, topics: [billedEvent, topicOf(entry), topicOf(payer)] }
   }
 }

@@ -1,0 +1,95 @@
+// Recomputes the bills on the chain from the statements of edges, or vouchers from their reports. Amounts are in INXT
+// wei. The functions throw the Faults of the chain.
+
+import { withoutFault } from '../../base/fault.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import {
+  billableSpan,
+  type Charge,
+  chargeOf,
+  total,
+  withoutBonus,
+} from '../../registry-contract/payments/bills.ts'
+import { billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import type { PaymentContracts, SentBill } from '../../registry-contract/payments/io/read-payments.ts'
+import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { newestTime } from './owner-account.ts'
+import { inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
+import { type Statement, Statements } from './statements.ts'
+
+export interface VerifiedBill extends SentBill {
+  /** It is undefined for an edge that is no longer registered. */
+  readonly edge: PaidEdge | undefined
+  /** A bill has either this amount or the reason why it is missing. */
+  readonly recomputed?: bigint
+  readonly unchecked?: 'private' | 'the edge has left' | 'no statement' | 'no reports'
+}
+
+/** An edge may have left the bonuses out. */
+function sumFor({ start, end, amount }: SentBill, charges: readonly Charge[]): bigint {
+  const billed = charges.filter(charge => charge.start >= start && charge.start < end)
+  const plain = total(billed, charge => withoutBonus(charge).amount)
+  return amount === plain ? plain : total(billed, charge => charge.amount)
+}
+
+/** Returns the amount that follows from the statement. */
+export function recompute(bill: SentBill, { periods, standing }: Statement): bigint {
+  return sumFor(
+    bill,
+    periods.map(period => chargeOf(period, standing)),
+  )
+}
+
+/** Edges keep no statements for older bills. */
+export async function recentBills(
+  chain: OpenChain,
+  contracts: PaymentContracts,
+  payer?: string,
+): Promise<SentBill[]> {
+  const { from } = billableSpan(await newestTime(chain), await contracts.periodS())
+  const bills = await billsOn(chain, contracts.billFilter(payer === undefined ? {} : { payer }))
+  return bills.filter(({ start, amount }) => start >= from && amount > 0n)
+}
+
+export async function listBills(chain: OpenChain, contracts: PaymentContracts): Promise<VerifiedBill[]> {
+  const edges = new Map((await paidEdges(chain, contracts)).map(edge => [edge.entry, edge]))
+  const bills = await recentBills(chain, contracts)
+  return bills.map(bill => ({ ...bill, edge: edges.get(bill.entry), unchecked: 'private' }))
+}
+
+/** Checks the bills that the wallet's account got, and those that its edges sent. */
+export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
+  await using statements = await Statements.open(chain, wallet)
+  const account = wallet.address.toLowerCase()
+  const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
+  const all = await listBills(chain, statements.contracts)
+  const bills = all.filter(({ payer, edge }) => payer === account || isOwn(edge))
+  const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])
+  const billing = [...new Set(bills.flatMap(({ edge }) => edge ?? []))]
+  const found = new Map(
+    await inBatches(billing, async edge => [edge, await read(edge).catch(withoutFault)] as const),
+  )
+  return bills.map(({ unchecked: _, ...bill }) => {
+    const ofEdge = bill.edge && found.get(bill.edge)
+    if (ofEdge === undefined) return { ...bill, unchecked: bill.edge ? 'no statement' : 'the edge has left' }
+    const statement = ofEdge.find(({ payer }) => payer === bill.payer)
+    return { ...bill, recomputed: statement === undefined ? 0n : recompute(bill, statement) }
+  })
+}
+
+/** Checks all payments of a network that `takesVouchers`. It needs no wallet, because the reports are public. */
+export async function verifyVouchers(chain: OpenChain, contracts: PaymentContracts): Promise<VerifiedBill[]> {
+  const [vouchers, edges] = await Promise.all([vouchersOn(chain, contracts), paidEdges(chain, contracts)])
+  if (vouchers.length === 0) return []
+  const from = vouchers.reduce((first, { start }) => Math.min(first, start), Number.MAX_SAFE_INTEGER)
+  const contract = new VoucherContract(contracts, reportsOfEdges(edges))
+  const { charges, reports } = await contract.earnings(from, await newestTime(chain))
+  return vouchers.map(({ payers, ...bill }) => {
+    const edge = edges.find(({ entry }) => entry === bill.entry)
+    if (edge === undefined) return { ...bill, edge, unchecked: 'the edge has left' }
+    if (!reports.starts.includes(bill.start)) return { ...bill, edge, unchecked: 'no reports' }
+    const own = charges.filter(({ peerKey, payer }) => peerKey === edge.peerKey && payers.includes(payer))
+    return { ...bill, edge, recomputed: sumFor(bill, own) }
+  })
+}
