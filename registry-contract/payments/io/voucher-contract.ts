@@ -34,6 +34,7 @@ const billsMax = 500
 /** The reports of so many edges are joined, so that one edge cannot hide any. */
 const askedMax = 5
 const sentMax = 40
+const pagesMax = 200
 
 const claimInterface = new Interface([
   'function claim((uint48 entry, address payee, uint40 start, uint40 end, (address payer, uint96 amount)[] bills),' +
@@ -58,7 +59,9 @@ export async function fetchReports(
   isKnown: (start: number, peerKey: string) => boolean,
 ): Promise<UsageReport[]> {
   const found: UsageReport[] = []
-  for (let { from, until } = span; from < until; ) {
+  for (let { from, until } = span, pages = 0; from < until; pages++) {
+    if (pages === pagesMax)
+      throw new Fault('edge/failed', `the reports of ${edge.address} have more than ${pagesMax} pages`)
     const { reports, next } = await callEdge(edge, paymentApi.reports, { query: { from, until } })
     for (const json of reports as (UsageReport | null)[])
       try {
