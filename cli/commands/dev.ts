@@ -27,7 +27,7 @@ const firstPort = 3000
 const portsTried = 20
 /** A build writes many files, so a change counts when nothing has changed since the check before. */
 const checkMs = 150
-/** Large sites are checked less often: the time between two checks, in times of what one takes. */
+/** While nothing changes, large sites are checked less often: the time between two checks, in times of what one takes. */
 const checkCost = 50
 
 /** Runs until a signal. Faults: input/invalid, config/*, build/failed, net/port-taken. */
@@ -120,8 +120,8 @@ function followVersion(version: () => Promise<string>, action: () => Promise<voi
       const startedAt = realClock.now()
       // While a build empties the folder, it may not exist.
       const now = await version().catch(() => before)
-      waitMs = Math.max(checkMs, checkCost * (realClock.now() - startedAt))
       const isSettled = now === before
+      waitMs = isSettled ? Math.max(checkMs, checkCost * (realClock.now() - startedAt)) : checkMs
       before = now
       if (!isSettled || now === reported || end.signal.aborted) continue
       reported = now
