@@ -27,7 +27,7 @@ const firstPort = 3000
 const portsTried = 20
 /** A build writes many files, so a change counts when nothing has changed since the check before. */
 const checkMs = 150
-/** While nothing changes, large sites are checked less often: the time between two checks, in times of what one takes. */
+/** While nothing changes, the pause between two checks is this many times as long as one takes. */
 const checkCost = 50
 
 /** Runs until a signal. Faults: input/invalid, config/*, build/failed, net/port-taken. */
