@@ -50,7 +50,10 @@ export class EndpointPool {
 
   /** Returns the newest block on which a majority agrees. Throws Fault `chain/unreachable`. */
   newest(): Promise<TrustedHeader> {
-    const onWarning: HeaderWarning = (host, what) => this.#failed(host, what)
+    const onWarning: HeaderWarning = (host, what) => {
+      // Honest endpoints get a new block at different moments.
+      if (!what.startsWith('It lags')) this.#failed(host, what)
+    }
     // A majority knows the time better than this machine.
     return this.#vote(endpoints =>
       createQuorumHeaders({ endpoints, quorum: this.quorum, depth: 0, onWarning }).newest(

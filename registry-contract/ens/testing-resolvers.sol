@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Contracts for tests: the interface of the Universal Resolver (ENSIP-23), and two unusual resolvers.
+// Contracts for tests: the interface of the Universal Resolver (ENSIP-23), and unusual resolvers.
 pragma solidity ^0.8.24;
 
 error OffchainLookup(address sender, string[] urls, bytes data, bytes4 callback, bytes extraData);
@@ -118,5 +118,17 @@ contract BlockHashResolver {
     function contenthash(bytes32) external view returns (bytes memory) {
         require(blockhash(block.number - 1) != 0);
         return content;
+    }
+}
+
+/// Uses more gas than a proved call has.
+contract BusyResolver {
+    function supportsInterface(bytes4 id) external pure returns (bool) {
+        return id == this.contenthash.selector || id == this.supportsInterface.selector;
+    }
+
+    function contenthash(bytes32) external view returns (bytes memory) {
+        for (uint256 start = gasleft(); start - gasleft() < 3_000_000;) {}
+        return hex"e30101701220a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1";
     }
 }

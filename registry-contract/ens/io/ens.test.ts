@@ -108,6 +108,13 @@ describe('ENS', () => {
     await assert.rejects(ensOver([await liar(), chain]).lookUp('odd.eth'), /2 endpoints must agree/)
   })
 
+  test('a lack of gas here is not taken for a failure of the contract', async () => {
+    await contracts.setResolver('busy.eth', 'BusyResolver')
+    const { contenthash, source } = await ensOver([chain]).lookUp('busy.eth')
+    assert.equal(`0x${toHex(contenthash!)}`, honest)
+    assert.match(source, /^quorum .* needs more than \d+ gas$/)
+  })
+
   test('with a light client, endpoints that all lie get no vote', async () => {
     const lightClient = () => new EndpointPool([chain], Date.now, () => {}).newest()
     await assert.rejects(ensOver([await liar()], { lightClient }).lookUp('site.eth'), {

@@ -1,9 +1,9 @@
 // Executes a call of a contract on this machine, on proved state, so that no endpoint can choose its result.
 //
 // Anybody can deploy a resolver contract, and an EVM in JavaScript is slow. So a call has little gas, the costly
-// precompiled contracts are missing, and other work runs before each inner call.
+// precompiled contracts are missing, and all calls together run only one short slice in each turn of the event loop.
 
-import { setImmediate } from 'node:timers'
+import { setImmediate } from 'node:timers/promises'
 import { createCustomCommon, Hardfork, Mainnet } from '@ethereumjs/common'
 import { createAddressFromBigInt, createAddressFromString } from '@ethereumjs/util'
 import { createVM, type VM } from '@ethereumjs/vm'
@@ -28,6 +28,21 @@ const customPrecompiles = [...Array.from({ length: 13 }, (_, i) => 5 + i), 0x100
   function: unprovable('uses costly cryptography'),
 }))
 
+let lastSlice = Promise.resolve()
+const nextSlice = (): Promise<void> => (lastSlice = lastSlice.then(() => setImmediate()))
+
+let jumps = 0
+const jumpsPerSlice = 100
+/** Every loop passes this instruction. */
+const customOpcodes = [
+  {
+    opcode: 0x5b,
+    opcodeName: 'JUMPDEST',
+    baseFee: 1,
+    logicFunction: () => (++jumps % jumpsPerSlice === 0 ? nextSlice() : undefined),
+  },
+]
+
 /** Throws Unprovable, and the Faults of the state's requests. */
 export async function provedCall(
   state: ProvedState,
@@ -38,10 +53,10 @@ export async function provedCall(
   const { evm } = await createVM({
     common: createCustomCommon({ chainId }, Mainnet, { hardfork: Hardfork.Osaka }),
     stateManager: state,
-    evmOpts: { customPrecompiles },
+    evmOpts: { customPrecompiles, customOpcodes },
   })
   Object.assign(evm, { blockchain: { getBlock: unprovable('reads the hash of an earlier block') } })
-  evm.events!.on('beforeMessage', (_, done) => void setImmediate(done!))
+  evm.events!.on('beforeMessage', (_, done) => void nextSlice().then(() => done!()))
   const known = { number: BigInt(block.number), timestamp: BigInt(block.minedAt / 1000) }
   const header = new Proxy(known, {
     get: (_, field: keyof typeof known) => known[field] ?? unprovable(`reads ${field} of the block`)(),
