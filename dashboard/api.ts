@@ -11,15 +11,24 @@ export const token = {
   remove: (): void => sessionStorage.removeItem(tokenKey),
 }
 
-/** Rejects with two lines of the server's error: what happened, and what to try. */
+export const endedText = isSite
+  ? 'No edge answers this page. Check your connection.'
+  : 'The program that serves this page has ended. Start it again.'
+
+/** `fetch` rejects with a TypeError if no server answers. */
+function explain(error: unknown): never {
+  throw error instanceof TypeError ? new Error(endedText) : error
+}
+
+/** Rejects with the code and two lines of the server's error: what happened, and what to try. */
 export async function request(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers)
   const known = token.read()
   if (known !== null) headers.set('Authorization', `Bearer ${known}`)
-  const response = await fetch(path, { ...init, headers })
+  const response = await fetch(path, { ...init, headers }).catch(explain)
   if (response.ok) return response
-  const { what, hint } = (await response.json()) as { what?: string; hint?: string }
-  throw new Error([what, hint].filter(Boolean).join('\n'))
+  const { code, what, hint } = (await response.json()) as { code?: string; what?: string; hint?: string }
+  throw Object.assign(new Error([what, hint].filter(Boolean).join('\n')), { code })
 }
 
 export async function ask<Answer>(
@@ -27,7 +36,7 @@ export async function ask<Answer>(
   query: Readonly<Record<string, string>> = {},
 ): Promise<Answer> {
   const parameters = new URLSearchParams(query)
-  if (isSite) return (await askNetwork(path, parameters)) as Answer
+  if (isSite) return (await askNetwork(path, parameters).catch(explain)) as Answer
   return (await (await request(`${path}?${parameters}`)).json()) as Answer
 }
 

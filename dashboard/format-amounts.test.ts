@@ -19,12 +19,12 @@ test('bars show every day, also those without an amount', () => {
   ]
   const bars = barsOf(rows, Date.UTC(2026, 11, 23, 12), 3)
   assert.deepEqual(bars, [
-    { day: '2026-12-21', wei: '20', height: 0.5 },
-    { day: '2026-12-22', wei: '0', height: 0 },
-    { day: '2026-12-23', wei: '40', height: 1 },
+    { day: '2026-12-21', wei: '20' },
+    { day: '2026-12-22', wei: '0' },
+    { day: '2026-12-23', wei: '40' },
   ])
   assert.equal(sumOf(rows), '159')
-  assert.ok(barsOf([], 0, 2).every(({ height }) => height === 0))
+  assert.ok(barsOf([], 0, 2).every(({ wei }) => wei === '0'))
 })
 
 test('causes are sums of all days, largest first', () => {

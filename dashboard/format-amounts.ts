@@ -16,8 +16,6 @@ export function sumOf(rows: readonly { readonly wei: string }[]): string {
 export interface Bar {
   readonly day: string
   readonly wei: string
-  /** The largest bar has height 1. */
-  readonly height: number
 }
 
 const dayMs = 86_400_000
@@ -27,9 +25,7 @@ export function barsOf(rows: readonly UseOfDay[], today: number, count: number):
   const days = Array.from({ length: count }, (_, i) =>
     new Date(today - (count - 1 - i) * dayMs).toISOString().slice(0, 10),
   )
-  const sums = days.map(day => ({ day, wei: sumOf(rows.filter(row => row.day === day)) }))
-  const largest = Math.max(1, ...sums.map(({ wei }) => Number(wei)))
-  return sums.map(({ day, wei }) => ({ day, wei, height: Number(wei) / largest }))
+  return days.map(day => ({ day, wei: sumOf(rows.filter(row => row.day === day)) }))
 }
 
 /** A cause is the total cost of one site and service. */

@@ -46,3 +46,33 @@ export function durationText(ms: number): string {
 export function countText(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
 }
+
+/** `3 hours ago`. */
+export function agoText(at: number): string {
+  const ms = Date.now() - at
+  return ms < 60_000 ? 'just now' : `${durationText(ms)} ago`
+}
+
+export const numberText = (value: number): string => Math.round(value).toLocaleString('en')
+
+/** `12.3K`. */
+export function shortNumberText(value: number): string {
+  return value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 3 })
+}
+
+/** A small share is never shown as none, and a large one never as all. */
+export function shareText(part: number, whole: number): string {
+  if (whole === 0) return '–'
+  const percent = Math.round((100 * part) / whole)
+  if (percent === 0 && part > 0) return '< 1 %'
+  return percent === 100 && part < whole ? '> 99 %' : `${percent} %`
+}
+
+/** `0x5aae…eaed`. */
+export const accountText = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`
+
+/** These characters are also in the address of a version. */
+export const versionText = (cid: string): string => cid.slice(-8)
+
+/** Returns a URL without its scheme and its last slash. */
+export const hostText = (url: string): string => url.replace(/^https?:\/\/|\/$/g, '')

@@ -1,108 +1,84 @@
-// The page of `inxt dashboard`: the network, the visitor's sites, what they cost, and what edges earn.
+// The page of `inxt dashboard`: the visitor's sites, the network, what sites cost, and what edges earn.
 
 import { render } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { isUp, type NetworkOverview } from '../client/dashboard/edge-summaries.ts'
-import { ask } from './api.ts'
-import { Earnings } from './earnings.tsx'
-import { Network, type Sample } from './network-page.tsx'
+import { isUp } from '../client/dashboard/edge-summaries.ts'
+import { Loading, Problem } from './controls/states.tsx'
+import { Toasts } from './controls/toasts.tsx'
+import { EdgePage } from './network/edge-page.tsx'
+import { Members } from './network/members.tsx'
+import { NetworkPage } from './network/network-page.tsx'
+import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.ts'
 import { isSite } from './network-source.ts'
+import { Earnings } from './payments/earnings.tsx'
+import { Spending } from './payments/spending.tsx'
+import { useRoute } from './route.ts'
 import { Sites } from './sites/sites.tsx'
-import { Spending } from './spending.tsx'
-import { VisitorAccount } from './wallet/sign-in.tsx'
+import { SignedIn, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
-const pollMs = 2000
-const pages = {
-  '#network': 'Network',
-  '#sites': 'Sites',
-  '#spending': 'Spending',
-  '#earnings': 'Earnings',
-} as const
-type PageName = keyof typeof pages
+const titles = {
+  sites: 'Sites',
+  network: 'Network',
+  members: 'Members',
+  spending: 'Spending',
+  earnings: 'Earnings',
+}
+type PageName = keyof typeof titles
 
-function currentPage(): PageName {
-  return Object.hasOwn(pages, location.hash) ? (location.hash as PageName) : '#network'
+/** The first page is the one that opens. */
+function pagesOf(network: NetworkState | undefined): PageName[] {
+  const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
+  if (network === undefined) return first
+  return first.concat(network.isPrivate ? (isSite ? [] : ['members']) : ['spending', 'earnings'])
 }
 
-const goneText = isSite
-  ? 'No edge answers this page. Check your connection.'
-  : 'The dashboard has ended. Start it again with `inxt dashboard`.'
+function Content({ page, below }: { readonly page: PageName; readonly below: readonly string[] }) {
+  if (page === 'spending') return <Spending />
+  if (page === 'earnings') return <Earnings />
+  if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
+  return <SignedIn>{page === 'members' ? <Members /> : <Sites route={below} />}</SignedIn>
+}
 
-function stateText(sample: Sample | undefined): string {
-  if (sample === undefined) return 'Asking the edges…'
-  const { edges, suffix } = sample.overview
+function NetworkStatus({ network: { edges, suffix } }: { readonly network: NetworkState }) {
   const up = edges.filter(isUp).length
-  return `${up} of ${edges.length} edges of .${suffix} answer`
+  return (
+    <span class={`dot ${up === edges.length ? 'good' : up === 0 ? 'bad' : 'warning'}`}>
+      {up} of {edges.length} edges of .{suffix} answer
+    </span>
+  )
 }
 
 function Dashboard() {
-  const [sample, setSample] = useState<Sample>()
-  const [problem, setProblem] = useState('')
-  const [page, setPage] = useState(currentPage)
+  const [wanted, ...below] = useRoute()
+  const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000)
   const visitor = useVisitorState()
-
-  useEffect(() => {
-    const changed = (): void => setPage(currentPage())
-    addEventListener('hashchange', changed)
-    return () => removeEventListener('hashchange', changed)
-  }, [])
-  useEffect(() => {
-    let timer = 0
-    const poll = async (): Promise<void> => {
-      try {
-        setSample({ at: performance.now(), overview: await ask<NetworkOverview>('/network') })
-        setProblem('')
-      } catch (error) {
-        const isGone = error instanceof TypeError
-        setProblem(isGone ? goneText : (error as Error).message)
-      }
-      timer = window.setTimeout(poll, pollMs)
-    }
-    void poll()
-    return () => clearTimeout(timer)
-  }, [])
-
-  const edges = sample?.overview.edges ?? []
-  const isAboutMoney = (hash: string): boolean => hash === '#spending' || hash === '#earnings'
-  const shownPages = Object.entries(pages).filter(
-    ([hash]) => !(sample?.overview.isPrivate && isAboutMoney(hash)),
-  )
+  const pages = pagesOf(network)
+  const page = pages.find(name => name === wanted) ?? pages[0]!
   return (
-    <VisitorContext value={visitor}>
-      <header>
-        <h1>
-          <img src="/icon.svg" alt="" width="28" height="28" />
-          INXT
-        </h1>
-        <nav>
-          {shownPages.map(([hash, title]) => (
-            <a key={hash} href={hash} aria-current={hash === page ? 'page' : undefined}>
-              {title}
-            </a>
-          ))}
-        </nav>
-        <p role="status">{problem === '' && stateText(sample)}</p>
-        <VisitorAccount />
-      </header>
-      <main>
-        {problem && (
-          <p class="problem" role="alert">
-            {problem}
-          </p>
-        )}
-        {isSite && (
-          <p class="soft">
-            This page is a site of the network itself. It reads public data of edges and the chain. To
-            publish, pay and collect, run <code>inxt dashboard</code> on your computer.
-          </p>
-        )}
-        {page === '#network' && <Network sample={sample} />}
-        {page === '#sites' && <Sites edges={edges} />}
-        {page === '#spending' && <Spending />}
-        {page === '#earnings' && sample && <Earnings {...sample.overview} />}
-      </main>
-    </VisitorContext>
+    <NetworkContext value={network}>
+      <VisitorContext value={visitor}>
+        <header>
+          <a class="brand" href={`#${pages[0]}`}>
+            <img src="/icon.svg" alt="" width="26" height="26" />
+            INXT
+          </a>
+          <nav aria-label="Main">
+            {pages.map(name => (
+              <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
+                {titles[name]}
+              </a>
+            ))}
+          </nav>
+          <p role="status">{network && !problem && <NetworkStatus network={network} />}</p>
+          {network && !isSite && <VisitorAccount />}
+        </header>
+        <main>
+          <Problem text={problem} />
+          {network ? <Content page={page} below={below} /> : !problem && <Loading />}
+          <Toasts />
+        </main>
+      </VisitorContext>
+    </NetworkContext>
   )
 }
 

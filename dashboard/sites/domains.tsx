@@ -1,72 +1,145 @@
-// Domains that show a site: a new claim, and what is missing for each existing one.
+// The domains that show a site, and what is missing for each of them.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { DomainOverview } from '../../client/dashboard/network-overview.ts'
-import type { OwnSite } from '../../client/own-sites.ts'
-import { ask } from '../api.ts'
-import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Check, Copyable, Field } from '../controls/fields.tsx'
+import { Card, Choice, Table } from '../controls/layout.tsx'
+import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
+import { useAnswer } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import type { SiteProps } from './site-state.tsx'
 
-interface DomainsProps {
-  readonly site: OwnSite
-  readonly onChange: () => void
-}
+const ways = [
+  ['servers', 'Move the DNS here'],
+  ['records', 'Keep my DNS provider'],
+] as const
 
-export function Domains({ site: { name, domains }, onChange }: DomainsProps) {
-  const action = useAction()
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    const form = event.currentTarget as HTMLFormElement
-    const domain = `${new FormData(form).get('domain')}`
-    if ((await action.run('claim-domain', { domain, name })) === undefined) return
-    form.reset()
-    onChange()
-  }
+export function Domains(props: SiteProps) {
+  const { name, domains } = props.site
+  const add = (
+    <CommandButton
+      label="Add a domain"
+      class="main"
+      title={`Add a domain to ${name}`}
+      confirm="Add"
+      command={({ domain = '' }) => ({ command: 'domain claim', arguments: [domain.trim(), name] })}
+      done="The domain is added."
+      onChange={props.onChange}
+    >
+      <p>
+        Its visitors notice nothing until you change its name servers or its records. The next step shows how.
+      </p>
+      <p>If it shows another site of yours now, it shows {name} from then on.</p>
+      <Field label="Domain" name="domain" placeholder="example.com" required />
+    </CommandButton>
+  )
   return (
     <>
-      {domains.length === 0 && <p class="soft">No domain shows this site. You can add one that you own.</p>}
+      <Card class="wide" title="Domains" note="A domain that you own can show this site." tools={add}>
+        {domains.length === 0 && <Empty title="No domain shows this site" />}
+      </Card>
       {domains.map(domain => (
-        <Domain key={domain} domain={domain} />
+        <Domain key={domain} domain={domain} {...props} />
       ))}
-      <form onSubmit={submit}>
-        <label>
-          Domain <input name="domain" placeholder="example.com" required size={20} />
-        </label>
-        <button type="submit" disabled={action.isRunning}>
-          Add
-        </button>
-      </form>
-      <ActionSteps action={action} />
     </>
   )
 }
 
-function Domain({ domain }: { readonly domain: string }) {
+function Domain({ domain, site, onChange }: SiteProps & { readonly domain: string }) {
   const { visitor } = useVisitor()
-  const [found, setFound] = useState<DomainOverview>()
-  const [problem, setProblem] = useState('')
-  const owner = visitor?.address ?? ''
-  useEffect(() => {
-    ask<DomainOverview>('/domain', { name: domain, owner }).then(setFound, (error: Error) =>
-      setProblem(error.message),
-    )
-  }, [domain, owner])
+  const [round, setRound] = useState(0)
+  const { answer, problem } = useAnswer<DomainOverview>(
+    '/domain',
+    `name=${domain}&owner=${visitor!.address}`,
+    round,
+    30_000,
+  )
+  const isActive = answer?.isServed || answer?.isConfirmedByText
+  const tools = (
+    <>
+      <a class="button" href={`#sites/${site.name}/dns/${domain}`}>
+        DNS records
+      </a>
+      <button type="button" onClick={() => setRound(round + 1)}>
+        Check again
+      </button>
+      <CommandButton
+        label="Remove"
+        title={`Remove ${domain}`}
+        isDangerous
+        typed={domain}
+        command={({ dropMx }) => ({
+          command: 'domain release',
+          arguments: [domain],
+          options: { 'drop-mx': dropMx !== undefined },
+        })}
+        done={`${domain} is removed.`}
+        onChange={onChange}
+      >
+        <p>
+          The edges stop answering for {domain}, with all its records. If they are its name servers, its sites
+          and its mail stop working.
+        </p>
+        <Check name="dropMx" label="Remove it even if mail still depends on its MX records" />
+      </CommandButton>
+    </>
+  )
+  const note = answer && (
+    <>
+      <Badge tone={isActive ? 'good' : 'warning'}>{isActive ? 'Active' : 'Not connected yet'}</Badge>{' '}
+      {answer.isConfirmedByText ? 'A TXT record at your DNS provider confirms it.' : `It ${answer.state}`}
+    </>
+  )
   return (
-    <div class="domain">
-      <p class={found?.isServed ? 'good' : ''}>
-        <b>{domain}</b> {problem || (found ? found.state : 'is being looked up…')}
-      </p>
-      {found && found.nameServers.length > 0 && (
-        <>
-          <p>Enter these name servers at the registrar of the domain, with their addresses:</p>
-          <ul class="files">
-            {found.nameServers.map(({ host, addresses }) => (
-              <li key={host} class="hash">
-                {host} {addresses.join(', ')}
-              </li>
+    <Card class="wide" title={domain} note={note} tools={tools}>
+      <Problem text={problem} />
+      {!answer && !problem && <Loading text="Looking the domain up…" />}
+      <Warnings texts={answer?.securityProblem ? [`${domain} ${answer.securityProblem}`] : []} />
+      {answer && !isActive && <Missing {...answer} />}
+    </Card>
+  )
+}
+
+function Missing({ domain, nameServers, records }: DomainOverview) {
+  const [way, setWay] = useState<(typeof ways)[number][0]>('servers')
+  return (
+    <div class="stack">
+      <Choice label="Way to connect" choices={ways} value={way} choose={setWay} />
+      {way === 'servers' ? (
+        <ol class="stack">
+          <li>
+            <p>If the domain has records, such as those for mail, bring them over first.</p>
+            <Copyable text={`inxt domain import ${domain}`} />
+          </li>
+          <li>
+            <p>Enter these name servers at the registrar, with their addresses.</p>
+            <Table heads={['Name server', 'Addresses']}>
+              {nameServers.map(({ host, addresses }) => (
+                <tr key={host}>
+                  <td class="hash">{host}</td>
+                  <td class="hash">{addresses.join(', ')}</td>
+                </tr>
+              ))}
+            </Table>
+            {nameServers.length < 2 && (
+              <small>Registries require at least two, but this network has fewer edges.</small>
+            )}
+          </li>
+        </ol>
+      ) : (
+        <div>
+          <p>Add these records at your DNS provider. The TXT record comes first, and must stay.</p>
+          <Table heads={['Name', 'Type', 'Data']}>
+            {records.map(({ name, type, data }) => (
+              <tr key={`${type} ${data}`}>
+                <td class="hash">{name}</td>
+                <td>{type}</td>
+                <td class="hash">{data}</td>
+              </tr>
             ))}
-          </ul>
-        </>
+          </Table>
+        </div>
       )}
     </div>
   )

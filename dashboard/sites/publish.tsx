@@ -1,21 +1,42 @@
 // Publishes a folder: the visitor chooses it, sees what changes and what it costs, and then publishes it.
 
 import { useState } from 'preact/hooks'
+import { messageLengthMax } from '../../base/api/publisher.ts'
 import type { PlanOverview } from '../../client/dashboard/network-overview.ts'
 import { send } from '../api.ts'
+import { Icon } from '../controls/icon.tsx'
+import { Card, SiteLink } from '../controls/layout.tsx'
+import { Difference } from '../controls/lists.tsx'
+import { Loading, Problem, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { bytesText, countText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { edgeRules, noSettings, SettingsForm } from './publication-settings.tsx'
 import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from './site-files.tsx'
-import { edgeRules, noSettings, SettingsForm } from './site-settings.tsx'
+import type { SiteProps } from './site-state.tsx'
+import { changeLine } from './versions.tsx'
 
-interface PublishProps {
-  readonly onPublished: (name: string) => void
+export function NewVersion({ site, onChange }: SiteProps) {
+  return (
+    <Card
+      class="wide"
+      title="Publish a folder"
+      note="The folder replaces all files of the site. You see the changes first."
+    >
+      <Publish fixedName={site.name} onChange={onChange} />
+    </Card>
+  )
 }
 
-export function Publish({ onPublished }: PublishProps) {
-  const [name, setName] = useState('')
+export function Publish({
+  fixedName,
+  onChange,
+}: Pick<SiteProps, 'onChange'> & { readonly fixedName?: string }) {
+  const { suffix, isPrivate } = useNetwork()
+  const [name, setName] = useState(fixedName ?? '')
+  const [message, setMessage] = useState('')
   const [files, setFiles] = useState<readonly SiteFile[]>([])
   const [plan, setPlan] = useState<PlanOverview>()
   const [settings, setSettings] = useState(noSettings)
@@ -43,23 +64,37 @@ export function Publish({ onPublished }: PublishProps) {
     setState('')
   }
   return (
-    <>
-      <form class="publish" onSubmit={check}>
+    <div class="stack">
+      <form class="stack" onSubmit={check}>
+        {fixedName === undefined && (
+          <label>
+            Name of the site
+            <span class="suffixed">
+              <input
+                name="site"
+                value={name}
+                required
+                autocomplete="off"
+                autocapitalize="off"
+                onInput={event => {
+                  setName(event.currentTarget.value)
+                  setPlan(undefined)
+                }}
+              />
+              .{suffix}
+            </span>
+          </label>
+        )}
+        <FolderInput files={files} choose={choose} />
         <label>
-          Name of the site
+          Message (optional, and public)
           <input
-            name="site"
-            value={name}
-            required
-            size={18}
+            value={message}
+            maxLength={messageLengthMax}
             autocomplete="off"
-            onInput={event => {
-              setName(event.currentTarget.value)
-              setPlan(undefined)
-            }}
+            onInput={event => setMessage(event.currentTarget.value)}
           />
         </label>
-        <FolderInput files={files} choose={choose} />
         <SettingsForm
           settings={settings}
           change={changed => {
@@ -68,19 +103,19 @@ export function Publish({ onPublished }: PublishProps) {
           }}
         />
         <button type="submit" class={plan ? '' : 'main'} disabled={files.length === 0 || state !== ''}>
-          Show changes and cost
+          {isPrivate ? 'Show changes' : 'Show changes and cost'}
         </button>
       </form>
-      {state && <p role="status">{state}</p>}
-      {problem && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
-      )}
+      {state && <Loading text={state} />}
+      <Problem text={problem} />
       {plan && (
-        <Plan plan={plan} isEncrypted={isEncrypted} makePublic={makePublic} onPublished={onPublished} />
+        <Plan
+          plan={plan}
+          fields={{ name: plan.name, isEncrypted, makePublic, message }}
+          onChange={onChange}
+        />
       )}
-    </>
+    </div>
   )
 }
 
@@ -107,10 +142,11 @@ function FolderInput({ files, choose }: FolderInputProps) {
       onDragLeave={() => setOver(false)}
       onDrop={drop}
     >
+      <Icon name="publish" />
       {files.length === 0
         ? 'Drop the folder of your site here, or'
         : `${countText(files.length, 'file')}, ${bytesText(bytes)}. Drop another folder, or`}
-      <span class="button">choose a folder</span>
+      <span class="link">choose a folder</span>
       <input
         type="file"
         name="folder"
@@ -122,16 +158,16 @@ function FolderInput({ files, choose }: FolderInputProps) {
 }
 
 const owners = {
-  free: 'The name is free. Publishing registers it for you for a year.',
+  free: 'The name is free. Publishing registers it for you.',
   yours: 'You may publish under this name.',
   taken: 'This name belongs to somebody else. Choose another one.',
   unknown: '',
 } as const
 
-interface PlanProps extends PublishProps {
+interface PlanProps extends Pick<SiteProps, 'onChange'> {
   readonly plan: PlanOverview
-  readonly isEncrypted: boolean
-  readonly makePublic: boolean
+  /** The action gets these. */
+  readonly fields: object
 }
 
 interface Published {
@@ -139,24 +175,31 @@ interface Published {
   readonly url?: string
 }
 
-function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
+function Plan({ plan, fields, onChange }: PlanProps) {
   const action = useAction()
   const [published, setPublished] = useState<Published>()
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
-    const result = await action.run<Published>(kind, { name: plan.name, isEncrypted, makePublic })
-    setPublished(result)
-    if (result !== undefined) onPublished(plan.name)
+    setPublished(await action.run<Published>(kind, fields))
+    onChange()
   }
   const url = published?.url ?? published?.urls?.[0]
   const steps = <ActionSteps action={action} />
-  if (published?.urls && url)
+  const outcome = url && (
+    <div class="notice done banner" role="status">
+      <p>
+        {published?.urls ? 'The site is live:' : 'The preview is at'} <SiteLink url={url} />
+      </p>
+      <a class="button" href={`#sites/${plan.name}${published?.urls ? '' : '/versions'}`}>
+        Go to {plan.name}
+      </a>
+    </div>
+  )
+  if (published?.urls)
     return (
       <>
         {steps}
-        <p class="good" role="status">
-          The site is live: <a href={url}>{url}</a>
-        </p>
+        {outcome}
       </>
     )
   const notes = [
@@ -171,7 +214,9 @@ function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
   ] as const
   return (
     <>
-      {!published && <p class={plan.ownership === 'taken' ? 'problem' : ''}>{owners[plan.ownership]}</p>}
+      {!published && (
+        <p class={plan.ownership === 'taken' ? 'notice problem' : ''}>{owners[plan.ownership]}</p>
+      )}
       <Figures
         rows={[
           ['Size', bytesText(plan.bytes), countText(plan.files, 'file')],
@@ -180,24 +225,12 @@ function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
         ]}
       />
       {plan.changed > 0 && (
-        <details>
+        <details open={plan.changed <= 10}>
           <summary>Files that change</summary>
-          <ul class="files">
-            {plan.changes.map(({ path, change }) => (
-              <li key={path}>
-                {change}: <span class="hash">{path}</span>
-              </li>
-            ))}
-          </ul>
+          <Difference lines={plan.changes.map(changeLine)} />
         </details>
       )}
-      {notes.length > 0 && (
-        <ul class="files">
-          {notes.map(note => (
-            <li key={note}>{note}</li>
-          ))}
-        </ul>
-      )}
+      <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />
       {plan.ownership !== 'taken' && (
         <p class="buttons">
           <button type="button" class="main" disabled={action.isRunning} onClick={() => run('publish')}>
@@ -209,11 +242,7 @@ function Plan({ plan, isEncrypted, makePublic, onPublished }: PlanProps) {
         </p>
       )}
       {steps}
-      {url && (
-        <p class="good" role="status">
-          The preview is at <a href={url}>{url}</a>
-        </p>
-      )}
+      {outcome}
     </>
   )
 }

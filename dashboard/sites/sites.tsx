@@ -1,124 +1,121 @@
-// The visitor's sites: publish one, and look at each.
+// The pages below `#sites`: the list, a new site, and one site with its parts.
 
-import { useCallback, useEffect, useState } from 'preact/hooks'
-import { neverExpires } from '../../base/text/name-expiry.ts'
-import type { EdgeOverview } from '../../client/dashboard/edge-summaries.ts'
-import type { OwnSite } from '../../client/own-sites.ts'
-import { ask } from '../api.ts'
-import { dayText } from '../format-text.ts'
-import { isSite } from '../network-source.ts'
-import { SignInButton } from '../wallet/sign-in.tsx'
+import { useState } from 'preact/hooks'
+import type { ListedSite } from '../../client/dashboard/network-overview.ts'
+import { Icon } from '../controls/icon.tsx'
+import { Heading, SiteLink } from '../controls/layout.tsx'
+import { Empty, Loading, Problem } from '../controls/states.tsx'
+import { useAnswer } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
-import { Publish } from './publish.tsx'
-import { SiteDetails } from './site-details.tsx'
+import { Domains } from './domains.tsx'
+import { Logs } from './logs.tsx'
+import { NewSite } from './new-site.tsx'
+import { Origin } from './origin.tsx'
+import { Overview } from './overview.tsx'
+import { NewVersion } from './publish.tsx'
+import { Records } from './records.tsx'
+import { Secrets } from './secrets.tsx'
+import { Services } from './services.tsx'
+import { Settings } from './settings.tsx'
+import { SiteList } from './site-list.tsx'
+import { type SiteProps, SiteState } from './site-state.tsx'
+import { Traffic } from './traffic.tsx'
+import { Values } from './values.tsx'
+import { Versions } from './versions.tsx'
 
-export function Sites({ edges }: { readonly edges: readonly EdgeOverview[] }) {
+/** No label of a site has an underscore. */
+const newSite = '_new'
+const repeatMs = 120_000
+
+const parts = {
+  overview: ['Overview', Overview],
+  versions: ['Versions', Versions],
+  traffic: ['Traffic', Traffic],
+  logs: ['Logs', Logs],
+  domains: ['Domains', Domains],
+  dns: ['DNS records', Records],
+  origin: ['Origin and cache', Origin],
+  secrets: ['Secrets and keys', Secrets],
+  values: ['Stored values', Values],
+  services: ['Apps and services', Services],
+  settings: ['Settings', Settings],
+  publish: ['Publish', NewVersion],
+} as const
+type PartName = keyof typeof parts
+
+export function Sites({ route: [name, part = 'overview', ...below] }: { readonly route: readonly string[] }) {
   const { visitor } = useVisitor()
-  if (visitor !== undefined) return <OwnSites address={visitor.address} edges={edges} />
+  const [round, setRound] = useState(0)
+  const { answer: sites, problem } = useAnswer<ListedSite[]>(
+    '/sites',
+    `owner=${visitor!.address}`,
+    round,
+    repeatMs,
+  )
+  const onChange = (): void => setRound(before => before + 1)
+  if (name === newSite) return <NewSite onChange={onChange} />
+  if (sites === undefined)
+    return problem ? <Problem text={problem} /> : <Loading text="Reading your sites…" />
+  if (name === undefined) return <SiteList sites={sites} />
+  const site = sites.find(one => one.name === name)
+  if (site !== undefined) {
+    const known = Object.hasOwn(parts, part) ? (part as PartName) : 'overview'
+    return <SitePage key={name} site={site} part={known} below={below} round={round} onChange={onChange} />
+  }
   return (
-    <section class="invitation">
-      <h2>Your sites</h2>
-      {isSite ? (
-        <p>
-          Publishing needs a program on your computer: <code>inxt dashboard</code> opens this page with your
-          sites, and <code>inxt publish FOLDER NAME</code> works without a page.
-        </p>
-      ) : (
-        <>
-          <p>Sign in with a wallet to publish a folder as a site, and to see the sites that you have.</p>
-          <SignInButton isMain />
-        </>
-      )}
-    </section>
+    <>
+      <Heading title={name} above={['Sites', '#sites']} />
+      <section>
+        <Empty title="This is not one of your sites">
+          <p>It belongs to another account, or its name is not registered.</p>
+        </Empty>
+      </section>
+    </>
   )
 }
 
-interface OwnSitesProps {
-  readonly address: string
-  readonly edges: readonly EdgeOverview[]
-}
-
-function OwnSites({ address, edges }: OwnSitesProps) {
-  const [sites, setSites] = useState<readonly OwnSite[]>()
-  const [problem, setProblem] = useState('')
-  const [selected, select] = useState<string>()
-  const refresh = useCallback((): void => {
-    ask<OwnSite[]>('/sites', { owner: address }).then(
-      found => {
-        setSites(found)
-        setProblem('')
-      },
-      (error: Error) => setProblem(error.message),
-    )
-  }, [address])
-  useEffect(refresh, [refresh])
-  const site = sites?.find(({ name }) => name === selected)
+function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
+  const { site } = props
+  const [title, Part] = parts[part]
+  const note = (
+    <>
+      <SiteState site={site} /> {site.cid && site.url && <SiteLink url={site.url} />}
+    </>
+  )
   return (
-    <div class="grid">
-      <section class="wide">
-        <h2>Publish a site</h2>
-        <Publish
-          onPublished={name => {
-            select(name)
-            refresh()
-          }}
-        />
-      </section>
-      <section class="wide">
-        <h2>Your sites</h2>
-        {problem && (
-          <p class="problem" role="alert">
-            {problem}
-          </p>
+    <>
+      <Heading title={site.name} part={title} above={['Sites', '#sites']} note={note}>
+        {part !== 'publish' && (
+          <a class="button main" href={`#sites/${site.name}/publish`}>
+            <Icon name="publish" /> Publish a folder
+          </a>
         )}
-        {!sites && !problem && <p class="none">Reading your names from the chain…</p>}
-        {sites?.length === 0 && <p class="none">This account has no sites yet.</p>}
-        {sites && sites.length > 0 && <SiteList sites={sites} selected={selected} select={select} />}
-      </section>
-      {site && <SiteDetails key={site.name} site={site} edges={edges} onChange={refresh} />}
-    </div>
-  )
-}
-
-interface SiteListProps {
-  readonly sites: readonly OwnSite[]
-  readonly selected: string | undefined
-  readonly select: (name: string) => void
-}
-
-function SiteList({ sites, selected, select }: SiteListProps) {
-  return (
-    <table>
-      <thead>
-        <tr>
-          <th>Site</th>
-          <th>State</th>
-          <th>Registered until</th>
-          <th class="optional">Domains</th>
-        </tr>
-      </thead>
-      <tbody>
-        {sites.map(({ name, isOwner, expiresAt, cid, domains }) => (
-          <tr key={name} class={name === selected ? 'selected' : ''}>
-            <td>
-              <button
-                type="button"
-                class="link"
-                aria-pressed={name === selected}
-                onClick={() => select(name)}
+      </Heading>
+      <div class="sided">
+        <nav aria-label="Parts of the site">
+          {(Object.keys(parts) as PartName[])
+            .filter(name => name !== 'publish')
+            .map(name => (
+              <a
+                key={name}
+                href={`#sites/${site.name}/${name}`}
+                aria-current={name === part ? 'page' : undefined}
+                ref={name === part ? reveal : null}
               >
-                {name}
-              </button>
-              {!isOwner && <span class="soft"> you may publish it</span>}
-            </td>
-            <td class={expiresAt < Date.now() ? 'bad' : cid ? 'good' : 'soft'}>
-              {expiresAt < Date.now() ? 'expired' : cid ? 'live' : 'no site'}
-            </td>
-            <td>{neverExpires(expiresAt) ? 'no end' : dayText(expiresAt)}</td>
-            <td class="optional">{domains.join(', ')}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+                <Icon name={name} /> {parts[name][0]}
+              </a>
+            ))}
+        </nav>
+        <div class="grid">
+          <Part key={part} {...props} />
+        </div>
+      </div>
+    </>
   )
+}
+
+/** On a phone the parts are one row, which scrolls sideways. */
+function reveal(link: HTMLElement | null): void {
+  const row = link?.parentElement
+  if (link && row) row.scrollLeft = link.offsetLeft - (row.clientWidth - link.offsetWidth) / 2
 }

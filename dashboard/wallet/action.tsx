@@ -1,63 +1,127 @@
-// The state of an action with the visitor's wallet: its steps, and the error that ended it.
+// The state of an action with the visitor's wallet: its steps, questions and warnings, and the error that ended it.
 
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ProgressEvent } from '../../client/progress.ts'
+import { Problem, Warnings } from '../controls/states.tsx'
 import { hasBrowserWallet, useVisitor } from './visitor.tsx'
+
+interface Question {
+  /** The command has printed this before it asked, such as a table of costs. */
+  readonly details: string
+  readonly text: string
+  readonly answer: (isYes: boolean) => void
+}
 
 export interface ActionState {
   readonly isRunning: boolean
   readonly steps: readonly ProgressEvent[]
+  readonly warnings: readonly string[]
+  readonly question: Question | undefined
   readonly problem: string
   /** Resolves with undefined if the action failed. */
   readonly run: <Result>(name: string, fields: object) => Promise<Result | undefined>
+  /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
+  readonly hasWarned: () => boolean
 }
 
+/** Returns the text of a line of standard error that is a warning. */
+export const warningIn = (note: string): string | undefined =>
+  /^\s*warning: (.*)/s.exec(note)?.[1]?.replace(/\s+/g, ' ')
+
 export function useAction(): ActionState {
-  const { act } = useVisitor()
+  const { act, refresh } = useVisitor()
   const [isRunning, setRunning] = useState(false)
   const [steps, setSteps] = useState<readonly ProgressEvent[]>([])
+  const [warnings, setWarnings] = useState<readonly string[]>([])
+  const [question, setQuestion] = useState<Question>()
   const [problem, setProblem] = useState('')
+  const notes = useRef<string[]>([])
+  const open = useRef<Question>(undefined)
+  // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
+  useEffect(() => () => open.current?.answer(false), [])
+  const ask = (text: string): Promise<boolean> =>
+    new Promise(resolve => {
+      const answer = (isYes: boolean): void => {
+        setQuestion((open.current = undefined))
+        resolve(isYes)
+      }
+      setWarnings([])
+      const details = notes.current.splice(0).join('\n').replace(/^\n+/, '')
+      setQuestion((open.current = { details, text, answer }))
+    })
   const run: ActionState['run'] = async (name, fields) => {
+    notes.current = []
     setRunning(true)
     setSteps([])
+    setWarnings([])
     setProblem('')
     try {
-      return await act(name, fields, event =>
-        setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
-      )
+      return await act(name, fields, {
+        ask,
+        onProgress: event => setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
+        onNote(note) {
+          notes.current.push(note)
+          setWarnings(notes.current.flatMap(one => warningIn(one) ?? []))
+        },
+      })
     } catch (error) {
       setProblem((error as Error).message)
       return undefined
     } finally {
       setRunning(false)
+      refresh()
     }
   }
-  return { isRunning, steps, problem, run }
+  return {
+    isRunning,
+    steps,
+    warnings,
+    question,
+    problem,
+    run,
+    hasWarned: () => notes.current.some(warningIn),
+  }
 }
 
-const marks = { running: '…', done: '✓', failed: '✗' } as const
+const marks = { running: '', done: '✓', failed: '✕' } as const
 
-export function ActionSteps({ action: { isRunning, steps, problem } }: { readonly action: ActionState }) {
+export function ActionSteps({ action }: { readonly action: ActionState }) {
+  const { isRunning, steps, warnings, question, problem } = action
   const ordered = [...steps].sort((a, b) => a.step - b.step)
+  const isWaiting = isRunning && question === undefined
   return (
-    <div aria-live="polite">
-      {isRunning && hasBrowserWallet() && <p class="soft">Confirm the requests of your wallet.</p>}
-      <ul class="steps">
-        {ordered.map(({ step, title, state, share }) => (
-          <li key={step} class={state}>
-            <span role="img" aria-label={state}>
-              {marks[state]}
-            </span>{' '}
-            {title}
-            {state === 'running' && share !== undefined && ` (${Math.round(100 * share)} %)`}
-          </li>
-        ))}
-      </ul>
-      {problem && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
+    <div class="stack" aria-live="polite">
+      {ordered.length > 0 && (
+        <ul class="steps">
+          {ordered.map(({ step, title, state, share }) => (
+            <li key={step} class={state}>
+              <span role="img" aria-label={state}>
+                {marks[state]}
+              </span>{' '}
+              {title}
+              {state === 'running' && share !== undefined && ` (${Math.round(100 * share)} %)`}
+            </li>
+          ))}
+        </ul>
       )}
+      {isWaiting && !ordered.some(({ state }) => state === 'running') && <p class="loading">Working…</p>}
+      {isWaiting && hasBrowserWallet() && <p class="soft">Confirm the requests of your wallet.</p>}
+      <Warnings texts={warnings} />
+      {question && (
+        <div class="notice">
+          <pre>{question.details}</pre>
+          <p class="buttons">
+            <b>{question.text}</b>
+            <button type="button" onClick={() => question.answer(false)}>
+              No
+            </button>
+            <button type="button" class="main" onClick={() => question.answer(true)}>
+              Yes
+            </button>
+          </p>
+        </div>
+      )}
+      <Problem text={problem} />
     </div>
   )
 }

@@ -1,122 +1,246 @@
-// The account in the header of the page, and the dialog in which the visitor chooses a wallet.
+// The ways to sign in, and the account in the header of the page.
 
-import { useRef, useState } from 'preact/hooks'
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import type { LocalWallet } from '../../client/dashboard/network-overview.ts'
-import { ask } from '../api.ts'
-import { isSite } from '../network-source.ts'
+import { Dialog } from '../controls/dialog.tsx'
+import { Copyable, download, Field, type FormValues, valuesOf } from '../controls/fields.tsx'
+import { Loading, Problem } from '../controls/states.tsx'
+import { accountText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.ts'
+import { useTitle } from '../route.ts'
+import { useAnswer } from '../use-polling.tsx'
 import { walletError } from './browser-wallets.ts'
-import { useVisitor } from './visitor.tsx'
+import { forgetMemberKey, openMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
+import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
 
-export function addressText(address: string): string {
-  return `${address.slice(0, 6)}…${address.slice(-4)}`
+type Attempt = (signIn: () => Promise<void>) => void
+
+const submitting = (use: (values: FormValues) => void) => (event: SubmitEvent) => {
+  event.preventDefault()
+  use(valuesOf(event.currentTarget as HTMLFormElement))
 }
 
-/** The header of the page shows this. */
-export function VisitorAccount() {
-  const { visitor, signOut } = useVisitor()
-  if (isSite) return null
-  if (visitor === undefined) return <SignInButton />
+/** Shows its content to a visitor who has signed in, and the ways to sign in to any other. */
+export function SignedIn({ children }: { readonly children: ComponentChildren }) {
+  const { visitor, isResuming } = useVisitor()
+  if (visitor !== undefined) return <>{children}</>
+  return isResuming ? <Loading /> : <SignInPage />
+}
+
+function SignInPage() {
+  const { suffix } = useNetwork()
+  useTitle('Sign in')
   return (
-    <p class="account">
-      <span class="hash" title={visitor.address}>
-        {addressText(visitor.address)}
-      </span>
-      <button type="button" onClick={signOut}>
-        Sign out
-      </button>
-    </p>
+    <section class="welcome stack">
+      <img src="/icon.svg" alt="" width="48" height="48" />
+      <h1>Sign in to .{suffix}</h1>
+      <p class="soft">Publish sites, follow their traffic, and edit their domains.</p>
+      <SignInChoices />
+    </section>
   )
 }
 
-export function SignInButton({ isMain = false }: { readonly isMain?: boolean }) {
-  const { wallets, signIn, signInLocally } = useVisitor()
-  const dialog = useRef<HTMLDialogElement>(null)
-  const [local, setLocal] = useState<LocalWallet | null>(null)
+function SignInChoices() {
+  const { isPrivate } = useNetwork()
   const [problem, setProblem] = useState('')
-  const [busy, setBusy] = useState(false)
-  const open = (): void => {
-    dialog.current?.showModal()
-    ask<LocalWallet | null>('/local-wallet').then(setLocal, () => setLocal(null))
-  }
-  const attempt = async (signingIn: Promise<void>): Promise<void> => {
+  const [isBusy, setBusy] = useState(false)
+  const attempt: Attempt = async signIn => {
     setBusy(true)
     setProblem('')
-    try {
-      await signingIn
-      dialog.current?.close()
-    } catch (error) {
-      setProblem(walletError(error).message)
-    }
+    await signIn().catch(error => setProblem(walletError(error).message))
     setBusy(false)
   }
   return (
     <>
-      <button type="button" class={isMain ? 'main' : ''} onClick={open}>
-        Sign in
-      </button>
-      <dialog ref={dialog} aria-label="Sign in">
-        <h2>Sign in with a wallet</h2>
-        <p class="soft">
-          {wallets.length === 0
-            ? 'This browser has no wallet. You can install one as an extension.'
-            : 'The wallet signs a text. This sends no transaction and costs nothing.'}
-        </p>
-        <div class="wallets">
-          {wallets.map(wallet => (
-            <button
-              key={wallet.info.uuid}
-              type="button"
-              disabled={busy}
-              onClick={() => attempt(signIn(wallet))}
-            >
-              <img src={wallet.info.icon} alt="" width="24" height="24" />
-              {wallet.info.name}
-            </button>
-          ))}
-        </div>
-        {local && (
-          <LocalSignIn wallet={local} busy={busy} signIn={passphrase => attempt(signInLocally(passphrase))} />
-        )}
-        {busy && <p role="status">One moment. Your wallet may ask for confirmation.</p>}
-        {problem && (
-          <p class="problem" role="alert">
-            {problem}
-          </p>
-        )}
-        <form method="dialog">
-          <button type="submit">Close</button>
-        </form>
-      </dialog>
+      <fieldset class="stack wallets" disabled={isBusy}>
+        {isPrivate ? <MemberChoices attempt={attempt} /> : <WalletChoices attempt={attempt} />}
+      </fieldset>
+      {isBusy && <Loading text="Signing in…" />}
+      <Problem text={problem} />
     </>
   )
 }
 
-interface LocalSignInProps {
-  readonly wallet: LocalWallet
-  readonly busy: boolean
-  readonly signIn: (passphrase: string) => void
+function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
+  const { wallets, signIn, signInWith } = useVisitor()
+  const { answer: local } = useAnswer<LocalWallet | null>('/local-wallet', '', 0, 60_000)
+  return (
+    <>
+      {wallets.map(wallet => (
+        <button key={wallet.info.uuid} type="button" onClick={() => attempt(() => signIn(wallet))}>
+          <img src={wallet.info.icon} alt="" width="22" height="22" />
+          {wallet.info.name}
+        </button>
+      ))}
+      {local && (
+        <form
+          class="stack"
+          onSubmit={submitting(({ passphrase = '' }) => attempt(() => signInWith('local', { passphrase })))}
+        >
+          {local.isEncrypted && (
+            <Field
+              label={`Passphrase of ${accountText(local.address)}`}
+              name="passphrase"
+              type="password"
+              required
+            />
+          )}
+          <button type="submit" class="main">
+            {local.isEncrypted
+              ? 'Use the wallet of this computer'
+              : `Use the test account ${accountText(local.address)}`}
+          </button>
+        </form>
+      )}
+      <small>
+        {wallets.length === 0
+          ? 'This browser has no wallet. You can install one as an extension.'
+          : 'The wallet signs a text. This sends no transaction and costs nothing.'}
+      </small>
+    </>
+  )
 }
 
-/** The dashboard then signs by itself, without a question for each transaction. */
-function LocalSignIn({ wallet: { address, isEncrypted }, busy, signIn }: LocalSignInProps) {
-  const code = new URLSearchParams(location.search).get('code')
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    signIn(`${new FormData(event.currentTarget as HTMLFormElement).get('passphrase') ?? code ?? ''}`)
+function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
+  const { suffix } = useNetwork()
+  const { signInWith } = useVisitor()
+  const known = readMemberKey(suffix)
+  const useFile = async (file: File): Promise<void> => {
+    const key = parseMemberKey(await file.slice(0, 4096).text())
+    if (key === undefined) throw new Error(`${file.name} is not the key of a member.`)
+    await signInWith('file', key)
   }
   return (
-    <form class="local" onSubmit={submit}>
-      {isEncrypted && (
-        <label>
-          Passphrase of {addressText(address)}
-          <input type="password" name="passphrase" autocomplete="current-password" required />
-        </label>
+    <>
+      {signInCode !== null && (
+        <button type="button" onClick={() => attempt(() => signInWith('local', { passphrase: signInCode }))}>
+          Use the key of this computer
+        </button>
       )}
-      <button type="submit" disabled={busy}>
-        {isEncrypted || code !== null
-          ? 'Use the wallet of this computer'
-          : `Use the test account ${addressText(address)}`}
+      {known && (
+        <button type="button" class="main" onClick={() => attempt(() => signInWith('member', known))}>
+          Use the key of this browser
+        </button>
+      )}
+      <form
+        class="stack"
+        onSubmit={submitting(values =>
+          attempt(() => signInWith('member', { ...values, ...openMemberKey(suffix) })),
+        )}
+      >
+        <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />
+        <Field label="Your name" name="name" hint="The other members see it." required />
+        <button type="submit" class={known ? '' : 'main'}>
+          Join
+        </button>
+      </form>
+      <small>
+        Are you a member already? Open the address that <code>inxt dashboard</code> prints, or{' '}
+        <label class="file">
+          choose your key file
+          <input
+            type="file"
+            onChange={({ currentTarget: { files } }) => files?.[0] && attempt(() => useFile(files[0]!))}
+          />
+        </label>
+        .
+      </small>
+    </>
+  )
+}
+
+export function VisitorAccount() {
+  const { visitor, signOut } = useVisitor()
+  const nameOf = useAccountName()
+  const [opened, open] = useState<'account' | 'sign-in'>()
+  const close = (): void => open(undefined)
+  if (visitor === undefined)
+    return (
+      <div class="account">
+        <button type="button" onClick={() => open('sign-in')}>
+          Sign in
+        </button>
+        {opened === 'sign-in' && (
+          <Dialog title="Sign in" onClose={close}>
+            {dismiss => (
+              <div class="stack">
+                <SignInChoices />
+                <div class="buttons">
+                  <button type="button" onClick={dismiss}>
+                    Cancel
+                  </button>
+                </div>
+              </div>
+            )}
+          </Dialog>
+        )}
+      </div>
+    )
+  return (
+    <div class="account">
+      <button type="button" class="name" title={visitor.address} onClick={() => open('account')}>
+        {nameOf(visitor.address)}
       </button>
-    </form>
+      <button
+        type="button"
+        onClick={() => {
+          close()
+          signOut()
+        }}
+      >
+        Sign out
+      </button>
+      {opened === 'account' && (
+        <Dialog title="Your account" onClose={close}>
+          {dismiss => (
+            <div class="stack">
+              <Copyable text={visitor.address} />
+              <MemberKeyNotice canForget />
+              <div class="buttons">
+                <button type="button" onClick={dismiss}>
+                  Close
+                </button>
+              </div>
+            </div>
+          )}
+        </Dialog>
+      )}
+    </div>
+  )
+}
+
+/** Reminds a member who joined on this page that the browser has the only copy of the key. */
+export function MemberKeyNotice({ canForget = false }: { readonly canForget?: boolean }) {
+  const { suffix } = useNetwork()
+  const { signOut } = useVisitor()
+  const key = signedInWith() === 'member' ? readMemberKey(suffix) : undefined
+  const savedItem = `inxt-saved-${key?.privateKey.slice(-4)}`
+  const [isSaved, setSaved] = useState(localStorage.getItem(savedItem) !== null)
+  if (key === undefined || (isSaved && !canForget)) return null
+  const save = (): void => {
+    download(`${suffix}.key.json`, `${JSON.stringify(key)}\n`)
+    localStorage.setItem(savedItem, '')
+    setSaved(true)
+  }
+  const forget = (): void => {
+    forgetMemberKey(suffix)
+    signOut()
+  }
+  return (
+    <div class="notice banner">
+      <p>
+        This browser keeps the key that owns your sites. With a copy, you can sign in elsewhere and use
+        commands (<code>--wallet FILE</code>). Keep the copy secret.
+      </p>
+      <button type="button" onClick={save}>
+        Download the key
+      </button>
+      {canForget && isSaved && (
+        <button type="button" class="danger" onClick={forget}>
+          Remove it from this browser
+        </button>
+      )}
+    </div>
   )
 }

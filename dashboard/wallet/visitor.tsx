@@ -1,35 +1,90 @@
-// The visitor of the page: signs in with a wallet, and acts with it.
+// The visitor of the page: signs in with a wallet or a key, and acts with it.
 
 import { createContext } from 'preact'
-import { useCallback, useContext, useEffect, useState } from 'preact/hooks'
-import type { ActionEvent, WalletRequest } from '../../client/dashboard/action-events.ts'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
+import { type ActionEvent, consentMethod, type WalletRequest } from '../../client/dashboard/action-events.ts'
 import type { VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
-import { ask, request, send, token } from '../api.ts'
+import { ask, endedText, request, send, token } from '../api.ts'
+import { accountText } from '../format-text.ts'
+import { isSite } from '../network-source.ts'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
+
+interface ActionListeners {
+  readonly signal?: AbortSignal
+  readonly onProgress?: (event: ProgressEvent) => void
+  readonly onOutput?: (line: string) => void
+  readonly onNote?: (line: string) => void
+  /** Without it, a question of a command is answered with no. */
+  readonly ask?: (question: string) => Promise<boolean>
+}
+
+/** `code` is that of docs/reference/errors.md. */
+export type ActionError = Error & { readonly code?: string | undefined }
+
+/** The server signs with the wallet file of its machine, or with a member's key from the browser or from a file. */
+type KeySource = 'local' | 'member' | 'file'
 
 export interface VisitorState {
   readonly wallets: readonly BrowserWallet[]
   /** It is undefined before the sign-in. */
   readonly visitor: VisitorOverview | undefined
+  /** The page has just opened, and looks for an earlier sign-in. */
+  readonly isResuming: boolean
   readonly signIn: (wallet: BrowserWallet) => Promise<void>
-  /** Signs in with the wallet file of the machine that serves the page. */
-  readonly signInLocally: (passphrase: string) => Promise<void>
+  readonly signInWith: (source: KeySource, fields: object) => Promise<void>
   readonly signOut: () => void
   /** Reads balances and edges again. */
   readonly refresh: () => void
-  /** Runs an action of the server, whose requests the wallet answers. */
-  readonly act: <Result>(
-    name: string,
-    fields: object,
-    onProgress: (event: ProgressEvent) => void,
-  ) => Promise<Result>
+  /** Runs an action of the server, whose requests the wallet answers. Rejects with an ActionError. */
+  readonly act: <Result>(name: string, fields: object, listeners: ActionListeners) => Promise<Result>
 }
 
-const walletKey = 'inxt-wallet'
+const sourceItem = 'inxt-wallet'
+const codeItem = 'inxt-code'
+const otherTabMs = 300
 
-/** Whether the visitor signed in with a wallet that asks about each transaction. */
-export const hasBrowserWallet = (): boolean => sessionStorage.getItem(walletKey) !== null
+/** Returns a KeySource, or the `rdns` of a wallet in the browser. */
+export const signedInWith = (): string | null => sessionStorage.getItem(sourceItem)
+
+/** Whether the visitor signed in with a wallet that asks about each signature. */
+export const hasBrowserWallet = (): boolean => !['local', 'member', 'file', null].includes(signedInWith())
+
+/** The code leaves the address bar, so that a copied link to a site does not contain it. */
+const newCode = new URLSearchParams(location.search).get('code')
+if (newCode !== null) {
+  sessionStorage.setItem(codeItem, newCode)
+  history.replaceState(null, '', location.pathname + location.hash)
+}
+export const signInCode = sessionStorage.getItem(codeItem)
+
+function keepSignIn(value: string, source: string): void {
+  token.store(value)
+  sessionStorage.setItem(sourceItem, source)
+}
+
+/** A link that opens in a new tab gets the sign-in of the other tabs. Only pages of this origin hear the channel. */
+const tabs = new BroadcastChannel('inxt-sign-in')
+tabs.onmessage = ({ data }) => {
+  if (data === 'wanted' && token.read() !== null) tabs.postMessage([token.read(), signedInWith()])
+}
+
+function signInOfOtherTab(): Promise<void> {
+  return new Promise(resolve => {
+    const take = ({ data }: MessageEvent): void => {
+      if (!Array.isArray(data)) return
+      keepSignIn(data[0], data[1])
+      end()
+    }
+    const end = (): void => {
+      tabs.removeEventListener('message', take)
+      resolve()
+    }
+    tabs.addEventListener('message', take)
+    tabs.postMessage('wanted')
+    window.setTimeout(end, otherTabMs)
+  })
+}
 
 export const VisitorContext = createContext<VisitorState | undefined>(undefined)
 
@@ -37,35 +92,54 @@ export function useVisitor(): VisitorState {
   return useContext(VisitorContext)!
 }
 
+/** Returns a function that names an account: by its member in a private network, and by its address otherwise. */
+export function useAccountName(): (address: string) => string {
+  const { visitor } = useVisitor()
+  return address => visitor?.members[address.toLowerCase()] || accountText(address)
+}
+
 export function useVisitorState(): VisitorState {
   const [wallets, setWallets] = useState<readonly BrowserWallet[]>([])
   const [visitor, setVisitor] = useState<VisitorOverview>()
+  const [isResuming, setResuming] = useState(!isSite)
+  const known = useRef(wallets)
+  known.current = wallets
   useEffect(() => watchWallets(wallet => setWallets(all => [...all, wallet])), [])
 
-  const refresh = useCallback((): void => {
+  const refresh = async (): Promise<void> => {
     if (token.read() === null) return
-    ask<VisitorOverview>('/visitor').then(setVisitor, () => {
+    await ask<VisitorOverview>('/visitor').then(setVisitor, ({ code }: ActionError) => {
       // The server was started again, or the sign-in has expired.
+      if (code !== 'wallet/refused') return
       token.remove()
       setVisitor(undefined)
     })
-  }, [])
-  useEffect(refresh, [refresh])
+  }
+
+  const admit = async (path: string, fields: object, source: string): Promise<void> => {
+    keepSignIn((await send<{ token: string }>(path, fields)).token, source)
+    setVisitor(await ask<VisitorOverview>('/visitor'))
+  }
 
   const signIn = async ({ info, provider }: BrowserWallet): Promise<void> => {
     const [address] = (await provider.request({ method: 'eth_requestAccounts' })) as string[]
     const { nonce, text } = await send<{ nonce: string; text: string }>('/sign-in/text', { address })
     const signature = await provider.request({ method: 'personal_sign', params: [hexOf(text), address] })
-    token.store((await send<{ token: string }>('/sign-in', { nonce, signature })).token)
-    sessionStorage.setItem(walletKey, info.rdns)
-    setVisitor(await ask<VisitorOverview>('/visitor'))
+    await admit('/sign-in', { nonce, signature }, info.rdns)
   }
 
-  const signInLocally = async (passphrase: string): Promise<void> => {
-    token.store((await send<{ token: string }>('/sign-in/local', { passphrase })).token)
-    sessionStorage.removeItem(walletKey)
-    setVisitor(await ask<VisitorOverview>('/visitor'))
-  }
+  const signInWith: VisitorState['signInWith'] = (source, fields) =>
+    admit(source === 'local' ? '/sign-in/local' : '/sign-in/member', fields, source)
+
+  useEffect(() => {
+    const resume = async (): Promise<void> => {
+      if (newCode !== null) return signInWith('local', { passphrase: newCode })
+      if (token.read() === null) await signInOfOtherTab()
+      await refresh()
+    }
+    const end = (): void => setResuming(false)
+    if (!isSite) resume().then(end, end)
+  }, [])
 
   const signOut = (): void => {
     send('/sign-out').catch(() => {})
@@ -73,31 +147,40 @@ export function useVisitorState(): VisitorState {
     setVisitor(undefined)
   }
 
-  const answer = async ({ id, method, params }: WalletRequest): Promise<void> => {
-    const wallet = wallets.find(({ info }) => info.rdns === sessionStorage.getItem(walletKey))
+  const answer = async ({ id, method, params }: WalletRequest, listeners: ActionListeners): Promise<void> => {
+    const wallet = known.current.find(({ info }) => info.rdns === signedInWith())
     const missing = { code: 4900, message: 'The wallet with which you signed in is not there any more.' }
-    const outcome = await (wallet?.provider.request({ method, params }) ?? Promise.reject(missing)).then(
+    const asking =
+      method === consentMethod
+        ? Promise.resolve(listeners.ask?.(`${params[0]}`))
+        : (wallet?.provider.request({ method, params }) ?? Promise.reject(missing))
+    const outcome = await asking.then(
       result => ({ result }),
       error => ({ error: walletError(error) }),
     )
     await send('/wallet', { id, ...outcome })
   }
 
-  const act: VisitorState['act'] = async (name, fields, onProgress) => {
-    const response = await request(`/do/${name}`, { method: 'POST', body: JSON.stringify(fields) })
+  const act: VisitorState['act'] = async (name, fields, listeners) => {
+    const init = { method: 'POST', body: JSON.stringify(fields), signal: listeners.signal ?? null }
+    const response = await request(`/do/${name}`, init).catch((error: ActionError) => {
+      if (error.code === 'wallet/refused') void refresh()
+      throw error
+    })
     for await (const line of linesOf(response.body!)) {
       const event = JSON.parse(line) as ActionEvent
-      if ('progress' in event) onProgress(event.progress)
-      else if ('wallet' in event) void answer(event.wallet)
-      else if ('error' in event) throw new Error(`${event.error.what}\n${event.error.hint}`)
-      else if ('result' in event) {
-        refresh()
-        return event.result as never
-      }
+      if ('progress' in event) listeners.onProgress?.(event.progress)
+      else if ('output' in event) listeners.onOutput?.(event.output)
+      else if ('note' in event) listeners.onNote?.(event.note)
+      else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
+      else if ('result' in event) return event.result as never
+      else
+        throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
     }
-    throw new Error('The dashboard has ended. Start it again with `inxt dashboard`.')
+    void refresh()
+    throw new Error(endedText)
   }
-  return { wallets, visitor, signIn, signInLocally, signOut, refresh, act }
+  return { wallets, visitor, isResuming, signIn, signInWith, signOut, refresh, act }
 }
 
 function hexOf(text: string): string {

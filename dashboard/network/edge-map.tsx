@@ -1,9 +1,9 @@
 // The map: a circle for each edge, larger with its requests. A click shows the round trips of one edge.
 
 import { useRef } from 'preact/hooks'
-import type { WhyResponse } from '../base/api/edge.ts'
-import { type EdgeOverview, isUp } from '../client/dashboard/edge-summaries.ts'
-import { msText } from './format-text.ts'
+import type { WhyResponse } from '../../base/api/edge.ts'
+import { type EdgeOverview, isUp } from '../../client/dashboard/edge-summaries.ts'
+import { msText } from '../format-text.ts'
 import { layOut, type Point } from './map-layout.ts'
 import type { Rates } from './request-rates.ts'
 
@@ -15,7 +15,7 @@ interface EdgeMapProps {
   readonly answer: WhyResponse | undefined
 }
 
-const [width, height, margin] = [600, 360, 50]
+const [width, height, margin] = [600, 300, 40]
 /** With more edges, lines between all of them would hide the circles. */
 const linkedMax = 16
 
@@ -78,9 +78,9 @@ export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps
         })}
       </svg>
       <p class="legend">
-        <span class="chosen">named in the answer</span>
-        <span class="up">answers</span>
-        <span class="down">does not answer</span>
+        <span class="dot good">named in the answer</span>
+        <span class="dot accent">answers</span>
+        <span class="dot bad">does not answer</span>
         <span class="soft">Select an edge to see its round trips.</span>
       </p>
     </>

@@ -1,11 +1,11 @@
 // Requests per second, from two reports of the edges.
 
-import type { NetworkOverview } from '../client/dashboard/edge-summaries.ts'
+import type { NetworkOverview } from '../../client/dashboard/edge-summaries.ts'
 
 /** The keys are addresses. An edge is absent until it has reported twice since its start. */
 export type Rates = Readonly<Record<string, { readonly requests: number; readonly queries: number }>>
 
-interface Sample {
+export interface Sample {
   /** The time is in ms of a steady clock. */
   readonly at: number
   readonly overview: NetworkOverview

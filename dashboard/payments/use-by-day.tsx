@@ -2,9 +2,10 @@
 // each day, site and service, which opens to the receipts behind it.
 
 import { useState } from 'preact/hooks'
-import type { Receipt, UseOfDay } from '../client/dashboard/payment-sums.ts'
-import { DayChart } from './day-chart.tsx'
-import { inxtText, sumsByCause } from './format-amounts.ts'
+import type { Receipt, UseOfDay } from '../../client/dashboard/payment-sums.ts'
+import { Chart } from '../controls/chart.tsx'
+import { Shares } from '../controls/lists.tsx'
+import { barsOf, inxtText, sumsByCause } from '../format-amounts.ts'
 
 interface UseByDayProps {
   readonly rows: readonly UseOfDay[]
@@ -73,24 +74,32 @@ export function UseByDay({ rows, label }: UseByDayProps) {
   )
 }
 
-const causesShown = 6
+const daysShown = 30
 
-function Causes({ rows }: { readonly rows: readonly UseOfDay[] }) {
-  const causes = sumsByCause(rows)
-  const rest = causes.length - causesShown
+function DayChart({ rows, label }: UseByDayProps) {
+  const days = barsOf(rows, Date.now(), daysShown)
   return (
-    <ul class="causes">
-      {causes.slice(0, causesShown).map(({ site, service, wei, share }) => (
-        <li key={`${site} ${service}`}>
-          <span>
-            {site} <span class="soft">{service}</span>
-          </span>
-          <span class="number">{inxtText(wei)}</span>
-          <meter value={share} aria-label={`${Math.round(100 * share)} % for ${site}, ${service}`} />
-        </li>
-      ))}
-      {rest > 0 && <li class="soft">and {rest} more</li>}
-    </ul>
+    <Chart
+      label={label}
+      step="day"
+      times={days.map(({ day }) => Date.parse(day))}
+      series={[{ label: 'INXT', colour: 'accent', values: days.map(({ wei }) => Number(wei) / 1e18) }]}
+      valueText={value => inxtText(`${BigInt(Math.round(value * 1e9)) * 10n ** 9n}`)}
+    />
+  )
+}
+
+function Causes({ rows }: Pick<UseByDayProps, 'rows'>) {
+  const shares = sumsByCause(rows).map(({ site, service, wei, share }) => ({
+    title: site,
+    note: service,
+    amount: share,
+    text: inxtText(wei),
+  }))
+  return (
+    <div>
+      <Shares rows={shares} none="" />
+    </div>
   )
 }
 

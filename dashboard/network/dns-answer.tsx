@@ -1,12 +1,13 @@
 // Asks which edges DNS names for a reader, and why.
 
 import { useEffect, useState } from 'preact/hooks'
-import type { WhyResponse } from '../base/api/edge.ts'
-import { ask } from './api.ts'
-import { msText } from './format-text.ts'
+import type { WhyResponse } from '../../base/api/edge.ts'
+import { ask } from '../api.ts'
+import { Problem } from '../controls/states.tsx'
+import { msText } from '../format-text.ts'
+import { useNetwork } from './network-state.ts'
 
 const repeatMs = 2000
-const firstQuestion = { name: 'welcome' }
 
 interface AnswerProps {
   readonly answer: WhyResponse | undefined
@@ -14,12 +15,15 @@ interface AnswerProps {
 }
 
 export function Answer({ answer, setAnswer }: AnswerProps) {
+  const { suffix } = useNetwork()
+  const [firstQuestion] = useState({ name: `${suffix}.` })
   const [problem, setProblem] = useState('')
-  // The first question is the page's own: networks may lack this site.
+  // The first question is the page's own. Every network answers for its suffix.
   const [question, setQuestion] = useState<Readonly<Record<string, string>>>(firstQuestion)
   // Asked again and again, so that the page shows how the answer changes when an edge is lost.
   useEffect(() => {
     let timer = 0
+    let isOver = false
     const repeat = async (): Promise<void> => {
       try {
         setAnswer(await ask<WhyResponse>('/why', question))
@@ -29,36 +33,36 @@ export function Answer({ answer, setAnswer }: AnswerProps) {
         if (question === firstQuestion) return
         setProblem((error as Error).message)
       }
-      timer = window.setTimeout(repeat, repeatMs)
+      if (!isOver) timer = window.setTimeout(repeat, repeatMs)
     }
     void repeat()
-    return () => clearTimeout(timer)
+    return () => {
+      isOver = true
+      clearTimeout(timer)
+    }
   }, [question, setAnswer])
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = [...new FormData(event.currentTarget as HTMLFormElement)]
     const given = fields.filter(([, value]) => value !== '').map(([key, value]) => [key, `${value}`])
-    setQuestion(Object.fromEntries(given))
+    setQuestion({ ...firstQuestion, ...Object.fromEntries(given) })
   }
   return (
     <>
       <form onSubmit={submit}>
         <label>
-          Site <input name="name" defaultValue="welcome" required size={14} />
+          Site <input name="name" placeholder="mysite" size={14} />
         </label>
         <label>
           Address of the reader <input name="client" placeholder="198.51.100.7" size={16} />
         </label>
         <button type="submit">Ask</button>
       </form>
-      {problem && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
-      )}
+      <Problem text={problem} />
       {!answer && !problem && (
         <p class="none">
-          Shows the edges that DNS names for a reader, and why. Without an address: for this machine.
+          Enter a site to see the edges that DNS names, and why. Without an address, the reader is this
+          machine.
         </p>
       )}
       {answer && (
@@ -69,7 +73,7 @@ export function Answer({ answer, setAnswer }: AnswerProps) {
               <th>In the answer</th>
               <th class="number">Distance</th>
               <th class="number optional">Load</th>
-              <th class="number">Reputation</th>
+              <th class="number optional">Reputation</th>
             </tr>
           </thead>
           <tbody>
@@ -79,7 +83,9 @@ export function Answer({ answer, setAnswer }: AnswerProps) {
                 <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
                 <td class="number">{rttMs === null ? 'unknown' : msText(rttMs)}</td>
                 <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
-                <td class="number">{reputation.score.toFixed(2)}</td>
+                <td class="number optional">
+                  {reputation.evidence.length === 0 ? 'new' : reputation.score.toFixed(2)}
+                </td>
               </tr>
             ))}
           </tbody>

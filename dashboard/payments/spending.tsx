@@ -6,15 +6,17 @@ import {
   type AccountOverview,
   spendingCsv,
   type UseOfDay,
-} from '../client/dashboard/payment-sums.ts'
+} from '../../client/dashboard/payment-sums.ts'
+import { Card, Heading } from '../controls/layout.tsx'
+import { Empty, Loading, Problem } from '../controls/states.tsx'
+import { Figures } from '../figure-row.tsx'
+import { inxtText, sumOf } from '../format-amounts.ts'
+import { dayText } from '../format-text.ts'
+import { useAnswer } from '../use-polling.tsx'
+import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
 import { AccountForms } from './account-forms.tsx'
-import { Figures } from './figure-row.tsx'
-import { inxtText, sumOf } from './format-amounts.ts'
-import { dayText } from './format-text.ts'
 import { UseByDay } from './use-by-day.tsx'
-import { useAnswer } from './use-polling.tsx'
-import { ActionSteps, useAction } from './wallet/action.tsx'
-import { useVisitor } from './wallet/visitor.tsx'
 
 export function Spending() {
   const { visitor } = useVisitor()
@@ -28,45 +30,47 @@ export function Spending() {
     const { address } = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement))
     setTyped(`${address}` || undefined)
   }
+  const isOwn = answer !== undefined && answer.address === visitor?.address
   return (
-    <div class="grid">
-      <section class="wide">
-        <form onSubmit={submit}>
-          <label>
-            Account <input name="address" placeholder="that of your wallet" size={44} />
-          </label>
+    <>
+      <Heading title="Spending" note={answer && <span class="hash">{answer.address}</span>}>
+        <form class="toolbar" onSubmit={submit}>
+          <input name="address" aria-label="Account" placeholder="Another account: 0x…" />
           <button type="submit">Show</button>
         </form>
-        {problem && (
-          <p class="problem" role="alert">
-            {problem}
-          </p>
-        )}
-        {answer ? <Account account={answer} /> : !problem && <p class="none">Reading the account…</p>}
-        {answer && answer.address === visitor?.address && (
-          <AccountForms account={answer} inxtWei={visitor.inxtWei} onChange={() => setRound(round + 1)} />
-        )}
-      </section>
+      </Heading>
+      <Problem text={problem} />
+      {!answer && !problem && <Loading text="Reading the account…" />}
       {answer && (
-        <section class="wide">
-          <h2>Spending by day</h2>
-          {answer.address === visitor?.address ? (
-            <OwnSpending key={answer.address} account={answer} />
-          ) : (
-            <SpendingTable address={answer.address} spending={answer.spending} />
-          )}
-        </section>
+        <div class="grid">
+          <section class="wide stack" aria-label="Account">
+            <Account account={answer} />
+            {isOwn && (
+              <AccountForms
+                account={answer}
+                inxtWei={visitor!.inxtWei}
+                onChange={() => setRound(round + 1)}
+              />
+            )}
+          </section>
+          <Card class="wide" title="Spending by day">
+            {isOwn ? (
+              <OwnSpending key={answer.address} account={answer} />
+            ) : (
+              <SpendingTable address={answer.address} spending={answer.spending} />
+            )}
+          </Card>
+        </div>
       )}
-    </div>
+    </>
   )
 }
 
 function Account({ account }: { readonly account: AccountOverview }) {
-  const { balanceWei, dailyMaxWei, fundedUntil, isLow, withdrawal, spending, address } = account
+  const { balanceWei, dailyMaxWei, fundedUntil, isLow, withdrawal, spending } = account
   const today = new Date().toISOString().slice(0, 10)
   return (
     <>
-      <p class="hash">{address}</p>
       <Figures
         rows={[
           [
@@ -83,12 +87,12 @@ function Account({ account }: { readonly account: AccountOverview }) {
           [
             'Billed for 30 days',
             `${inxtText(sumOf(spending))} INXT`,
-            `at most ${inxtText(dailyMaxWei)} a day`,
+            dailyMaxWei !== '0' && `at most ${inxtText(dailyMaxWei)} a day`,
           ],
         ]}
       />
       {(fundedUntil === null || isLow) && (
-        <p class="problem" role="alert">
+        <p class="notice">
           {fundedUntil === null ? 'This account pays no edges yet.' : 'The account is low.'} Deposit INXT here
           with the wallet that owns it, or with <code>inxt account deposit</code>.
         </p>
@@ -105,6 +109,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
   const button = (label: string, name: string, fields: object) => (
     <button
       type="button"
+      class={label === 'Drop' ? 'small' : ''}
       disabled={action.isRunning}
       onClick={async () => (await action.run(name, fields)) && review()}
     >
@@ -112,7 +117,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
     </button>
   )
   return (
-    <>
+    <div class="stack">
       <p class="buttons">
         <button type="button" class="main" disabled={action.isRunning} onClick={review}>
           Show sites and edges
@@ -137,7 +142,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
           ))}
         </ul>
       )}
-    </>
+    </div>
   )
 }
 
@@ -148,7 +153,7 @@ function SpendingTable({
   readonly address: string
   readonly spending: readonly UseOfDay[]
 }) {
-  if (spending.length === 0) return <p class="none">There are no costs to show for the last 30 days.</p>
+  if (spending.length === 0) return <Empty title="There are no costs to show for the last 30 days" />
   return (
     <>
       <UseByDay rows={spending} label="INXT spent on each of the last 30 days" />

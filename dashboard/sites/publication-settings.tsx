@@ -1,5 +1,7 @@
 // How a site is served, in plain words. The edges read most of it from the file `_edges`, which the page writes.
 
+import { useNetwork } from '../network/network-state.ts'
+
 export interface SiteSettings {
   readonly isEncrypted: boolean
   readonly makePublic: boolean
@@ -34,6 +36,7 @@ interface SettingsFormProps {
 }
 
 export function SettingsForm({ settings, change }: SettingsFormProps) {
+  const { isPrivate } = useNetwork()
   const text = (
     name: 'countries' | 'preferred' | 'priceMax',
     label: string,
@@ -49,12 +52,12 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         autocomplete="off"
         onInput={event => change({ ...settings, [name]: event.currentTarget.value })}
       />
-      <span>{hint}</span>
+      <small>{hint}</small>
     </label>
   )
   return (
-    <details class="settings">
-      <summary>Settings</summary>
+    <details>
+      <summary>Encryption and places</summary>
       <label class="check">
         <input
           type="checkbox"
@@ -63,7 +66,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         />
         Only people with the link can read the site
       </label>
-      <p class="soft">The files are encrypted before they leave this computer. Edges cannot read them.</p>
+      <small>The files are encrypted on the machine of the dashboard, before edges get them.</small>
       <label class="check">
         <input
           type="checkbox"
@@ -73,10 +76,11 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         />
         Make the site public if it is encrypted now
       </label>
-      <div class="row">
+      <div class="fields">
         {text('countries', 'Only edges in', 'Countries, separated by spaces. Empty: everywhere.', 'DE AT CH')}
         {text('preferred', 'If possible in', 'As long as an edge there serves.', 'DE')}
-        {text('priceMax', 'Highest price, INXT', 'For 10⁹ bytes sent to readers. Empty: any.', '0.02')}
+        {!isPrivate &&
+          text('priceMax', 'Highest price, INXT', 'For 10⁹ bytes sent to readers. Empty: any.', '0.02')}
       </div>
     </details>
   )

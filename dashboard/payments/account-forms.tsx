@@ -1,10 +1,10 @@
 // What the owner of an account can do with it: deposit, set the daily maximum, withdraw.
 
 import type { ComponentChildren } from 'preact'
-import type { AccountOverview } from '../client/dashboard/payment-sums.ts'
-import { inxtText } from './format-amounts.ts'
-import { timeText } from './format-text.ts'
-import { type ActionState, ActionSteps, useAction } from './wallet/action.tsx'
+import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
+import { inxtText } from '../format-amounts.ts'
+import { timeText } from '../format-text.ts'
+import { type ActionState, ActionSteps, useAction } from '../wallet/action.tsx'
 
 interface AccountFormsProps {
   readonly account: AccountOverview

@@ -1,0 +1,172 @@
+// Charts over time, with scales and a tooltip. Keyboards and screen readers get the same figures as a table.
+
+import './valid-locale.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import Plot from 'uplot'
+import { numberText, shortNumberText, timeText } from '../format-text.ts'
+import { Table } from './layout.tsx'
+
+export interface Series {
+  readonly label: string
+  readonly values: readonly number[]
+  /** This is the name of a colour of the style sheet. */
+  readonly colour: 'accent' | 'bad' | 'good'
+}
+
+interface ChartProps {
+  readonly label: string
+  /** The times are in ms since the epoch. */
+  readonly times: readonly number[]
+  /** Each value counts a day in UTC or an hour, and is drawn as a bar. Without it, the values are rates on a line. */
+  readonly step?: 'day' | 'hour'
+  /** Later series are drawn over earlier ones. */
+  readonly series: readonly Series[]
+  /** With it, values are no counts, and may be fractions. */
+  readonly valueText?: (value: number) => string
+}
+
+const height = 220
+const stepsMs = { day: 86_400_000, hour: 3_600_000 }
+const wholeSteps = Array.from({ length: 13 }, (_, i) => [1, 2, 5].map(digit => digit * 10 ** i)).flat()
+const colourOf = (name: string): string => getComputedStyle(document.body).getPropertyValue(`--${name}`)
+
+function pointText(at: number, step: ChartProps['step']): string {
+  if (step === 'day') return new Date(at).toISOString().slice(0, 10)
+  return step === 'hour' ? timeText(at) : new Date(at).toTimeString().slice(0, 8)
+}
+
+function tickText(at: number, step: ChartProps['step'], spacingMs: number): string {
+  if (spacingMs < stepsMs.day) return new Date(at).toTimeString().slice(0, spacingMs < 60_000 ? 8 : 5)
+  return new Date(at).toLocaleDateString('en', {
+    month: 'short',
+    day: 'numeric',
+    ...(step === 'day' && { timeZone: 'UTC' }),
+  })
+}
+
+function optionsOf(
+  { step, series, valueText }: ChartProps,
+  onPoint: (plot: Plot) => void,
+): Omit<Plot.Options, 'width'> {
+  const axis = { stroke: () => colourOf('soft'), font: '12px system-ui, sans-serif', ticks: { show: false } }
+  const margin = step === undefined ? 0 : stepsMs[step] / 2
+  const bars = Plot.paths.bars!({ size: [0.72, 48], radius: 0.12 })
+  return {
+    height,
+    ms: 1,
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
+    hooks: { setCursor: [onPoint] },
+    ...(step === 'day' && { tzDate: at => Plot.tzDate(new Date(at), 'UTC') }),
+    scales: {
+      x: { range: (_, min, max) => [min - margin, max + margin] },
+      y: { range: (_, __, max) => (max > 0 ? [0, Plot.rangeNum(0, max, 0.1, true)[1]] : [0, 1]) },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 30,
+        space: 72,
+        grid: { show: false },
+        values: (_, ticks, __, ___, spacing) => ticks.map(at => tickText(at, step, spacing)),
+      },
+      {
+        ...axis,
+        size: (_, texts) => 16 + 7 * Math.max(2, ...(texts ?? []).map(text => text.length)),
+        space: 40,
+        grid: { stroke: () => colourOf('line'), width: 1 },
+        values: (_, ticks) => ticks.map(shortNumberText),
+        ...(valueText === undefined && { incrs: wholeSteps }),
+      },
+    ],
+    series: [
+      {},
+      ...series.map(({ colour }): Plot.Series => {
+        const paint = (): string => colourOf(colour)
+        return step
+          ? { paths: bars, fill: paint, width: 0, points: { show: false } }
+          : { stroke: paint, width: 2, points: { show: false } }
+      }),
+    ],
+  }
+}
+
+export function Chart(props: ChartProps) {
+  const { label, times, step, series, valueText = numberText } = props
+  const box = useRef<HTMLDivElement>(null)
+  const plot = useRef<Plot>(undefined)
+  const [point, setPoint] = useState<{ readonly index: number; readonly share: number }>()
+  const [hasTable, setTable] = useState(false)
+  const data = [times, ...series.map(({ values }) => values)] as unknown as Plot.AlignedData
+  useEffect(() => {
+    const onPoint = ({ cursor: { idx, left = 0 }, over }: Plot): void =>
+      setPoint(
+        typeof idx === 'number'
+          ? { index: idx, share: (over.offsetLeft + left) / box.current!.clientWidth }
+          : undefined,
+      )
+    const made = new Plot(
+      { ...optionsOf(props, onPoint), width: box.current!.clientWidth },
+      data,
+      box.current!,
+    )
+    const resizing = new ResizeObserver(([entry]) =>
+      made.setSize({ width: entry!.contentRect.width, height }),
+    )
+    const scheme = matchMedia('(prefers-color-scheme: dark)')
+    const repaint = (): void => made.redraw()
+    plot.current = made
+    resizing.observe(box.current!)
+    scheme.addEventListener('change', repaint)
+    return () => {
+      resizing.disconnect()
+      scheme.removeEventListener('change', repaint)
+      made.destroy()
+    }
+  }, [step])
+  useEffect(() => plot.current?.setData(data), [JSON.stringify(data)])
+  const keys = (index?: number) =>
+    series.map(({ label, colour, values }) => (
+      <span key={label} class={`dot ${colour}`}>
+        {label} {index !== undefined && <b>{valueText(values[index] ?? 0)}</b>}
+      </span>
+    ))
+  return (
+    <div class="chart">
+      <div ref={box} class="plot" role="img" aria-label={label} />
+      {point && point.index < times.length && (
+        <div
+          class={point.share > 0.5 ? 'tooltip before' : 'tooltip'}
+          style={{ left: `${100 * point.share}%` }}
+        >
+          <b>{pointText(times[point.index]!, step)}</b>
+          {keys(point.index)}
+        </div>
+      )}
+      <p class="legend">
+        {keys()}
+        <button type="button" class="link" aria-expanded={hasTable} onClick={() => setTable(!hasTable)}>
+          {hasTable ? 'Hide the table' : 'Show as a table'}
+        </button>
+      </p>
+      {hasTable && (
+        <Table
+          heads={[step === 'day' ? 'Day (UTC)' : 'Time', ...series.map(({ label }) => `${label}:number`)]}
+        >
+          {times
+            .map((at, i) => (
+              <tr key={at}>
+                <td>{pointText(at, step)}</td>
+                {series.map(({ label, values }) => (
+                  <td key={label} class="number">
+                    {valueText(values[i]!)}
+                  </td>
+                ))}
+              </tr>
+            ))
+            .reverse()}
+        </Table>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,150 @@
+// The one way in which the page changes something: a button opens a dialog that says what will happen, and then runs a
+// command. The dialog shows that command, its steps, its questions and its warnings.
+
+import type { ComponentChildren } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
+import { ActionSteps, useAction } from '../wallet/action.tsx'
+import { Dialog } from './dialog.tsx'
+import { Copyable, Field, type FormValues, valuesOf } from './fields.tsx'
+import { Difference } from './lists.tsx'
+import { toast } from './toasts.tsx'
+
+interface CommandButtonProps<Result> {
+  readonly label: string
+  readonly class?: string
+  readonly title: string
+  /** This is the label of the button that confirms. */
+  readonly confirm?: string
+  readonly isDangerous?: boolean
+  /** The visitor must type this text to confirm. */
+  readonly typed?: string
+  /** Several commands run in order, until one fails. */
+  readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
+  /** The visitor sees a difference before anything is saved: that of `--dry-run`, or the lines of this function. */
+  readonly review?: 'dry-run' | ((values: FormValues) => readonly string[])
+  /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
+  readonly done: string | ((result: Result) => ComponentChildren)
+  /** It is called when the dialog closes after a command was started. */
+  readonly onChange?: () => void
+  readonly children: ComponentChildren
+}
+
+export function CommandButton<Result>(props: CommandButtonProps<Result>) {
+  const [isOpen, setOpen] = useState(false)
+  const { label, title, class: kind } = props
+  return (
+    <>
+      <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && <CommandDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function lineOf(request: CommandRequest): string {
+  const quoted = (word: string): string =>
+    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
+}
+
+function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly onClose: () => void }) {
+  const {
+    title,
+    label,
+    confirm = label,
+    isDangerous,
+    typed,
+    command,
+    review,
+    done,
+    onChange,
+    onClose,
+  } = props
+  const action = useAction()
+  const form = useRef<HTMLFormElement>(null)
+  const hasStarted = useRef(false)
+  const [values, setValues] = useState<FormValues>()
+  const [difference, setDifference] = useState<readonly string[]>()
+  const [outcome, setOutcome] = useState<{ readonly result: Result }>()
+  const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
+  const isToReview = review !== undefined && difference === undefined
+
+  const showDifference = async (given: FormValues): Promise<void> => {
+    if (typeof review === 'function') return setDifference(review(given))
+    const [request] = requestsOf(given)
+    const dryRun = { ...request, options: { ...request!.options, 'dry-run': true } }
+    setDifference((await action.run<{ difference: string[] }>('command', dryRun))?.difference)
+  }
+  const submit = async (close: () => void): Promise<void> => {
+    const given = valuesOf(form.current!)
+    if (isToReview) return showDifference(given)
+    hasStarted.current = true
+    let result: Result | undefined
+    for (const request of requestsOf(given)) {
+      result = await action.run<Result>('command', request)
+      if (result === undefined) return
+    }
+    if (typeof done !== 'string' || action.hasWarned()) return setOutcome({ result: result! })
+    toast(done)
+    close()
+  }
+  const edited = (): void => {
+    setValues(valuesOf(form.current!))
+    setDifference(undefined)
+  }
+  const closed = (): void => {
+    onClose()
+    if (hasStarted.current) onChange?.()
+  }
+  const isBlocked =
+    action.isRunning || difference?.length === 0 || (typed !== undefined && values?.['typed'] !== typed)
+  return (
+    <Dialog title={title} onClose={closed}>
+      {close => (
+        <form
+          ref={form}
+          onInput={edited}
+          onSubmit={event => {
+            event.preventDefault()
+            if (!isBlocked && outcome === undefined) void submit(close)
+          }}
+        >
+          {outcome ? (
+            <div class="stack" role="status">
+              {typeof done === 'string' ? <p>{done}</p> : done(outcome.result)}
+            </div>
+          ) : (
+            <fieldset class="stack" disabled={action.isRunning}>
+              {props.children}
+              {typed !== undefined && <Field name="typed" label={`Type ${typed} to confirm`} />}
+            </fieldset>
+          )}
+          <div aria-live="polite">{difference && !outcome && <Difference lines={difference} />}</div>
+          <ActionSteps action={action} />
+          {!outcome && (
+            <details onToggle={() => setValues(before => before ?? valuesOf(form.current!))}>
+              <summary>The same in a terminal</summary>
+              {values && <Copyable text={requestsOf(values).map(lineOf).join(' && ')} />}
+            </details>
+          )}
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              {outcome || hasStarted.current ? 'Close' : 'Cancel'}
+            </button>
+            {!outcome && (
+              <button
+                type="submit"
+                class={isDangerous && !isToReview ? 'main danger' : 'main'}
+                disabled={isBlocked}
+              >
+                {isToReview ? 'Review' : confirm}
+              </button>
+            )}
+          </div>
+        </form>
+      )}
+    </Dialog>
+  )
+}

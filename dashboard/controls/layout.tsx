@@ -1,0 +1,131 @@
+// The parts that every page is made of: its heading, cards, tables and lists of facts.
+
+import type { ComponentChildren } from 'preact'
+import { hostText } from '../format-text.ts'
+import { useTitle } from '../route.ts'
+
+interface HeadingProps {
+  readonly title: string
+  /** It names the page above this one. */
+  readonly above?: readonly [title: string, href: string]
+  readonly note?: ComponentChildren
+  /** The tab of the browser shows it before the title. */
+  readonly part?: string
+  readonly children?: ComponentChildren
+}
+
+export function Heading({ title, above, note, part, children }: HeadingProps) {
+  useTitle(part === undefined ? title : `${part} · ${title}`)
+  return (
+    <div class="heading">
+      <div>
+        {above && (
+          <a class="above" href={above[1]}>
+            ← {above[0]}
+          </a>
+        )}
+        <h1>{title}</h1>
+        {note && <p>{note}</p>}
+      </div>
+      {children && <div class="tools">{children}</div>}
+    </div>
+  )
+}
+
+interface CardProps {
+  readonly title: string
+  readonly note?: ComponentChildren
+  readonly tools?: ComponentChildren
+  readonly class?: string
+  readonly children?: ComponentChildren
+}
+
+export function Card({ title, note, tools, children, class: kind }: CardProps) {
+  return (
+    <section class={kind}>
+      <div class="heading">
+        <div>
+          <h2>{title}</h2>
+          {note && <p>{note}</p>}
+        </div>
+        {tools && <div class="tools">{tools}</div>}
+      </div>
+      {children}
+    </section>
+  )
+}
+
+interface TableProps {
+  /** A head may name its class after a colon. The column of buttons has the head `Actions`. */
+  readonly heads: readonly string[]
+  readonly class?: string
+  readonly children: ComponentChildren
+}
+
+export function Table({ heads, children, class: kind }: TableProps) {
+  return (
+    <table class={kind}>
+      <thead>
+        <tr>
+          {heads.map(head => {
+            const [title, kind] = head.split(':')
+            return (
+              <th key={head} class={kind}>
+                {title === 'Actions' ? <span class="hidden">{title}</span> : title}
+              </th>
+            )
+          })}
+        </tr>
+      </thead>
+      <tbody>{children}</tbody>
+    </table>
+  )
+}
+
+export function Facts({
+  rows,
+}: {
+  readonly rows: readonly (readonly [string, ComponentChildren] | false)[]
+}) {
+  return (
+    <dl class="facts">
+      {rows.map(
+        row =>
+          row && (
+            <div key={row[0]}>
+              <dt>{row[0]}</dt>
+              <dd>{row[1]}</dd>
+            </div>
+          ),
+      )}
+    </dl>
+  )
+}
+
+/** A link to a site, which opens beside the dashboard. */
+export function SiteLink({ url, children }: { readonly url: string; readonly children?: ComponentChildren }) {
+  return (
+    <a class="outside" href={url} target="_blank" rel="noreferrer">
+      {children ?? hostText(url)}
+    </a>
+  )
+}
+
+interface ChoiceProps<Value> {
+  readonly label: string
+  readonly choices: readonly (readonly [Value, string])[]
+  readonly value: Value
+  readonly choose: (value: Value) => void
+}
+
+export function Choice<Value>({ label, choices, value, choose }: ChoiceProps<Value>) {
+  return (
+    <fieldset class="choice" aria-label={label}>
+      {choices.map(([one, title]) => (
+        <button key={title} type="button" aria-pressed={one === value} onClick={() => choose(one)}>
+          {title}
+        </button>
+      ))}
+    </fieldset>
+  )
+}

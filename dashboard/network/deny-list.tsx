@@ -1,0 +1,83 @@
+// The rules by which the operator of an edge refuses content.
+
+import { CommandButton } from '../controls/command-button.tsx'
+import { Field } from '../controls/fields.tsx'
+import { Card, Table } from '../controls/layout.tsx'
+import { Empty } from '../controls/states.tsx'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+
+/** This is the result of `inxt deny list`. */
+interface Rules {
+  readonly rules: readonly { readonly rule: string; readonly reason: string }[]
+  readonly lists: readonly string[]
+}
+
+export function DenyList({ server }: { readonly server: string }) {
+  const list = useCommand<Rules>({ command: 'deny list', server })
+  const others = list.result?.lists ?? []
+  const add = (
+    <CommandButton
+      label="Refuse content"
+      title="Refuse content at this edge"
+      confirm="Refuse"
+      isDangerous
+      command={({ rule = '', reason }) => ({
+        command: 'deny add',
+        arguments: [rule.trim()],
+        options: { reason: reason || undefined },
+        server,
+      })}
+      done="The edge applies the rule within seconds."
+      onChange={list.reload}
+    >
+      <p>
+        This edge answers with status 451, and deletes the content. Other edges go on serving it. If none of
+        them stores it, its owner must publish it again after you lift the rule.
+      </p>
+      <Field
+        label="Name, domain or CID"
+        name="rule"
+        hint="A path is written as /ipns/example.com/photos*."
+        required
+      />
+      <Field label="Reason" name="reason" hint="Only the operators of this edge see it." />
+    </CommandButton>
+  )
+  return (
+    <Card
+      class="wide"
+      title="Deny list"
+      note={others.length > 0 && `The edge also follows ${others.join(', ')}.`}
+      tools={add}
+    >
+      <Read of={list} what="rules">
+        {({ rules }) =>
+          rules.length === 0 ? (
+            <Empty title="This edge has no rules of its own" />
+          ) : (
+            <Table class="rows" heads={['Rule', 'Reason', 'Actions']}>
+              {rules.map(({ rule, reason }) => (
+                <tr key={rule}>
+                  <td class="hash">{rule}</td>
+                  <td class="breaks">{reason}</td>
+                  <td class="actions">
+                    <CommandButton
+                      label="Lift"
+                      class="small"
+                      title="Lift the rule"
+                      command={() => ({ command: 'deny remove', arguments: [rule], server })}
+                      done="The edge drops the rule within seconds."
+                      onChange={list.reload}
+                    >
+                      <p class="breaks">The edge may store and serve {rule} again.</p>
+                    </CommandButton>
+                  </td>
+                </tr>
+              ))}
+            </Table>
+          )
+        }
+      </Read>
+    </Card>
+  )
+}

@@ -1,0 +1,66 @@
+// The edges of a network: their health and load, a map, and those that DNS names for a reader.
+
+import { useState } from 'preact/hooks'
+import type { WhyResponse } from '../../base/api/edge.ts'
+import { type EdgeFigures, isUp } from '../../client/dashboard/edge-summaries.ts'
+import { Card, Heading } from '../controls/layout.tsx'
+import { Figures } from '../figure-row.tsx'
+import { bytesText, rateText } from '../format-text.ts'
+import { isSite } from '../network-source.ts'
+import { Answer } from './dns-answer.tsx'
+import { checksOf, worstOf } from './edge-checks.ts'
+import { EdgeMap } from './edge-map.tsx'
+import { EdgeTable } from './edge-table.tsx'
+import { useNetwork } from './network-state.ts'
+
+export function NetworkPage() {
+  const { edges, suffix, history } = useNetwork()
+  const [selected, select] = useState<string>()
+  const [answer, setAnswer] = useState<WhyResponse>()
+  const rates = history.at(-1)?.rates ?? {}
+  const troubled = edges.filter(edge => worstOf(checksOf(edge, edges))).length
+  const sumOf = (of: (report: EdgeFigures) => number): number =>
+    edges.reduce((sum, { report }) => sum + (report ? of(report) : 0), 0)
+  const rateOf = (kind: 'requests' | 'queries'): string =>
+    history.length === 0 ? '…' : rateText(Object.values(rates).reduce((sum, rate) => sum + rate[kind], 0))
+  const note = isSite && (
+    <>
+      This page is a site of the network, and reads public data only. <code>inxt dashboard</code> shows your
+      sites.
+    </>
+  )
+  return (
+    <>
+      <Heading title={`Network .${suffix}`} note={note} />
+      <div class="grid">
+        <section class="wide" aria-label="Sums">
+          <Figures
+            rows={[
+              [
+                'Edges',
+                `${edges.filter(isUp).length} of ${edges.length}`,
+                troubled === 0 ? 'no problem is known' : `${troubled} with a problem`,
+              ],
+              ['Requests', rateOf('requests'), 'each second'],
+              ['DNS queries', rateOf('queries'), 'each second'],
+              [
+                'Stored',
+                bytesText(sumOf(({ content }) => content.bytes)),
+                `of ${bytesText(sumOf(({ content }) => content.bytesMax))}`,
+              ],
+            ]}
+          />
+        </section>
+        <Card class="map" title="Map" note="Distances match the round trips between the edges.">
+          <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={answer} />
+        </Card>
+        <Card title="Which edges does a reader get?">
+          <Answer answer={answer} setAnswer={setAnswer} />
+        </Card>
+        <Card class="wide" title="Edges">
+          <EdgeTable edges={edges} rates={rates} selected={selected} />
+        </Card>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,81 @@
+// The first part of a site's page: its live version, its health, and its recent traffic.
+
+import { neverExpires } from '../../base/text/name-expiry.ts'
+import type { CheckResult } from '../../client/check-result.ts'
+import { Card, Facts, SiteLink } from '../controls/layout.tsx'
+import { Checks } from '../controls/lists.tsx'
+import { Empty, Loading, Problem } from '../controls/states.tsx'
+import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.ts'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useAccountName } from '../wallet/visitor.tsx'
+import { type SiteProps, useVersions } from './site-state.tsx'
+import { TrafficSummary, useTraffic } from './traffic.tsx'
+import { VersionSource } from './versions.tsx'
+
+export function Overview(props: SiteProps) {
+  const { name, cid } = props.site
+  const traffic = useTraffic(name, 7)
+  const health = useCommand<{ checks: CheckResult[] }>(
+    cid ? { command: 'doctor', arguments: [name] } : undefined,
+  )
+  return (
+    <>
+      <Card
+        class={cid ? '' : 'wide'}
+        title="Live version"
+        tools={<a href={`#sites/${name}/versions`}>All versions</a>}
+      >
+        <LiveVersion {...props} />
+      </Card>
+      {cid && (
+        <Card title="Health">
+          <Read of={health} what="checks">
+            {({ checks }) => <Checks checks={checks} />}
+          </Read>
+        </Card>
+      )}
+      <Card class="wide" title="The last 7 days" tools={<a href={`#sites/${name}/traffic`}>More figures</a>}>
+        <Read of={traffic} what="traffic">
+          {statistics => <TrafficSummary statistics={statistics} />}
+        </Read>
+      </Card>
+    </>
+  )
+}
+
+function LiveVersion(props: SiteProps) {
+  const { name, domains, expiresAt } = props.site
+  const { answer, problem } = useVersions(props)
+  const { edges } = useNetwork()
+  const nameOf = useAccountName()
+  if (answer === undefined) return problem ? <Problem text={problem} /> : <Loading />
+  const [live] = answer.versions
+  if (!live?.cid)
+    return (
+      <Empty title="Nothing is published">
+        <p>Publish a folder{live && ', or restore an earlier version'}.</p>
+      </Empty>
+    )
+  return (
+    <Facts
+      rows={[
+        ['Version', <VersionSource key="source" version={live} />],
+        [
+          'Published',
+          <span key="at" title={timeText(live.at)}>{`${agoText(live.at)} by ${nameOf(live.by)}`}</span>,
+        ],
+        live.bytes !== null && ['Size', bytesText(live.bytes)],
+        live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
+        ['Copies', `${answer.holders.length} of ${edges.length} edges store all of it`],
+        [
+          'Domains',
+          <a key="domains" href={`#sites/${name}/domains`}>
+            {domains.join(', ') || 'Add a domain'}
+          </a>,
+        ],
+        !neverExpires(expiresAt) && ['Registered until', dayText(expiresAt)],
+      ]}
+    />
+  )
+}

@@ -1,0 +1,322 @@
+// The DNS records of a domain. Each change shows its difference before it is saved, and can be undone.
+
+import { useState } from 'preact/hooks'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Check, download, Field, type FormValues } from '../controls/fields.tsx'
+import { Card, Table } from '../controls/layout.tsx'
+import { Difference } from '../controls/lists.tsx'
+import { Badge, Empty, Problem } from '../controls/states.tsx'
+import { agoText, timeText } from '../format-text.ts'
+import { useAction } from '../wallet/action.tsx'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+import type { SiteProps } from './site-state.tsx'
+
+/** This is an entry in the result of `inxt dns list`. */
+interface DnsRecord {
+  readonly name: string
+  readonly type: string
+  readonly ttlS: number
+  readonly data: string
+  readonly weight?: number
+  readonly check?: string
+  readonly isBackup?: boolean
+  readonly near?: string
+}
+
+/** This is an entry in the result of `inxt dns history`. */
+interface DnsChange {
+  readonly id: string
+  readonly at: number
+  readonly by: string
+  readonly note: string
+  readonly difference: readonly string[]
+}
+
+interface ZoneProps {
+  readonly domain: string
+  readonly onChange: () => void
+}
+
+const examples: Readonly<Record<string, string>> = {
+  A: '192.0.2.1',
+  AAAA: '2001:db8::1',
+  CNAME: 'host.example.net',
+  ALIAS: 'host.example.net',
+  SITE: 'mysite',
+  MX: '10 mail.example.com',
+  TXT: 'v=spf1 mx -all',
+  CAA: '0 issue "letsencrypt.org"',
+  SRV: '0 5 5060 sip.example.com',
+  NS: 'ns1.example.net',
+  HTTPS: '1 . alpn=h2',
+  TLSA: '3 1 1 0b9f…',
+}
+const recordsShown = 200
+const linesShown = 12
+/** The edges make the SOA record, and the list of records leaves it out too. */
+const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
+
+export function Records({ site: { name, domains }, below: [wanted] }: SiteProps) {
+  const domain = domains.find(one => one === wanted) ?? domains[0]
+  if (domain !== undefined) return <Zone key={domain} name={name} domain={domain} domains={domains} />
+  return (
+    <Card class="wide" title="DNS records">
+      <Empty title="Records belong to a domain">
+        <a class="button main" href={`#sites/${name}/domains`}>
+          Add a domain
+        </a>
+      </Empty>
+    </Card>
+  )
+}
+
+function Zone({
+  name,
+  domain,
+  domains,
+}: {
+  readonly name: string
+  readonly domain: string
+  readonly domains: readonly string[]
+}) {
+  const list = useCommand<{ records: DnsRecord[] }>({ command: 'dns list', arguments: [domain] })
+  const history = useCommand<{ changes: DnsChange[] }>({ command: 'dns history', arguments: [domain] })
+  const exporting = useAction()
+  const onChange = (): void => {
+    list.reload()
+    history.reload()
+  }
+  const save = async (): Promise<void> => {
+    const result = await exporting.run<{ zoneFile: string }>('command', {
+      command: 'dns export',
+      arguments: [domain],
+    })
+    // Each character of the result stands for one byte.
+    if (result)
+      download(
+        `${domain}.zone`,
+        Uint8Array.from(result.zoneFile, character => character.charCodeAt(0)),
+      )
+  }
+  const tools = (
+    <>
+      {domains.length > 1 && (
+        <select
+          aria-label="Domain"
+          value={domain}
+          onChange={event => location.assign(`#sites/${name}/dns/${event.currentTarget.value}`)}
+        >
+          {domains.map(one => (
+            <option key={one}>{one}</option>
+          ))}
+        </select>
+      )}
+      <button type="button" onClick={save}>
+        Export
+      </button>
+      <RecordButton domain={domain} onChange={onChange} />
+    </>
+  )
+  return (
+    <>
+      <Card
+        class="wide"
+        title={`Records of ${domain}`}
+        note={`Without address records, the domain and www show ${name}.`}
+        tools={tools}
+      >
+        <Problem text={exporting.problem} />
+        <Read of={list} what="records">
+          {({ records }) =>
+            records.length === 0 ? (
+              <Empty title="The domain has no records of its own" />
+            ) : (
+              <RecordTable domain={domain} records={records} onChange={onChange} />
+            )
+          }
+        </Read>
+      </Card>
+      {history.result && history.result.changes.length > 0 && (
+        <Card class="wide" title="History">
+          <History domain={domain} changes={history.result.changes} onChange={onChange} />
+        </Card>
+      )}
+    </>
+  )
+}
+
+function RecordTable({ domain, records, onChange }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
+  const [search, setSearch] = useState('')
+  const found = records.filter(({ name, type, data }) =>
+    `${name} ${type} ${data}`.toLowerCase().includes(search),
+  )
+  return (
+    <>
+      {(records.length > 10 || search !== '') && (
+        <div class="toolbar">
+          <input
+            type="search"
+            aria-label="Search records"
+            placeholder="Search records"
+            onInput={event => setSearch(event.currentTarget.value.toLowerCase())}
+          />
+        </div>
+      )}
+      <Table class="rows" heads={['Name', 'Type', 'Data', 'TTL:number', 'Actions']}>
+        {found.slice(0, recordsShown).map(record => {
+          const { name, type, data, ttlS, weight, check, isBackup, near } = record
+          const choices = [
+            weight !== undefined && `weight ${weight}`,
+            check,
+            isBackup && 'backup',
+            near && `near ${near}`,
+          ]
+          return (
+            <tr key={`${name} ${type} ${data}`}>
+              <td class="breaks">
+                <b>{name}</b>
+              </td>
+              <td>
+                <Badge tone="info">{type}</Badge>
+              </td>
+              <td class="hash">
+                {data} <small>{choices.filter(Boolean).join(', ')}</small>
+              </td>
+              <td class="number soft">{ttlS} s</td>
+              <td class="actions">
+                <RecordButton domain={domain} record={record} onChange={onChange} />
+                <CommandButton
+                  label="Delete"
+                  class="small"
+                  title={`Delete ${name} ${type}`}
+                  isDangerous
+                  command={() => ({ command: 'dns remove', arguments: [domain, name, type, data] })}
+                  done="The record is deleted."
+                  onChange={onChange}
+                >
+                  <p>
+                    Resolvers may keep the record for {ttlS} more seconds.
+                    {type === 'MX' && ' Without an MX record, the domain may receive no mail.'}
+                  </p>
+                  <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
+                </CommandButton>
+              </td>
+            </tr>
+          )
+        })}
+      </Table>
+      {found.length > recordsShown && (
+        <p class="none">Search to see the other {found.length - recordsShown} records.</p>
+      )}
+    </>
+  )
+}
+
+function RecordButton({ domain, record, onChange }: ZoneProps & { readonly record?: DnsRecord }) {
+  const command = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
+    command: 'dns add',
+    arguments: [domain, name.trim(), type, data.trim()],
+    options: {
+      ttl: ttl || undefined,
+      weight: weight || undefined,
+      check: check || undefined,
+      near: near || undefined,
+      backup: backup !== undefined,
+      'instead-of': record?.data,
+    },
+  })
+  return (
+    <CommandButton
+      label={record ? 'Edit' : 'Add a record'}
+      class={record ? 'small' : 'main'}
+      title={record ? `Edit ${record.name} ${record.type}` : `Add a record to ${domain}`}
+      confirm="Save"
+      review="dry-run"
+      command={command}
+      done="The record is saved."
+      onChange={onChange}
+    >
+      <RecordFields record={record} />
+    </CommandButton>
+  )
+}
+
+function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
+  const [type, setType] = useState(record?.type ?? 'A')
+  const types = record ? [record.type] : Object.keys(examples)
+  const hasChoice = record && (record.weight ?? record.check ?? record.isBackup ?? record.near) !== undefined
+  return (
+    <>
+      <div
+        class="fields"
+        onChange={({ currentTarget }) => setType(currentTarget.querySelector('select')!.value)}
+      >
+        <Field
+          label="Name"
+          name="name"
+          value={record?.name}
+          placeholder="www, or @"
+          readOnly={record !== undefined}
+          required
+        />
+        <Field label="Type" name="type" choices={types.map(one => [one, one])} />
+        <Field
+          label="TTL in seconds"
+          name="ttl"
+          type="number"
+          min={0}
+          value={record?.ttlS}
+          placeholder="300"
+        />
+      </div>
+      <Field label="Data" name="data" value={record?.data} placeholder={examples[type] ?? ''} required />
+      {['A', 'AAAA', 'ALIAS'].includes(type) && (
+        <details open={hasChoice === true}>
+          <summary>Choose among several servers</summary>
+          <div class="fields">
+            <Field label="Weight" name="weight" type="number" min={0} value={record?.weight} />
+            <Field label="Health check" name="check" value={record?.check} placeholder="http:80/health" />
+            <Field label="Nearest edge" name="near" value={record?.near} placeholder="203.0.113.7" />
+          </div>
+          <Check name="backup" label="Name it only while all others fail" isOn={record?.isBackup} />
+        </details>
+      )}
+    </>
+  )
+}
+
+function History({ domain, changes, onChange }: ZoneProps & { readonly changes: readonly DnsChange[] }) {
+  return (
+    <Table class="rows" heads={['When', 'Change', 'Actions']}>
+      {changes.map(({ id, at, by, note, difference }) => {
+        const lines = withoutSoa(difference)
+        return (
+          <tr key={id}>
+            <td class="day" title={timeText(at)}>
+              {agoText(at)} <small>{by}</small>
+            </td>
+            <td class="fills">
+              {lines.length === 0 ? note : <Difference lines={lines.slice(0, linesShown)} />}
+              {lines.length > linesShown && <small>and {lines.length - linesShown} more</small>}
+            </td>
+            <td class="actions">
+              {lines.length > 0 && (
+                <CommandButton
+                  label="Undo"
+                  class="small"
+                  title={`Undo the change ${id.slice(0, 8)}`}
+                  review="dry-run"
+                  command={() => ({ command: 'dns undo', arguments: [domain, id.slice(0, 16)] })}
+                  done="The change is undone."
+                  onChange={onChange}
+                >
+                  <p>A new change takes this one back. Later changes stay.</p>
+                </CommandButton>
+              )}
+            </td>
+          </tr>
+        )
+      })}
+    </Table>
+  )
+}

@@ -1,0 +1,244 @@
+// The secrets of a site, and the keys with which other programs may act for it.
+
+import type { SecretListResponse } from '../../base/api/publisher.ts'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Check, Copyable, download, Field } from '../controls/fields.tsx'
+import { Card, Facts, Table } from '../controls/layout.tsx'
+import { Badge, Empty } from '../controls/states.tsx'
+import { inxtText } from '../format-amounts.ts'
+import { agoText, dayText, timeText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.ts'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+import type { SiteProps } from './site-state.tsx'
+
+/** `inxt secret list` marks the secrets of previews so. */
+const previewMark = 'preview:'
+
+const scopes = {
+  logs: 'Read the logs',
+  statistics: 'Read the traffic',
+  secrets: 'List the names of secrets',
+  values: 'Use the stored values',
+  purge: 'Purge the cache',
+  command: 'Run commands in the application',
+}
+
+export function Secrets({ site: { name } }: SiteProps) {
+  return (
+    <>
+      <SecretList name={name} />
+      <DeployKey name={name} />
+      <PurgeKeys name={name} />
+    </>
+  )
+}
+
+function SecretList({ name }: { readonly name: string }) {
+  const list = useCommand<SecretListResponse>({ command: 'secret list', arguments: [name] }, { signs: true })
+  const set = (label: string, key?: string, isPreview = false) => (
+    <CommandButton
+      label={label}
+      class={key ? 'small' : 'main'}
+      title={key ? `Replace ${key}` : 'Add a secret'}
+      confirm="Save"
+      command={({ key: typed = '', value = '', preview }) => ({
+        command: 'secret set',
+        arguments: [key ?? typed.trim(), name],
+        options: { preview: key ? isPreview : preview !== undefined },
+        input: value,
+      })}
+      done="The secret is saved. Functions get it within ten seconds."
+      onChange={list.reload}
+    >
+      <p>
+        The edges of the site can read it. The page never shows it again, and a secret of the same name is
+        replaced.
+      </p>
+      {!key && <Field label="Name" name="key" placeholder="API_KEY" required />}
+      <Field label="Value" name="value" rows={3} required />
+      {!key && <Check name="preview" label="For previews, instead of the live site" />}
+    </CommandButton>
+  )
+  return (
+    <Card class="wide" title="Secrets" note="Functions read them from env." tools={set('Add a secret')}>
+      <Read of={list} what="secrets">
+        {({ secrets }) =>
+          secrets.length === 0 ? (
+            <Empty title="The site has no secrets" />
+          ) : (
+            <Table class="rows" heads={['Name', 'For', 'Set', 'Actions']}>
+              {secrets.map(({ key: listed, at }) => {
+                const isPreview = listed.startsWith(previewMark)
+                const key = listed.slice(isPreview ? previewMark.length : 0)
+                return (
+                  <tr key={listed}>
+                    <td class="hash">{key}</td>
+                    <td>
+                      <Badge tone={isPreview ? 'plain' : 'info'}>
+                        {isPreview ? 'Previews' : 'Live site'}
+                      </Badge>
+                    </td>
+                    <td title={timeText(at)}>{agoText(at)}</td>
+                    <td class="actions">
+                      {set('Replace', key, isPreview)}
+                      <CommandButton
+                        label="Delete"
+                        class="small"
+                        title={`Delete ${key}`}
+                        isDangerous
+                        command={() => ({
+                          command: 'secret remove',
+                          arguments: [key, name],
+                          options: { preview: isPreview },
+                        })}
+                        done={`${key} is deleted.`}
+                        onChange={list.reload}
+                      >
+                        <p>
+                          Within ten seconds, functions and rules that need it fail. Its value cannot be
+                          restored.
+                        </p>
+                      </CommandButton>
+                    </td>
+                  </tr>
+                )
+              })}
+            </Table>
+          )
+        }
+      </Read>
+    </Card>
+  )
+}
+
+function DeployKey({ name }: { readonly name: string }) {
+  const { isPrivate } = useNetwork()
+  const list = useCommand<{ address: string; ethWei: string; scopes: string[] }[]>({
+    command: 'deploy-key list',
+    arguments: [name],
+  })
+  const [key] = list.result ?? []
+  const file = `${name}.deploy-key.json`
+  const tools = (
+    <>
+      {key && (
+        <CommandButton
+          label="Revoke"
+          title="Revoke the deploy key"
+          isDangerous
+          command={() => ({ command: 'deploy-key revoke', arguments: [name] })}
+          done="The deploy key is revoked."
+          onChange={list.reload}
+        >
+          <p>
+            Build servers that have this key can no longer publish {name}. What they have published stays.
+          </p>
+        </CommandButton>
+      )}
+      <CommandButton
+        label="New deploy key"
+        title="Make a deploy key"
+        confirm="Make the key"
+        command={({ passphrase = '', ...boxes }) => ({
+          command: 'deploy-key new',
+          arguments: [name],
+          options: { scope: Object.keys(boxes) },
+          input: passphrase,
+        })}
+        done={({ fileText }: { fileText: string }) => (
+          <>
+            <p>
+              Download the key now, and keep it secret. There is no other copy. A build server publishes with:
+            </p>
+            <Copyable text={`inxt publish FOLDER ${name} --wallet ${file} --yes`} />
+            <button type="button" class="main" onClick={() => download(file, fileText)}>
+              Download the key
+            </button>
+          </>
+        )}
+        onChange={list.reload}
+      >
+        <p>
+          The key can publish {name}, and its code can then read the secrets and the stored values.
+          {key && ' It replaces the present key.'} It may also:
+        </p>
+        <div>
+          {Object.entries(scopes).map(([scope, label]) => (
+            <Check key={scope} name={scope} label={label} />
+          ))}
+        </div>
+        {!isPrivate && (
+          <Field
+            label="Passphrase of the key"
+            name="passphrase"
+            type="password"
+            minLength={8}
+            hint="The key gets 0.01 ETH from your wallet for its gas."
+            required
+          />
+        )}
+      </CommandButton>
+    </>
+  )
+  return (
+    <Card
+      class="wide"
+      title="Deploy key"
+      note="With it, a build server publishes this site and no other."
+      tools={tools}
+    >
+      <Read of={list} what="deploy key">
+        {() =>
+          key && (
+            <Facts
+              rows={[
+                ['Key', <code key="key">{key.address}</code>],
+                ['Scopes', ['publish', ...key.scopes].join(', ')],
+                !isPrivate && ['Balance', `${inxtText(key.ethWei)} ETH`],
+              ]}
+            />
+          )
+        }
+      </Read>
+    </Card>
+  )
+}
+
+function PurgeKeys({ name }: { readonly name: string }) {
+  const tools = (
+    <>
+      <CommandButton
+        label="Revoke all"
+        title="Revoke all purge keys"
+        isDangerous
+        command={() => ({ command: 'purge-key', arguments: [name], options: { revoke: true } })}
+        done="All purge keys are revoked."
+      >
+        <p>Within ten seconds, edges refuse every purge key of {name} that was made until now.</p>
+      </CommandButton>
+      <CommandButton
+        label="New purge key"
+        title="Make a purge key"
+        confirm="Make the key"
+        command={() => ({ command: 'purge-key', arguments: [name] })}
+        done={({ key, url, untilAt }: { key: string; url: string; untilAt: number }) => (
+          <>
+            <p>The key is valid until {dayText(untilAt)}, and is not shown again.</p>
+            <Copyable text={key} />
+            <Copyable text={`curl -H "Authorization: Bearer $KEY" --json '{"urls": ["/"]}' ${url}`} />
+          </>
+        )}
+      >
+        <p>Whoever has the key can purge the cache of {name} for a year, and can do nothing else.</p>
+      </CommandButton>
+    </>
+  )
+  return (
+    <Card
+      class="wide"
+      title="Purge keys"
+      note="With one, your application purges pages when they change."
+      tools={tools}
+    />
+  )
+}

@@ -1,0 +1,130 @@
+// The name of a site: its renewal, its transfer, and taking the site offline.
+
+import { neverExpires } from '../../base/text/name-expiry.ts'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Check, Field, type FormValues } from '../controls/fields.tsx'
+import { Card } from '../controls/layout.tsx'
+import { dayText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.ts'
+import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
+import type { SiteProps } from './site-state.tsx'
+
+export function Settings(props: SiteProps) {
+  const { name, expiresAt, isOwner, cid } = props.site
+  const hasEnded = expiresAt < Date.now()
+  return (
+    <>
+      {!neverExpires(expiresAt) && (
+        <Card
+          class="wide"
+          title="Renewal"
+          note={`The registration of ${name} ${hasEnded ? 'ended' : 'ends'} on ${dayText(expiresAt)}.`}
+          tools={<Renew {...props} />}
+        />
+      )}
+      {isOwner && !hasEnded && (
+        <Card
+          class="wide risky"
+          title="Transfer"
+          note="Another account becomes the owner of the name."
+          tools={<Transfer {...props} />}
+        />
+      )}
+      <Card
+        class="wide risky"
+        title="Removal"
+        note={
+          cid
+            ? 'The site goes offline. The name and its history stay yours.'
+            : 'The site is offline. The name stays registered.'
+        }
+        tools={cid && <Unpublish {...props} />}
+      />
+    </>
+  )
+}
+
+function Renew({ site: { name }, onChange }: SiteProps) {
+  return (
+    <CommandButton
+      label="Renew"
+      class="main"
+      title={`Renew ${name}`}
+      confirm="Show the cost"
+      command={({ years }) => ({ command: 'name renew', arguments: [name], options: { years } })}
+      done={`${name} is renewed.`}
+      onChange={onChange}
+    >
+      <p>The years are added to the present term. You see the rent and the fee before anything is paid.</p>
+      <Field label="Years" name="years" type="number" min={1} value={1} required />
+    </CommandButton>
+  )
+}
+
+function Transfer({ site: { name }, onChange }: SiteProps) {
+  const { isPrivate = false } = useNetwork()
+  const { address, members } = useVisitor().visitor!
+  const nameOf = useAccountName()
+  const others = Object.keys(members).filter(account => account !== address)
+  const commands = ({ to = '', data }: FormValues) => {
+    const given = [name, to.trim()]
+    // This dialog is the consent in a private network. Elsewhere the command asks about the fee.
+    const transfer = { command: 'name transfer', arguments: given, options: { yes: isPrivate } }
+    return data === undefined ? [transfer] : [{ command: 'name hand-over', arguments: given }, transfer]
+  }
+  return (
+    <CommandButton
+      label="Transfer"
+      class="danger"
+      title={`Transfer ${name}`}
+      isDangerous
+      typed={name}
+      command={commands}
+      done={`${name} is transferred.`}
+      onChange={onChange}
+    >
+      <p>The new owner gets the name with its live version and its zone. Only they can give it back.</p>
+      <p>
+        They get none of its secrets. Its stored values, logs, statistics and volumes start empty and the
+        present ones are deleted later, unless you hand them over.
+      </p>
+      {isPrivate ? (
+        <Field
+          label="New owner"
+          name="to"
+          choices={[
+            ['', 'Choose a member'],
+            ...others.map(account => [account, `${nameOf(account)} (${account.slice(0, 8)})`] as const),
+          ]}
+          required
+        />
+      ) : (
+        <Field label="Address of the new owner" name="to" placeholder="0x…" required />
+      )}
+      <Check name="data" label="Hand over the stored values, logs, statistics and volumes" />
+    </CommandButton>
+  )
+}
+
+function Unpublish({ site: { name, domains }, onChange }: SiteProps) {
+  return (
+    <CommandButton
+      label="Unpublish"
+      class="danger"
+      title={`Unpublish ${name}`}
+      isDangerous
+      typed={name}
+      command={() => ({ command: 'unpublish', arguments: [name] })}
+      done={`${name} is offline.`}
+      onChange={onChange}
+    >
+      <p>
+        Visitors of {[name, ...domains].join(', ')} no longer get the site, and its functions and its
+        application stop. DNS records, secrets and stored values stay.
+      </p>
+      <p>
+        A rollback brings the site back while edges still store it. After that, you publish its folder again.
+      </p>
+    </CommandButton>
+  )
+}

@@ -1,0 +1,28 @@
+// What all parts of a site's page get, and the state of a site in one word.
+
+import { renewalMs } from '../../base/text/name-expiry.ts'
+import type { ListedSite, SiteOverview } from '../../client/dashboard/network-overview.ts'
+import { Badge } from '../controls/states.tsx'
+import { durationText } from '../format-text.ts'
+import { useAnswer } from '../use-polling.tsx'
+
+export interface SiteProps {
+  readonly site: ListedSite
+  /** These are the parts of the route after the name of the part. */
+  readonly below: readonly string[]
+  /** It grows with each change. */
+  readonly round: number
+  /** Call it after a change of the name, its versions or its domains. */
+  readonly onChange: () => void
+}
+
+export function SiteState({ site: { expiresAt, cid } }: Pick<SiteProps, 'site'>) {
+  const leftMs = expiresAt - Date.now()
+  if (leftMs < 0) return <Badge tone="bad">Expired</Badge>
+  if (leftMs < renewalMs) return <Badge tone="warning">Expires in {durationText(leftMs)}</Badge>
+  return cid ? <Badge tone="good">Live</Badge> : <Badge>Not published</Badge>
+}
+
+export function useVersions({ site, round }: SiteProps) {
+  return useAnswer<SiteOverview>('/site', `name=${site.name}`, round, 30_000)
+}

@@ -1,0 +1,193 @@
+// The versions and previews of a site: what each changed, its address, and the way to make it live.
+
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import type { SiteOverview } from '../../client/dashboard/network-overview.ts'
+import type { FileChange } from '../../client/publish/compare-versions.ts'
+import { CommandButton } from '../controls/command-button.tsx'
+import { Dialog } from '../controls/dialog.tsx'
+import { Card, SiteLink, Table } from '../controls/layout.tsx'
+import { Difference } from '../controls/lists.tsx'
+import { Badge, Empty, Loading, Problem } from '../controls/states.tsx'
+import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
+import { Read, useCommand } from '../wallet/use-command.tsx'
+import { useAccountName } from '../wallet/visitor.tsx'
+import { type SiteProps, useVersions } from './site-state.tsx'
+
+type Version = SiteOverview['versions' | 'previews'][number]
+
+const heads = ['Version', 'Published', 'Size:number optional', 'Actions']
+const changesShown = 500
+
+export function Versions(props: SiteProps) {
+  const { site, onChange } = props
+  const { answer, problem } = useVersions(props)
+  if (answer === undefined)
+    return problem ? <Problem text={problem} /> : <Loading text="Reading the versions…" />
+  const { versions, previews } = answer
+  const live = versions[0]?.cid ?? undefined
+  const makeLive = (version: Version, isPreview: boolean) =>
+    version.cid !== null &&
+    version.cid !== live && (
+      <MakeLive name={site.name} version={version} live={live} isPreview={isPreview} onChange={onChange} />
+    )
+  return (
+    <>
+      {previews.length > 0 && (
+        <Card
+          class="wide"
+          title="Previews"
+          note="Only their own addresses show them. Their changes are those to the live version."
+        >
+          <Table heads={heads} class="rows">
+            {previews.map(preview => (
+              <Row key={`${preview.cid} ${preview.at}`} version={preview} before={live}>
+                {makeLive(preview, true)}
+              </Row>
+            ))}
+          </Table>
+        </Card>
+      )}
+      <Card class="wide" title="Versions" note="The last ten stay online at addresses of their own.">
+        {versions.length === 0 ? (
+          <Empty title="Nothing was published yet" />
+        ) : (
+          <Table heads={heads} class="rows">
+            {versions.map((version, i) => (
+              <Row
+                key={`${version.block} ${version.cid}`}
+                version={version}
+                before={versions[i + 1]?.cid ?? undefined}
+                isLive={i === 0}
+              >
+                {makeLive(version, false)}
+              </Row>
+            ))}
+          </Table>
+        )}
+      </Card>
+    </>
+  )
+}
+
+export function VersionSource({
+  version: { cid, message, commit, branch, isModified },
+}: {
+  readonly version: Version
+}) {
+  if (cid === null) return <span class="soft">The site was unpublished</span>
+  return (
+    <span class="source">
+      <bdi class={message ? '' : 'soft'}>{message ?? 'No message'}</bdi>
+      <small>
+        <code title={cid}>{versionText(cid)}</code>
+        {commit && ` · commit ${commit.slice(0, 7)}${isModified ? ' with changes' : ''}`}
+        {branch && ` · ${branch}`}
+      </small>
+    </span>
+  )
+}
+
+interface RowProps {
+  readonly version: Version
+  /** The changes of the version are those to this one. */
+  readonly before: string | undefined
+  readonly isLive?: boolean
+  readonly children: ComponentChildren
+}
+
+function Row({ version, before, isLive, children }: RowProps) {
+  const [isCompared, compare] = useState(false)
+  const nameOf = useAccountName()
+  const { cid, at, bytes, url } = version
+  return (
+    <tr>
+      <td>
+        <div class="beside">
+          <VersionSource version={version} />
+          {isLive && cid && <Badge tone="good">Live</Badge>}
+          {'isRollback' in version && version.isRollback && <Badge>Restored</Badge>}
+        </div>
+      </td>
+      <td title={timeText(at)}>
+        {agoText(at)} <small>{'by' in version && nameOf(version.by)}</small>
+      </td>
+      <td class="number optional">{bytes !== null && bytesText(bytes)}</td>
+      <td class="actions">
+        {children}
+        {cid && before && before !== cid && (
+          <button type="button" class="small" aria-haspopup="dialog" onClick={() => compare(true)}>
+            Changes
+          </button>
+        )}
+        {'branchUrl' in version && version.branchUrl && <SiteLink url={version.branchUrl}>Branch</SiteLink>}
+        {url && <SiteLink url={url}>Open</SiteLink>}
+        {isCompared && (
+          <Dialog
+            title={`From ${versionText(before!)} to ${versionText(cid!)}`}
+            onClose={() => compare(false)}
+          >
+            {close => (
+              <div class="stack">
+                <Changes before={before!} after={cid!} />
+                <div class="buttons">
+                  <button type="button" onClick={close}>
+                    Close
+                  </button>
+                </div>
+              </div>
+            )}
+          </Dialog>
+        )}
+      </td>
+    </tr>
+  )
+}
+
+export function changeLine({ path, change, bytes, bytesBefore }: FileChange): string {
+  if (change === 'changed') return `~ ${path} (${bytesText(bytesBefore)} → ${bytesText(bytes)})`
+  return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
+}
+
+function Changes({ before, after }: { readonly before: string; readonly after: string }) {
+  const changes = useCommand<FileChange[]>({ command: 'diff', arguments: [before, after] })
+  return (
+    <Read of={changes} what="changes">
+      {all => (
+        <>
+          <p class="soft">
+            Changes in {countText(all.length, 'file')}
+            {all.length > changesShown && `, of which the first ${changesShown} are listed`}:
+          </p>
+          <Difference lines={all.slice(0, changesShown).map(changeLine)} />
+        </>
+      )}
+    </Read>
+  )
+}
+
+interface MakeLiveProps extends Pick<SiteProps, 'onChange'> {
+  readonly name: string
+  readonly version: Version
+  readonly live: string | undefined
+  readonly isPreview: boolean
+}
+
+function MakeLive({ name, version, live, isPreview, onChange }: MakeLiveProps) {
+  const cid = version.cid!
+  const label = isPreview ? 'Promote' : 'Roll back'
+  return (
+    <CommandButton
+      label={label}
+      class="small"
+      title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}
+      command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
+      done={`Version ${versionText(cid)} is live.`}
+      onChange={onChange}
+    >
+      <p>All visitors of {name} get this version. Secrets, stored values and DNS records stay as they are.</p>
+      <VersionSource version={version} />
+      {live && <Changes before={live} after={cid} />}
+    </CommandButton>
+  )
+}

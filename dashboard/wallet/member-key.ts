@@ -1,0 +1,33 @@
+// The key of a member of a private network who joined on this page. Only the storage of the browser has it.
+
+export interface MemberKey {
+  readonly version: 1
+  readonly privateKey: string
+}
+
+const itemOf = (suffix: string): string => `inxt-member-${suffix}`
+
+export function readMemberKey(suffix: string): MemberKey | undefined {
+  return parseMemberKey(localStorage.getItem(itemOf(suffix)) ?? '')
+}
+
+/** The key is stored before it joins, so that no invitation is spent on a key that is lost. */
+export function openMemberKey(suffix: string): MemberKey {
+  const known = readMemberKey(suffix)
+  if (known !== undefined) return known
+  const digits = [...crypto.getRandomValues(new Uint8Array(32))].map(byte =>
+    byte.toString(16).padStart(2, '0'),
+  )
+  const key = { version: 1, privateKey: `0x${digits.join('')}` } as const
+  localStorage.setItem(itemOf(suffix), JSON.stringify(key))
+  void navigator.storage?.persist().catch(() => {})
+  return key
+}
+
+export const forgetMemberKey = (suffix: string): void => localStorage.removeItem(itemOf(suffix))
+
+/** Reads the format of `inxt network join`. Returns undefined for any other text. */
+export function parseMemberKey(text: string): MemberKey | undefined {
+  const privateKey = /"privateKey":\s*"(0x[0-9a-f]{64})"/i.exec(text)?.[1]?.toLowerCase()
+  return privateKey === undefined ? undefined : { version: 1, privateKey }
+}
