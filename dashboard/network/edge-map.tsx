@@ -25,7 +25,7 @@ export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps
     edges[from]?.report?.rttMs[edges[to]!.address]
   if (edges.length === 0) return <p class="none">No edge is known yet.</p>
   points.current = layOut(edges.length, rttOf, points.current)
-  const at = points.current.map(([x, y]) => ({
+  const at = (edges.length === 1 ? [[0.5, 0.5] as const] : points.current).map(([x, y]) => ({
     x: margin + x * (width - 2 * margin),
     y: margin + y * (height - 2 * margin),
   }))

@@ -4,7 +4,7 @@ import { CommandButton } from '../controls/command-button.tsx'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Heading, Table } from '../controls/layout.tsx'
 import { Badge, Empty } from '../controls/states.tsx'
-import { accountText, timeText } from '../format-text.ts'
+import { accountText, countText, timeText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 
@@ -163,13 +163,13 @@ function MemberTable({ members, sequencer, server, onChange }: ListProps) {
 function Invitations({ invitations, server, onChange }: ListProps) {
   if (invitations.length === 0) return <Empty title="No invitation is open" />
   return (
-    <Table class="rows" heads={['Invitation', 'For', 'Valid until', 'Uses left:number', 'Actions']}>
+    <Table class="rows" heads={['Invitation', 'For', 'Valid until', 'Left:number', 'Actions']}>
       {invitations.map(({ id, role, expiresAt, usesLeft }) => (
         <tr key={id}>
           <td class="hash">{id}</td>
           <td>{role}s</td>
           <td>{timeText(expiresAt)}</td>
-          <td class="number">{usesLeft}</td>
+          <td class="number">{countText(usesLeft, 'use')}</td>
           <td class="actions">
             {server && (
               <CommandButton

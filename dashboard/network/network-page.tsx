@@ -51,14 +51,14 @@ export function NetworkPage() {
             ]}
           />
         </section>
+        <Card class="wide" title="Edges">
+          <EdgeTable edges={edges} rates={rates} selected={selected} />
+        </Card>
         <Card class="map" title="Map" note="Distances match the round trips between the edges.">
           <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={answer} />
         </Card>
         <Card title="Which edges does a reader get?">
           <Answer answer={answer} setAnswer={setAnswer} />
-        </Card>
-        <Card class="wide" title="Edges">
-          <EdgeTable edges={edges} rates={rates} selected={selected} />
         </Card>
       </div>
     </>

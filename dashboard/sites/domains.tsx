@@ -11,8 +11,8 @@ import { useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const ways = [
-  ['servers', 'Move the DNS here'],
-  ['records', 'Keep my DNS provider'],
+  ['servers', 'Move the DNS'],
+  ['records', 'Keep my provider'],
 ] as const
 
 export function Domains(props: SiteProps) {

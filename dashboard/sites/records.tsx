@@ -122,7 +122,7 @@ function Zone({
       <Card
         class="wide"
         title={`Records of ${domain}`}
-        note={`Without address records, the domain and www show ${name}.`}
+        note={`Unless they have address records, the domain and www lead to the site ${name}.`}
         tools={tools}
       >
         <Problem text={exporting.problem} />

@@ -49,7 +49,7 @@ function Application({ site: { name }, onChange }: SiteProps) {
   if (status.error?.code === 'name/invalid')
     return (
       <Card class="wide" title="Application">
-        <Empty title="This site is no application">
+        <Empty title="No application runs under this name">
           <p>An application runs the containers of a Compose file on machines of the network.</p>
           <Copyable text="inxt app deploy compose.yaml NAME" />
         </Empty>

@@ -86,8 +86,8 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
     <>
       <Heading title={site.name} part={title} above={['Sites', '#sites']} note={note}>
         {part !== 'publish' && (
-          <a class="button main" href={`#sites/${site.name}/publish`}>
-            <Icon name="publish" /> Publish a folder
+          <a class="button" href={`#sites/${site.name}/publish`}>
+            <Icon name="publish" /> <span class="label">Publish a folder</span>
           </a>
         )}
       </Heading>

@@ -37,9 +37,9 @@ export function Versions(props: SiteProps) {
         <Card
           class="wide"
           title="Previews"
-          note="Only their own addresses show them. Their changes are those to the live version."
+          note="They have addresses of their own, and are compared with the live version."
         >
-          <Table heads={heads} class="rows">
+          <Table heads={heads} class="rows versions">
             {previews.map(preview => (
               <Row key={`${preview.cid} ${preview.at}`} version={preview} before={live}>
                 {makeLive(preview, true)}
@@ -52,7 +52,7 @@ export function Versions(props: SiteProps) {
         {versions.length === 0 ? (
           <Empty title="Nothing was published yet" />
         ) : (
-          <Table heads={heads} class="rows">
+          <Table heads={heads} class="rows versions">
             {versions.map((version, i) => (
               <Row
                 key={`${version.block} ${version.cid}`}

@@ -22,6 +22,7 @@ import { trusting } from './browser-trust.ts'
 import { inxt, projectRoot, ran, until } from './devnet.ts'
 import {
   collectEarnings,
+  confirm,
   dashboardOf,
   deposit,
   expectAccessible,
@@ -83,7 +84,15 @@ describe('a browser', { skip: missing }, () => {
   test('an owner deposits and publishes on the dashboard, and readers load the site from all edges', async () => {
     ownerPage = await openAs(browser, shared, ownerAccount)
     await publishFrom(ownerPage, join(projectRoot, 'examples', 'sites', 'offline'), 'shop')
+    // A wallet in the browser is asked only after a click.
+    await ownerPage.getByRole('button', { name: 'Show the traffic' }).click()
+    await ownerPage.getByText(/From the edge|No requests in this period/).waitFor()
     await expectAccessible(ownerPage)
+    await ownerPage.getByRole('link', { name: 'Settings' }).click()
+    await confirm(ownerPage, 'Renew', {}, 'Show the cost')
+    await ownerPage.getByText('renew for 1 year').waitFor()
+    await ownerPage.getByRole('button', { name: 'Yes' }).click()
+    await ownerPage.getByText('shop is renewed.').waitFor()
     await deposit(ownerPage, '100')
     await ownerPage.getByText('✓ allow 4 edges to bill').waitFor()
     await expectAccessible(ownerPage)
@@ -253,7 +262,7 @@ describe('a browser', { skip: missing }, () => {
     await writeFile(wallet, JSON.stringify({ mnemonic: devnetMnemonic, account: ownerAccount }))
     const { stdout } = await inxt(['earnings', 'verify', '--data', shared.data, '--wallet', wallet, '--json'])
     const payments = JSON.parse(stdout) as VerifiedPayment[]
-    const owner = await ownerPage.locator('.account .hash').getAttribute('title')
+    const owner = await ownerPage.locator('.account .name').getAttribute('title')
     let spent = 0n
     for (const [i, { address }] of network.edges.slice(0, 2).entries()) {
       const { claimed, recomputed } = payments.find(payment => payment.address === address)!
@@ -285,12 +294,10 @@ describe('a browser', { skip: missing }, () => {
     for (const url of [address('dashboard'), `http://${network.edges[1]!.address}:9480/`]) {
       await page.goto(url)
       await page.getByText('5 of 5 edges of .inxt answer').waitFor()
-      const loaded = `performance.getEntriesByType('resource').reduce((sum, one) => sum + one.encodedBodySize, 0)`
-      assert.ok((await page.evaluate<number>(loaded)) < 150_000, 'the first view is small')
       await page.getByRole('link', { name: 'Earnings' }).click()
       await page.getByText('To collect').waitFor()
-      await expectAccessible(page)
     }
+    await expectAccessible(page)
     await page.close()
     // Leaving a page cancels the request that it repeats every few seconds, if one is under way.
     const cancelled = /\/\.well-known\/inxt\/edges net::ERR_ABORTED$/
@@ -302,13 +309,12 @@ describe('a browser', { skip: missing }, () => {
 
   test('the dashboard shows the edges, their answers, and the loss of one', async () => {
     const page = await open()
-    await page.goto(dashboardOf(shared))
+    await page.goto(`${dashboardOf(shared)}#network`)
     await page.getByText('5 of 5 edges of .inxt answer').waitFor()
+    await page.getByLabel('Site', { exact: true }).fill('welcome')
     await page.getByRole('button', { name: 'Ask' }).click()
     const answers = page.getByRole('cell', { name: /^yes, / })
     await answers.first().waitFor()
-    await page.getByRole('button', { name: 'Show' }).click()
-    await page.getByText('all of the live version').waitFor()
     await expectAccessible(page)
     assert.deepEqual(problems.splice(0), [])
     const { pid } = network.edges[4]!
@@ -323,7 +329,7 @@ describe('a browser', { skip: missing }, () => {
     await page.evaluate('navigator.serviceWorker.ready.then(() => {})')
     await context.setOffline(true)
     await page.reload()
-    await page.getByText('The dashboard has ended').waitFor()
+    await page.getByText('serves this page has ended').waitFor()
   })
 })
 

@@ -35,7 +35,7 @@ export async function openAs(browser: Browser, shared: SharedDevnet, account: nu
   const page = await context.newPage()
   await page.goto(dashboardOf(shared))
   await page.locator('header').getByRole('button', { name: 'Sign in' }).click()
-  await page.getByRole('button', { name: 'Test wallet' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Test wallet' }).click()
   await page.getByRole('button', { name: 'Sign out' }).waitFor()
   return page
 }
@@ -47,14 +47,45 @@ export async function deposit(page: Page, inxt: string): Promise<void> {
   await page.getByText(`✓ deposit ${inxt} INXT`).waitFor()
 }
 
-export async function publishFrom(page: Page, folder: string, name: string): Promise<void> {
-  await page.getByRole('link', { name: 'Sites' }).click()
+/** `place` is the fragment of the URL. */
+export async function visit(page: Page, place: string): Promise<void> {
+  await page.evaluate(`location.hash = '${place}'`)
+}
+
+export async function publishFrom(page: Page, folder: string, name: string, message = ''): Promise<void> {
+  await visit(page, 'sites/_new')
   await page.getByLabel('Name of the site').fill(name)
+  await page.getByLabel('Message').fill(message)
   await page.locator('input[type=file]').setInputFiles(folder)
-  await page.getByRole('button', { name: 'Show changes and cost' }).click()
+  await page.getByRole('button', { name: 'Show changes' }).click()
   await page.getByRole('button', { name: 'Publish', exact: true }).click()
-  await page.getByText('The site is live:').waitFor()
-  await page.getByText('store all of the live version').waitFor()
+  await page.getByRole('link', { name: `Go to ${name}` }).click()
+  await page.getByText('edges store all of it').waitFor()
+}
+
+/** Opens the dialog of a button, fills its fields by their labels, waits for the text `shown`, and confirms. */
+export async function confirm(
+  page: Page,
+  opener: string,
+  fields: Readonly<Record<string, string>>,
+  button: string,
+  shown?: string,
+): Promise<void> {
+  await page.getByRole('button', { name: opener, exact: true }).click()
+  const dialog = page.getByRole('dialog')
+  for (const [label, value] of Object.entries(fields))
+    await dialog.getByLabel(label, { exact: true }).fill(value)
+  if (shown !== undefined) await dialog.getByText(shown).waitFor()
+  await dialog.getByRole('button', { name: button, exact: true }).click()
+}
+
+/** Counts the bytes that the page has received so far, as they were sent. */
+export async function expectSmall(page: Page): Promise<void> {
+  const sizes = await page.evaluate<number[]>(
+    `['navigation', 'resource'].flatMap(type => performance.getEntriesByType(type)).map(one => one.encodedBodySize)`,
+  )
+  const bytes = sizes.reduce((sum, size) => sum + size, 0)
+  assert.ok(bytes > 10_000 && bytes < 150_000, `the first view has ${bytes} bytes`)
 }
 
 /** Collects for the edge of the account. `visit` uses a site there, because terms begin with the next period. */
