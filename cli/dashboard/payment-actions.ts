@@ -36,7 +36,7 @@ export class PaymentActions {
     const changes = [await plan(await OwnerAccount.read(chain, wallet.address))].flat()
     const payment = createPayment({ wallet, token: chain.addresses.contracts.InxtToken.address })
     for (const { title, details = [], spender, calls, inxt } of changes)
-      await this.#steps.step([title, ...details].join('. '), () =>
+      await this.#steps.step([title, ...details].map(text => text.replace(/\.$/, '')).join('. '), () =>
         payment.pay(spender, calls, async () => inxt),
       )
     return { transactions: changes.length }

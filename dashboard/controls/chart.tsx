@@ -1,6 +1,6 @@
 // Charts over time, with scales and a tooltip. Keyboards and screen readers get the same figures as a table.
 
-import './valid-locale.ts'
+import './valid-locale.tsx'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import Plot from 'uplot'
 import { numberText, shortNumberText, timeText } from '../format-text.ts'
@@ -65,7 +65,8 @@ function optionsOf(
     axes: [
       {
         ...axis,
-        size: 30,
+        size: 34,
+        gap: 10,
         space: 72,
         grid: { show: false },
         values: (_, ticks, __, ___, spacing) => ticks.map(at => tickText(at, step, spacing)),

@@ -2,7 +2,7 @@
 // command. The dialog shows that command, its steps, its questions and its warnings.
 
 import type { ComponentChildren } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { Dialog } from './dialog.tsx'
@@ -94,14 +94,12 @@ function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly on
     setValues(valuesOf(form.current!))
     setDifference(undefined)
   }
-  const closed = (): void => {
-    onClose()
-    if (hasStarted.current) onChange?.()
-  }
+  // A link in the dialog, or a newer list behind it, also ends the dialog.
+  useEffect(() => () => void (hasStarted.current && onChange?.()), [])
   const isBlocked =
     action.isRunning || difference?.length === 0 || (typed !== undefined && values?.['typed'] !== typed)
   return (
-    <Dialog title={title} onClose={closed}>
+    <Dialog title={title} onClose={onClose}>
       {close => (
         <form
           ref={form}

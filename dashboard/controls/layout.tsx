@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { hostText } from '../format-text.ts'
-import { useTitle } from '../route.ts'
+import { useTitle } from '../route.tsx'
 
 interface HeadingProps {
   readonly title: string

@@ -5,7 +5,7 @@ import type { WhyResponse } from '../../base/api/edge.ts'
 import { ask } from '../api.ts'
 import { Problem } from '../controls/states.tsx'
 import { msText } from '../format-text.ts'
-import { useNetwork } from './network-state.ts'
+import { useNetwork } from './network-state.tsx'
 
 const repeatMs = 2000
 

@@ -1,4 +1,4 @@
-// One edge: its health, traffic, disk and reputation. Its operator also gets the checks of its machine and its deny list.
+// One edge: its health, traffic, disk and reputation. Its operator also gets its deny list and further checks.
 
 import type { WhyResponse } from '../../base/api/edge.ts'
 import type { CheckResult } from '../../client/check-result.ts'
@@ -23,7 +23,7 @@ import { useVisitor } from '../wallet/visitor.tsx'
 import { DenyList } from './deny-list.tsx'
 import { checksOf, type Reputation } from './edge-checks.ts'
 import { Health } from './edge-table.tsx'
-import { useNetwork } from './network-state.ts'
+import { useNetwork } from './network-state.tsx'
 
 const evidenceTexts = new Map([
   ['verified-data', 'Answers with the right data'],

@@ -11,7 +11,7 @@ import { Answer } from './dns-answer.tsx'
 import { checksOf, worstOf } from './edge-checks.ts'
 import { EdgeMap } from './edge-map.tsx'
 import { EdgeTable } from './edge-table.tsx'
-import { useNetwork } from './network-state.ts'
+import { useNetwork } from './network-state.tsx'
 
 export function NetworkPage() {
   const { edges, suffix, history } = useNetwork()

@@ -1,6 +1,6 @@
 // How a site is served, in plain words. The edges read most of it from the file `_edges`, which the page writes.
 
-import { useNetwork } from '../network/network-state.ts'
+import { useNetwork } from '../network/network-state.tsx'
 
 export interface SiteSettings {
   readonly isEncrypted: boolean

@@ -7,7 +7,7 @@ import { Card, Facts, Table } from '../controls/layout.tsx'
 import { Badge, Empty } from '../controls/states.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { agoText, dayText, timeText } from '../format-text.ts'
-import { useNetwork } from '../network/network-state.ts'
+import { useNetwork } from '../network/network-state.tsx'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import type { SiteProps } from './site-state.tsx'
 

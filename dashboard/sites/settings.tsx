@@ -5,7 +5,7 @@ import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { dayText } from '../format-text.ts'
-import { useNetwork } from '../network/network-state.ts'
+import { useNetwork } from '../network/network-state.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 

@@ -1,6 +1,6 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import type { ListedSite } from '../../client/dashboard/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, SiteLink } from '../controls/layout.tsx'
@@ -52,7 +52,12 @@ export function Sites({ route: [name, part = 'overview', ...below] }: { readonly
     round,
     repeatMs,
   )
-  const onChange = (): void => setRound(before => before + 1)
+  const lists = useRef({ present: sites, outdated: sites })
+  lists.current.present = sites
+  const onChange = (): void => {
+    lists.current.outdated = lists.current.present
+    setRound(before => before + 1)
+  }
   if (name === newSite) return <NewSite onChange={onChange} />
   if (sites === undefined)
     return problem ? <Problem text={problem} /> : <Loading text="Reading your sites…" />
@@ -62,6 +67,7 @@ export function Sites({ route: [name, part = 'overview', ...below] }: { readonly
     const known = Object.hasOwn(parts, part) ? (part as PartName) : 'overview'
     return <SitePage key={name} site={site} part={known} below={below} round={round} onChange={onChange} />
   }
+  if (sites === lists.current.outdated) return problem ? <Problem text={problem} /> : <Loading />
   return (
     <>
       <Heading title={name} above={['Sites', '#sites']} />

@@ -106,9 +106,9 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await operator.getByRole('link', { name: 'Members' }).click()
     assert.doesNotMatch(operator.url(), /code=/)
     await confirm(operator, 'Invite', {}, 'Make the invitation')
-    const invitation = await operator.getByText(/^inxt1_/).innerText()
+    const invitation = await operator.getByText(/^inxt1_/).textContent()
     await operator.getByRole('button', { name: 'Close' }).click()
-    await owner.getByLabel('Invitation').fill(invitation)
+    await owner.getByLabel('Invitation').fill(invitation!)
     await owner.getByLabel('Your name').fill('Ada')
     await owner.getByRole('button', { name: 'Join' }).click()
     await owner.getByRole('heading', { name: 'Publish your first site' }).waitFor()
@@ -119,7 +119,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     for (const text of ['one', 'two']) {
       await writeFile(join(site, 'index.html'), text)
       await publishFrom(owner, site, 'shop', `${text} ${markup}`)
-      assert.doesNotMatch(await owner.innerText('main'), /\b(ETH|INXT|wallet|gas|token|rent|cost)\b(?! FILE)/)
+      assert.doesNotMatch(
+        (await owner.textContent('main'))!,
+        /\b(ETH|INXT|wallet|gas|token|rent|cost)\b(?! FILE)/,
+      )
     }
     assert.equal(await textAt('shop'), 'two')
   })
