@@ -57,7 +57,7 @@ export const hostingSettings = {
     min: mib,
     max: 1024 * gib,
     description:
-      'Maximum disk space for the volumes of one application. Their copies and its other files each get the same.',
+      'Maximum disk space for the volumes of one application. Their copies get twice as much, and its other files the same.',
     advice: 'Raise it for large databases.',
   },
   'hosting.bytesPerSMax': {

@@ -16,7 +16,7 @@ export async function openServices(host: Host): Promise<Service> {
     cache,
     openFunctions(host, cache),
     await openDiscovery(host),
-    await openHosting(host),
+    await openHosting(host, cache.acceptClient),
     openHandover(host),
     openProxyService(host),
   ]

@@ -12,6 +12,7 @@ const packages = {
   'avahi-browse': 'avahi-utils',
   'avahi-daemon': 'avahi-daemon',
   busybox: 'busybox-static',
+  btrfs: 'btrfs-progs',
   bwrap: 'bubblewrap',
   certutil: 'libnss3-tools',
   chromium: 'chromium',

@@ -31,7 +31,10 @@ const machine = v.object({
     'The operator states it. It is null unless measured distances agree.',
   ),
   rttMs: roundTrip,
-  diskBytes: about(v.optional(v.number()), 'The space for the volumes of an application.'),
+  diskBytes: about(
+    v.optional(v.number()),
+    'The space for the volumes of an application. It is 0 if the machine keeps none.',
+  ),
   bytesPerS: about(v.optional(v.number()), 'The machine declares that an application may send this much.'),
   architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
   engine: about(v.optional(engine), 'It is present if the query asks for it and the machine has answered.'),
@@ -43,7 +46,7 @@ const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
   hashes: about(
     recordOf(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
-    'The SHA-256 of the encrypted copy of each volume.',
+    'The SHA-256 of the encrypted archive of each volume. Only edges of release 42b76520 need archives.',
   ),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
@@ -60,8 +63,8 @@ const instance = v.object({
   engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
   failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),
   volumes: about(
-    v.optional(knownWord(['writing', 'unsaved', 'none'], 'writing')),
-    '`writing`: no other machine may use the volumes. `unsaved`: the machine has data that no copy has.',
+    v.optional(knownWord(['writing', 'none'], 'writing')),
+    '`writing`: the machine holds the lease of the volumes. It is absent if the machine takes part in no leases.',
   ),
   load: about(
     v.optional(nonNegative),
@@ -79,10 +82,18 @@ const word = v.pipe(v.string(), v.excludes('\0'))
 
 const command = v.pipe(v.array(word), v.minLength(1), v.maxLength(200))
 
+const cells = v.pipe(wholeNumber, v.maxValue(65_535))
+
 const sessionRequest = v.object({
   machine: about(word, 'The peer id of this machine.'),
   task: v.variant('kind', [
-    v.object({ kind: v.literal('command'), service: word, command, hasTerminal: v.boolean() }),
+    v.object({
+      kind: v.literal('command'),
+      service: word,
+      command,
+      hasTerminal: v.boolean(),
+      size: about(v.optional(v.object({ rows: cells, columns: cells })), 'The size of the terminal.'),
+    }),
     v.object({ kind: v.picklist(['export', 'import']), volume: word }),
   ]),
 })
@@ -141,7 +152,7 @@ export const hostingApi = defineRoutes({
   volume: {
     method: 'GET',
     path: '/inxt/apps/<name>/volumes/<hash>',
-    summary: 'Returns the encrypted copy of a volume.',
+    summary: 'Returns the encrypted archive of a volume.',
     caller: 'anybody',
     response: 'application/octet-stream',
   },

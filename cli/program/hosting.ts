@@ -61,6 +61,11 @@ export function addHosting(program: Command): void {
       new Option('--engine <name>', 'use only machines with this engine').choices(['podman', 'kubernetes']),
     )
     .option('--drop-volumes', 'deploy although the file lacks volumes of the running version', false)
+    .option(
+      '--drop-silent-machines',
+      'give up machines that do not answer, with the data that only they have',
+      false,
+    )
     .option(...makePublicOption)
     .action(async (file, name, options) => (await load()).appDeploy(file, name, options))
 

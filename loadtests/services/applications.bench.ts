@@ -9,36 +9,28 @@
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { request } from 'node:https'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network-profile.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import { runningFolder } from '../../services/hosting/io/podman.ts'
-import { testbedRtts } from '../../test/bed/matrix.ts'
-import { openTestbedNetwork } from '../../test/bed/network.ts'
-import { openTestbed, testbedMissing } from '../../test/bed/testbed.ts'
-import { compose, containerTools, writeImage, writeStorage } from '../../test/e2e/container-image.ts'
+import { compose, writeImage } from '../../test/e2e/container-image.ts'
 import { inxt, until } from '../../test/e2e/devnet.ts'
 import { publish } from '../../test/e2e/reader.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
-import { removeFolder } from '../../test/remove-folder.ts'
-import { toolsMissing } from '../../test/tools.ts'
+import { log, openCities, openMachines, openOwnerFolder } from '../../test/volumes/machines.ts'
 
 enterPrivateNetwork()
 
-const size = 3
 const deadlineMs = 120_000
 const pauseMs = 400
 /** While everything works, and again when the applications have moved. */
 const visitsEach = 200
-/** docs/publishing/hosting.md promises this for small volumes. */
-const lostMsMax = 15_000
 const site = 'front'
 const paths = { api: '/api/hello', web: '/cgi-bin/visits' }
 type Name = keyof typeof paths
@@ -49,15 +41,8 @@ services:
   api: { image: "docker-archive:./web.tar", ports: ["8000"], mem_limit: 32m, cpus: 0.1 }
 x-inxt: { count: 2, health: /api/hello }`
 
-const missing = testbedMissing() || toolsMissing(...containerTools)
-if (missing) throw new Error(missing)
-
 await using stack = new AsyncDisposableStack()
-const log = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)}  ${line}`)
-const folder = await mkdtemp(join(tmpdir(), 'inxt-applications-'))
-stack.defer(() => removeFolder(folder))
-process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(folder)
-process.env['XDG_CONFIG_HOME'] = join(folder, 'config')
+const folder = await openOwnerFolder(stack)
 await writeImage(folder)
 const localFolder = join(folder, 'authority')
 const authority = await openLocalAuthority({
@@ -68,27 +53,16 @@ const authority = await openLocalAuthority({
   serves: () => false,
 })
 
-const { rtts, source } = testbedRtts(size)
-log(`starting ${size} edges; ms between them (${source}): ${JSON.stringify(rtts)}`)
-const bed = await openTestbed(rtts)
-stack.defer(() => bed.close())
-// `ip netns exec` would hide the control groups, which Podman needs. A machine of its own has them.
-const inside = (machine: number): string[] => ['nsenter', `--net=/run/netns/${bed.inside(machine).at(-1)}`]
-const network = await openTestbedNetwork({ ...bed, inside }, size, stack, {
+const bed = await openCities(stack)
+const network = await openMachines(stack, folder, bed, {
   http: { port: 80, tlsPort: 443 },
   certificates: { authority: 'local', localFolder },
   hosting: { run: 'on' },
-} as object)
+})
 const { edges } = network
-// The owner is near this edge.
-await writeNetwork(folder, { ...network, edges: [edges[1]!] })
 
 const ask = <T>(call: (edge: NetworkEdge) => Promise<T>, of: readonly NetworkEdge[] = edges): Promise<T> =>
   Promise.any(of.map(call))
-await until('every machine is offered', deadlineMs, async () => {
-  const { machines } = await ask(edge => callEdge(edge, hostingApi.machines), [edges[1]!])
-  return machines.filter(({ rttMs }) => rttMs !== null).length === size || undefined
-})
 
 async function deploy(name: Name, file: string): Promise<string[]> {
   await writeFile(join(folder, `${name}.yaml`), file)
@@ -225,7 +199,7 @@ const data = {
   lostWrites: lostWrites.length,
   lostS: Math.round(lostMs / 100) / 10,
   lostLater,
-  isAsDocumented: kept > 0 && lostMs <= lostMsMax && lostLater === 0,
+  isAsDocumented: kept > 0 && lostWrites.length === 0 && lostLater === 0,
 }
 const state = runningFolder(join(dirname(dirname(network.walletFiles[0]!)), `edge-${host.number}`, 'hosting'))
 await until('nothing is left of the containers', deadlineMs, async () => !existsSync(state) || undefined)

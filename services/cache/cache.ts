@@ -6,7 +6,7 @@ import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
 import { removeFormerValues } from './former-values.ts'
-import { openRedis } from './io/open-redis-server.ts'
+import { type AcceptClient, openRedis } from './io/open-redis-server.ts'
 import { openStores } from './io/open-stores.ts'
 import { openValueFiles } from './io/open-value-store.ts'
 import { createValueExchange } from './io/value-exchange.ts'
@@ -33,6 +33,7 @@ export interface SharedValues extends Service {
 export interface Cache extends SharedValues {
   /** Returns a site's own keys, which are in its store with a leader. */
   readonly keysOf: (tenure: string) => KeyValues
+  readonly acceptClient: AcceptClient
 }
 
 /** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
@@ -44,9 +45,10 @@ export async function openCache(host: Host, protect: (store: ValueStore) => Valu
   const shared = await replicateValues(host, protect(store), createValueExchange, hasMoved)
   const stores = await openStores(host, logs, shared.values)
   await removeFormerValues(host, store, { spaces: logs.spaces, moved, erase: stores.erase })
-  await openRedis(host, stores.attach)
+  const acceptClient = await openRedis(host, stores.attach)
   return {
     ...shared,
+    acceptClient,
     keysOf: stores.keysOf,
     routes: { ...shared.routes, ...stores.routes, ...createValueRoutes(host, stores.keysOf) },
   }

@@ -20,7 +20,11 @@ export interface Application {
   readonly entrance: { readonly port: number; readonly health: string }
   /** The services share a private network, in which each can be reached by its name. */
   readonly services: readonly Service[]
-  /** Holds the key of the volumes' copies, encrypted for each machine, by peer id. */
+  /** Copies of the volumes from earlier epochs name no members (volume-replica.ts), so the first machines decide. */
+  readonly volumeEpoch?: number
+  /** Says which responses wait until a second machine has the volumes. The default is `always`. */
+  readonly waitForCopy?: WaitForCopy
+  /** Holds the key of the archives of volumes (io/earlier-copies.ts), encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
   /** If it is set, the volumes are claims in the cluster that is the only machine (engine-choice.ts). */
   readonly volumeEngine?: 'kubernetes'
@@ -53,6 +57,9 @@ export interface Volume {
   readonly path: string
   readonly isReadOnly?: boolean
 }
+
+export const waitsForCopy = ['always', 'unsafe-methods', 'never'] as const
+export type WaitForCopy = (typeof waitsForCopy)[number]
 
 export const applicationFile = '_app.json'
 export const applicationBytesMax = 64 * 1024
@@ -119,6 +126,8 @@ function problemOf(value: Application): string | undefined {
   if (new Set(services.map(({ name }) => name)).size < services.length) return 'two services have one name'
   if (volumes.length > volumesMax) return `there can be at most ${volumesMax} volumes`
   if (volumes.length > 0 && count > 1) return 'an application with volumes runs on one machine at a time'
+  if (!isWhole(value.volumeEpoch ?? 0, 0, 2 ** 50)) return '"volumeEpoch" is not valid'
+  if (!waitsForCopy.includes(value.waitForCopy ?? 'always')) return '"waitForCopy" is not valid'
   for (const field of ['volumeKeys', 'serviceKeys'] as const) {
     const keys = Object.values(value[field] ?? {})
     if (keys.length > machinesMax || !keys.every(key => /^[\w-]{1,400}$/.test(key)))

@@ -34,7 +34,8 @@ export function appRoutes(runner: () => Runner | undefined): Routes {
   return {
     ...serve(hostingApi.volume, ({ params }) => {
       const stream = runner()?.readVolume(params.name, params.hash)
-      if (stream === undefined) throw new Fault('content/missing', notHere.why)
+      if (stream === undefined)
+        throw new Fault('content/missing', 'this machine has no such copy of a volume')
       return stream
     }),
     ...serve(hostingApi.instance, ({ params }) => runner()?.answer(params.name) ?? notHere),

@@ -12,8 +12,6 @@ export interface Deployment extends PublishedApplication {
 export interface Instance {
   /** The application answers HTTP at this Unix socket. */
   readonly socket: string
-  /** This process is in the network namespace and the user namespace of the application. */
-  readonly pid: number
   /** It is `starting` until all services are up and the entrance answers. */
   state(): 'starting' | 'running' | 'failing'
   /** Names the services that are down now. */
@@ -29,8 +27,8 @@ export interface Instance {
   stateMs(): number
   /** Ends everything but the containers. */
   detach(): void
-  /** Ends the programs, calls `whenStill` while the volumes can still be read, and removes the containers. */
-  stop(whenStill?: () => Promise<void>): Promise<void>
+  /** Ends the programs, and removes the containers. */
+  stop(): Promise<void>
 }
 
 export interface Running extends Deployment {

@@ -1,18 +1,19 @@
 // An engine runs the containers of applications and keeps their volumes: Podman on this machine, or a cluster.
 
-import type { CommandResponse, EngineName } from '../../base/api/hosting.ts'
+import type { Readable } from 'node:stream'
+import type { CommandResponse, EngineName, VolumeSnapshot } from '../../base/api/hosting.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
-import type { Volumes } from './io/replicate-volumes.ts'
 import type { Session } from './io/sessions.ts'
 import type { FullService } from './sealed-services.ts'
+import type { VolumeReplica } from './volume-replica.ts'
 
 /** An engine removes the containers of an earlier run when it opens. Its methods fail with Fault app/failed. */
 export interface Engine {
   readonly name: EngineName
-  readonly volumes: Pick<
-    Volumes,
-    'snapshotOf' | 'isUnsaved' | 'read' | 'fetch' | 'save' | 'saveLast' | 'export' | 'import' | 'clean'
-  >
+  /** It is undefined if applications with volumes cannot run here. */
+  readonly volumes: EngineVolumes | undefined
+  /** Without copies, an application with volumes must have this machine as its only one. */
+  readonly copies?: Copies | undefined
   /** Nothing is left after a failure. Further faults: bytes/malformed, bytes/too-large. */
   start(launch: Launch): Promise<Instance>
   /** Runs a command in the container of a service, with limits of time and output. */
@@ -24,6 +25,39 @@ export interface Engine {
   prune(): Promise<void>
   /** Removes all containers. */
   close(): Promise<void>
+}
+
+export interface EngineVolumes {
+  /** Passes a tar archive of a volume to `send`. */
+  export(running: Running, volume: string, send: (archive: Readable) => Promise<void>): Promise<void>
+  /** Replaces a volume by a tar archive. If the archive is not valid, the volume keeps its data. */
+  import(
+    running: Running,
+    volume: string,
+    archive: Readable,
+    restart: (whileStopped: () => Promise<void>) => Promise<void>,
+  ): Promise<void>
+  /** Deletes the volumes that have belonged to none of the tenures in `used` for a week. */
+  clean(used: ReadonlySet<string>): Promise<void>
+}
+
+/** Shares the volumes of applications with their other machines. */
+export interface Copies {
+  /** Faults: app/failed, state/broken, and those of damaged archives. */
+  open(deployment: Deployment): Promise<VolumeReplica>
+  close(tenure: string): Promise<void>
+  snapshotOf(tenure: string): VolumeSnapshot | undefined
+  /** Fetches the newest archive of the edges of release 42b76520. Returns false while they have a newer one. */
+  followEarlier(deployment: Deployment, holders: readonly EarlierHolder[]): Promise<boolean>
+  /** Keeps archives for those edges up to date while it is called. */
+  offerEarlier(deployment: Deployment): void
+  readEarlier(tenure: string, hash: string): AsyncIterable<Uint8Array> | undefined
+}
+
+export interface EarlierHolder {
+  readonly address: string
+  readonly httpPort: number
+  readonly snapshot: VolumeSnapshot
 }
 
 export interface Launch {
@@ -45,6 +79,7 @@ export interface Command {
   readonly service: string
   readonly command: readonly string[]
   readonly hasTerminal: boolean
+  readonly size?: { readonly rows: number; readonly columns: number } | undefined
 }
 
 export interface ServiceUsage {

@@ -18,19 +18,29 @@ import { createInstanceStates } from './instance-states.ts'
 import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
 import type { Internet } from './io/internet-proxy.ts'
+import { connectApplications, type Links } from './io/links.ts'
 import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
 import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 
-export async function openHosting(host: Host): Promise<Service> {
+/** `acceptCacheClient` serves a Redis client of an application. */
+export async function openHosting(
+  host: Host,
+  acceptCacheClient: Links['acceptCacheClient'],
+): Promise<Service> {
   const { settings, log, usage, sites, peers } = host
   const folder = join(host.folder, 'hosting')
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
   const states = createInstanceStates(host, name => runner?.answer(name) ?? notHere)
-  if (settings['hosting.run'] === 'on') runner = await offerMachine(host, { find, folder, states })
+  const socketOf = (name: string): string | undefined => runner?.socketOf(name)
+  const links: Links = {
+    acceptCacheClient,
+    connect: (from, to) => connectApplications(host, { find, states, socketOf }, from, to),
+  }
+  if (settings['hosting.run'] === 'on') runner = await offerMachine(host, { find, folder, states }, links)
   else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the images of applications could not be deleted'),
@@ -62,7 +72,7 @@ export async function openHosting(host: Host): Promise<Service> {
         find,
         states,
         connect: (peer, timeoutMs) => connectToApplication(host, peer, name, timeoutMs),
-        socketOf: one => runner?.socketOf(one),
+        socketOf,
         onRequest(site, machine) {
           usage.add({ service: 'hosting', site, unit: 'requests', amount: 1 })
           if (machine === peers.self) runner?.visited(site, machine)
@@ -75,6 +85,7 @@ export async function openHosting(host: Host): Promise<Service> {
 async function offerMachine(
   host: Host,
   own: Pick<RunnerOptions, 'find' | 'folder' | 'states'>,
+  links: Links,
 ): Promise<Runner | undefined> {
   const { settings, log, peers } = host
   // Most edges never need this code.
@@ -82,9 +93,11 @@ async function offerMachine(
   const offer = createOfferPublication(peers, own.folder, err =>
     log.warn({ err }, 'the offer of this machine could not be published'),
   )
-  const onFree: RunnerOptions['onFree'] = free => offer.publish({ ...termsOf(settings), ...free })
   try {
-    const runner = await Runner.open(host, { ...own, engine: await openEngine(host, own.folder), onFree })
+    const engine = await openEngine(host, own.folder, links)
+    const onFree: RunnerOptions['onFree'] = free =>
+      offer.publish({ ...termsOf(settings), ...free, ...(engine.volumes === undefined && { diskBytes: 0 }) })
+    const runner = await Runner.open(host, { ...own, engine, onFree })
     onFree(runner.free())
     return runner
   } catch (error) {
@@ -95,11 +108,11 @@ async function offerMachine(
 }
 
 /** Faults: tool/missing, config/invalid, app/failed. */
-async function openEngine(host: Host, folder: string): Promise<Engine> {
+async function openEngine(host: Host, folder: string, links: Links): Promise<Engine> {
   if (host.settings['hosting.engine'] === 'kubernetes')
     return (await import('./io/cluster-engine.ts')).ClusterEngine.open(host, folder)
   const { PodmanEngine } = await import('./io/podman-engine.ts')
-  return PodmanEngine.open(host, folder, internetOf(host))
+  return PodmanEngine.open(host, folder, { internet: internetOf(host), links })
 }
 
 /** Returns undefined unless the operator allows it. The private networks of origins are closed to applications. */

@@ -8,7 +8,7 @@ import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
-import { type InstanceState, isWriting } from './placement.ts'
+import type { InstanceState } from './placement.ts'
 
 export interface InstanceStates {
   /** Queries the machines that are alive, each at most once a second. Never rejects. */
@@ -16,8 +16,6 @@ export interface InstanceStates {
   /** Returns undefined for machines that are not alive or do not answer. */
   answerOf(name: string, peer: string): AppResponse | undefined
   stateOf(name: string, peer: string): InstanceState | undefined
-  /** Whether a machine writes the volumes. One that is alive does so until it says otherwise, however slow it is. */
-  writes(name: string, peer: string): boolean
   /** Forgets the state of a machine after a request to it has failed. */
   failed(name: string, peer: string): void
 }
@@ -30,7 +28,6 @@ const validMs = 6000
 
 interface Known {
   readonly answers: Map<string, { answer: AppResponse; at: number }>
-  readonly writers: Set<string>
   readonly questions: Map<string, { done: Promise<void>; at: number }>
 }
 
@@ -42,12 +39,10 @@ export function createInstanceStates(
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
   const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
-  const ask = async (name: string, edge: Peer, { answers, writers }: Known): Promise<void> => {
+  const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
     try {
       const answer = await request(edge, name)
       answers.set(edge.peer, { answer, at: clock.now() })
-      if (isWriting(answer)) writers.add(edge.peer)
-      else writers.delete(edge.peer)
     } catch (error) {
       if (!isFault(error)) throw error
     }
@@ -61,13 +56,9 @@ export function createInstanceStates(
   return {
     answerOf,
     stateOf: (name, peer) => answerOf(name, peer)?.state,
-    writes: (name, peer) =>
-      peer === peers.self
-        ? isWriting(own(name))
-        : liveEdge(peer) !== undefined && apps.get(name)?.writers.has(peer) === true,
     async refresh(name, machines) {
       const now = clock.now()
-      const known = apps.get(name) ?? { answers: new Map(), writers: new Set(), questions: new Map() }
+      const known = apps.get(name) ?? { answers: new Map(), questions: new Map() }
       apps.set(name, known)
       const asked = machines.map(peer => {
         const edge = peer === peers.self ? undefined : liveEdge(peer)

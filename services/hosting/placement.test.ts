@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AppResponse } from '../../base/api/hosting.ts'
-import { type InstanceState, isChosen, isChosenWriter, isWriting, misfit } from './placement.ts'
+import { type InstanceState, isChosen, misfit } from './placement.ts'
 
 const machines = ['a', 'b', 'c', 'd']
 
@@ -47,23 +46,6 @@ test('a machine that runs it waits until an earlier one does', () => {
   assert.equal(isChosen('b', { machines, count: 1 }, starting, true), true)
   assert.equal(isChosen('b', { machines, count: 1 }, starting, false), false)
   assert.equal(isChosen('x', { machines, count: 4 }, starting, false), false)
-})
-
-test('volumes stay with their writer, and else go to a machine with unsaved data or to the first one', () => {
-  const writersAmong = (answers: Readonly<Record<string, Partial<AppResponse>>>): string => {
-    const answerOf = (peer: string): AppResponse | undefined =>
-      answers[peer] && { state: 'none', root: '', why: '', ...answers[peer] }
-    const writes = (peer: string): boolean => peer in answers && isWriting(answerOf(peer)!)
-    const asked = Object.keys(answers).filter(peer => answers[peer]!.state !== 'refused')
-    return asked.filter(self => isChosenWriter(self, machines, answerOf, writes)).join()
-  }
-  assert.equal(writersAmong({ b: {}, c: {}, d: {} }), 'b')
-  assert.equal(writersAmong({ b: { state: 'refused' }, c: {}, d: {} }), 'c')
-  assert.equal(writersAmong({ a: {}, c: { state: 'starting', volumes: 'writing' } }), 'c')
-  assert.equal(writersAmong({ a: {}, c: { state: 'failing' } }), 'c', 'a machine of an earlier release')
-  assert.equal(writersAmong({ a: {}, c: { volumes: 'unsaved' } }), 'c')
-  assert.equal(writersAmong({ a: { volumes: 'unsaved' }, c: { volumes: 'writing' } }), 'c')
-  assert.equal(writersAmong({ a: { volumes: 'writing' }, c: { volumes: 'writing' } }), 'a')
 })
 
 test('a machine that does not fit says why', () => {

@@ -18,6 +18,7 @@ export interface Needs {
   readonly bytesPerS?: number | undefined
   /** It has the form that images use, such as `amd64`. */
   readonly architecture?: string | undefined
+  readonly hasVolumes?: boolean
 }
 
 /** Why a machine does not fit; undefined if it does. */
@@ -29,6 +30,7 @@ export function misfit(machine: Machine, needs: Needs): string | undefined {
   const { countries = [], architecture, bytesPerS = 0 } = needs
   if (architecture !== undefined && (machine.architecture ?? architecture) !== architecture)
     return `it runs programs for ${machine.architecture}`
+  if (needs.hasVolumes && machine.diskBytes === 0) return 'it keeps no volumes'
   const rate = rateOf(machine)
   const source = rate === machine.bytesPerS ? 'it says' : 'others measured'
   if (rate < bytesPerS) return `it sends ${mbitOf(rate)} of ${mbitOf(bytesPerS)} Mbit/s, as ${source}`
@@ -96,26 +98,4 @@ export function isChosen(
     return state === 'running' || (state === 'starting' && !isRunning)
   })
   return taken.length < count
-}
-
-/** A machine of release 42b76520 does not say whether it writes. */
-export function isWriting({ volumes, state }: AppResponse): boolean {
-  return volumes === 'writing' || (volumes === undefined && (state === 'running' || state === 'failing'))
-}
-
-/**
- * Whether the machine `self` is to write the volumes of an application. The writer keeps them, since the data is there.
- * Without a writer, a machine with data that no copy has goes first, and otherwise the first one that is able to.
- */
-export function isChosenWriter(
-  self: string,
-  machines: readonly string[],
-  answerOf: (peer: string) => AppResponse | undefined,
-  writes: (peer: string) => boolean,
-): boolean {
-  // There are two writers only after a partition, or if two have just claimed the volumes.
-  const writer = machines.find(writes)
-  if (writer !== undefined) return writer === self
-  const able = machines.filter(peer => peer === self || (answerOf(peer)?.state ?? 'refused') !== 'refused')
-  return (able.find(peer => answerOf(peer)?.volumes === 'unsaved') ?? able[0]) === self
 }

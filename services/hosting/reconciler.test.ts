@@ -1,19 +1,21 @@
-// Three machines with real reconcilers and a virtual clock. Their containers and volumes are in memory.
+// Three machines with real reconcilers and a virtual clock. Their containers, disks and messages are in memory.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AppResponse, VolumeSnapshot } from '../../base/api/hosting.ts'
+import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { seededRandom, shuffle } from '../../base/random.ts'
 import type { Host } from '../host.ts'
+import type { Vote } from '../lease.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
 import type { Application, Service } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Instance } from './deployment.ts'
+import type { Copies } from './engine.ts'
 import { createInstanceStates } from './instance-states.ts'
-import { Reconciler, type ReconcilerOptions } from './reconciler.ts'
+import { Reconciler } from './reconciler.ts'
+import { type Copy, type CopyStore, VolumeReplica } from './volume-replica.ts'
 
-const numbers = [1, 2, 3]
 const withVolume = { volumes: [{ name: 'data', path: '/data' }] }
 
 interface Container {
@@ -25,89 +27,99 @@ interface Container {
 }
 
 /** A machine keeps this over a restart. */
-interface Disk {
-  data: string
-  copy: VolumeSnapshot | undefined
-  isUnsaved: boolean
+class Disk implements CopyStore {
+  static #count = 0
+  data = ''
+  vote: Vote = { epoch: 0 }
+  copies: (Copy & { readonly data: string })[] = []
+  isOwn = false
+  /** Counts the copies that came whole, because the other machine had no base for them. */
+  wholeCopies = 0
+  reach: ((peer: string) => Promise<Disk>) | undefined
+
+  saveVote(vote: Vote): boolean {
+    this.vote = vote
+    return true
+  }
+
+  async restore(): Promise<void> {
+    this.data = this.copies.at(-1)?.data ?? ''
+  }
+
+  async hasChanged(): Promise<boolean> {
+    return this.data !== this.copies.at(-1)!.data
+  }
+
+  async add(about: Omit<Copy, 'id'>): Promise<void> {
+    this.copies.push({ ...about, id: `${Disk.#count++}`, data: this.data })
+    this.isOwn = true
+  }
+
+  async fetch(peer: string, isWanted: (copy: Copy) => boolean): Promise<void> {
+    const { copies } = await this.reach!(peer)
+    if (!isWanted(copies.at(-1)!)) return
+    if (!copies.some(copy => this.copies.includes(copy))) this.wholeCopies++
+    this.copies.push(copies.at(-1)!)
+    this.isOwn = false
+  }
+
+  async remove(ids: readonly string[]): Promise<void> {
+    this.copies = this.copies.filter(({ id }) => !ids.includes(id))
+  }
 }
 
 class Machines extends TestNetwork {
   readonly containers = new Set<Container>()
   readonly hosts = new Map<number, Host>()
   readonly cannotStart = new Set<number>()
-  /** These machines are alive, but answer no question about applications. */
-  readonly silent = new Set<number>()
+  /** These machines are alive, and reach only each other. */
+  readonly cutOff = new Set<number>()
+  /** Holds the disks by machine and tenure. */
+  readonly disks = new Map<string, Disk>()
+  /** Clients have seen these rows. */
+  readonly confirmed: string[] = []
+  numbers: readonly number[]
+  volumeEpoch = 0
   /** Programs take this long to end. */
   stopMs = 0
   /** No machine can fetch a copy. */
   isFetchBroken = false
-  readonly #disks = new Map<number, Map<string, Disk>>(numbers.map(number => [number, new Map()]))
   /** The most containers that ran at once. */
   peak = 0
-  readonly #reconcilers = new Map<string, Reconciler>()
+  readonly #reconcilers = new Map<number, Reconciler>()
+  readonly #replicas = new Map<string, VolumeReplica>()
   #published: PublishedApplication | undefined
 
-  constructor(service: Partial<Service> = {}) {
+  constructor(service: Partial<Service> = {}, count = 3) {
     super()
+    this.numbers = Array.from({ length: count }, (_, i) => i + 1)
     this.owners.set('app', ann)
     this.publish('first', service)
-    for (const number of numbers) this.open(number)
+    for (const number of this.numbers) this.open(number)
   }
 
   publish(build: string, service: Partial<Service> = {}): void {
     const services = [{ name: 'web', processors: 0.25, memoryBytes: 1e8, ...service }]
-    const application = { build, count: 1, machines: numbers.map(TestNetwork.peerOf), services }
+    const machines = this.numbers.map(TestNetwork.peerOf)
+    const application = { build, count: 1, machines, services, volumeEpoch: this.volumeEpoch }
     this.#published = { root: build, application: application as Partial<Application> as Application }
   }
 
   open(number: number): void {
     const host = this.start(number, { settings: { 'hosting.processors': 1, 'hosting.memoryBytesMax': 1e9 } })
-    const disks = this.#disks.get(number)!
-    const diskOf = (tenure: string): Disk =>
-      disks.get(tenure) ?? disks.set(tenure, { data: '', copy: undefined, isUnsaved: false }).get(tenure)!
-    const save = (disk: Disk): void => {
-      if (disk.copy?.hashes['data'] !== disk.data)
-        disk.copy = { at: host.date(), hashes: { data: disk.data } }
-    }
-    let savedAt = 0
-    const volumes: ReconcilerOptions['volumes'] = {
-      snapshotOf: tenure => diskOf(tenure).copy,
-      isUnsaved: tenure => diskOf(tenure).isUnsaved,
-      async save({ tenure }) {
-        if (host.date() < savedAt + 5000) return
-        savedAt = host.date()
-        save(diskOf(tenure))
-      },
-      async saveLast({ tenure }) {
-        save(diskOf(tenure))
-        diskOf(tenure).isUnsaved = false
-      },
-      fetch: async (tenure, holders) => {
-        for (const { snapshot: copy } of holders) {
-          if (copy.at <= (diskOf(tenure).copy?.at ?? 0)) continue
-          if (this.isFetchBroken) throw new Fault('net/unreachable', 'the copy does not arrive')
-          disks.set(tenure, { data: copy.hashes['data']!, copy, isUnsaved: false })
-        }
-      },
-    }
     const reconciler: Reconciler = new Reconciler(host, {
       find: async () => this.#published,
       states: createInstanceStates(
         host,
         name => reconciler.answer(name),
-        async ({ peer }, name) => {
-          if ([...this.silent].map(TestNetwork.peerOf).includes(peer))
-            throw new Fault('net/unreachable', 'no answer')
-          return this.#reconcilers.get(peer)!.answer(name)
-        },
+        async ({ peer }, name) => this.#reconcilers.get(this.#reach(number, peer))!.answer(name),
       ),
-      volumes,
+      copies: this.#copiesOf(number, host),
       containers: {
         start: async (deployment, makeRoom) => {
           if (this.cannotStart.has(number)) throw new Fault('app/failed', 'the image is broken')
           await makeRoom()
-          const disk = diskOf(deployment.tenure)
-          disk.isUnsaved = deployment.application.services[0]!.volumes !== undefined
+          const disk = this.disks.get(`${number} ${deployment.tenure}`)!
           return { ...deployment, pod: '', instance: this.#run(number, deployment.application.build, disk) }
         },
         async prune() {},
@@ -115,25 +127,52 @@ class Machines extends TestNetwork {
       async onChange() {},
     })
     this.hosts.set(number, host)
-    this.#reconcilers.set(host.peers.self, reconciler)
+    this.#reconcilers.set(number, reconciler)
     host.stack.defer(() => reconciler.close())
     reconciler.learn('app')
+  }
+
+  /** A client adds a row at each machine that takes requests, also at one that is cut off. */
+  write(): void {
+    for (const { machine, disk, state } of this.containers) {
+      const reconciler = this.#reconcilers.get(machine)!
+      if (state !== 'running' || reconciler.running('app') === undefined) continue
+      const row = `<${machine} ${this.clock.now()}>`
+      disk.data += row
+      reconciler
+        .barrierOf('app')()
+        .then(
+          () => this.confirmed.push(row),
+          () => {},
+        )
+    }
+  }
+
+  /** Lets a client write until the test ends. */
+  keepWriting(): void {
+    this.write()
+    this.clock.after(1000, () => this.keepWriting())
+  }
+
+  get lostRows(): string[] {
+    const rows = new Set(this.container.disk.data.split(/(?=<)/))
+    return this.confirmed.filter(row => !rows.has(row))
   }
 
   /** Shuts an edge down in the orderly way. */
   async leave(number: number): Promise<void> {
     let isDone = false
-    const reconciler = this.#reconcilers.get(TestNetwork.peerOf(number))!
+    const reconciler = this.#reconcilers.get(number)!
     void reconciler.handOver(new AbortController().signal).then(() => (isDone = true))
     for (let turns = 0; !isDone; turns++) {
-      assert.ok(turns < 100, 'the handover ends')
+      assert.ok(turns < 200, 'the handover ends')
       await this.pass(200)
     }
     await this.stop(number)
   }
 
   answerOf(number: number): AppResponse {
-    return this.#reconcilers.get(TestNetwork.peerOf(number))!.answer('app')
+    return this.#reconcilers.get(number)!.answer('app')
   }
 
   /** Returns the healthy containers, such as "first at 1". */
@@ -148,6 +187,63 @@ class Machines extends TestNetwork {
     return [...this.containers][0]!
   }
 
+  /** Returns the number of the machine. Fault net/unreachable. */
+  #reach(from: number, peer: string): number {
+    const to = [...this.hosts].find(([, host]) => host.peers.self === peer)?.[0] ?? 0
+    if (this.isAlive(peer) && this.cutOff.has(from) === this.cutOff.has(to)) return to
+    throw new Fault('net/unreachable', 'no answer')
+  }
+
+  #copiesOf(number: number, { peers: { self }, clock, date, stack }: Host): Copies {
+    let isAlive = true
+    const close = async (tenure: string): Promise<void> => {
+      const replica = this.#replicas.get(`${number} ${tenure}`)
+      this.#replicas.delete(`${number} ${tenure}`)
+      await replica?.close()
+    }
+    const travel = (): Promise<void> => new Promise(resolve => clock.after(1, resolve))
+    return {
+      open: async ({ tenure }) => {
+        const key = `${number} ${tenure}`
+        const reach = async (peer: string): Promise<Disk> => {
+          await travel()
+          if (this.isFetchBroken || !isAlive) throw new Fault('net/unreachable', 'the copy does not arrive')
+          return this.disks.get(`${this.#reach(number, peer)} ${tenure}`)!
+        }
+        const store = this.disks.get(key) ?? this.disks.set(key, new Disk()).get(key)!
+        const replica = new VolumeReplica({
+          self,
+          clock,
+          date,
+          random: seededRandom(clock.now() + number),
+          store: Object.assign(store, { reach }),
+          send: (peer, message) =>
+            void (
+              isAlive &&
+              travel()
+                .then(() => this.#replicas.get(`${this.#reach(number, peer)} ${tenure}`))
+                .then(
+                  other => other?.receive(message, self),
+                  () => {},
+                )
+            ),
+          onError: error => assert.ok(error instanceof Fault, error as Error),
+        })
+        this.#replicas.set(key, replica)
+        stack.defer(() => {
+          isAlive = false
+          void close(tenure)
+        })
+        return replica
+      },
+      close,
+      snapshotOf: () => undefined,
+      followEarlier: async () => true,
+      offerEarlier() {},
+      readEarlier: () => undefined,
+    }
+  }
+
   #run(machine: number, build: string, disk: Disk): Instance {
     const container: Container = { machine, build, disk, state: 'starting', changedAt: this.clock.now() }
     this.peak = Math.max(this.peak, this.containers.add(container).size)
@@ -157,7 +253,6 @@ class Machines extends TestNetwork {
     const end = (): void => void this.containers.delete(container)
     return {
       socket: '',
-      pid: 0,
       state: () => container.state,
       stateMs: () => this.clock.now() - container.changedAt,
       load: () => 0,
@@ -165,17 +260,16 @@ class Machines extends TestNetwork {
       problem: () => '',
       failure: () =>
         build === 'broken' && this.clock.now() > container.changedAt + 2000 ? 'web has ended' : '',
-      stop: async whenStill => {
+      stop: async () => {
         if (this.stopMs > 0) await new Promise<void>(resolve => this.clock.after(this.stopMs, resolve))
         end()
-        await whenStill?.()
       },
     }
   }
 }
 
-async function started(service?: Partial<Service>): Promise<Machines> {
-  const machines = new Machines(service)
+async function started(service?: Partial<Service>, count?: number): Promise<Machines> {
+  const machines = new Machines(service, count)
   await machines.pass(10_000)
   assert.deepEqual([machines.running(), machines.peak], [['first at 1'], 1])
   return machines
@@ -241,14 +335,14 @@ test('a volume moves with its application, which never runs twice and does not r
   machines.container.disk.data = 'orders'
   await machines.pass(10_000)
   await machines.stop(1)
-  await machines.pass(10_000)
+  await machines.pass(18_000)
   assert.partialDeepStrictEqual(machines.container, { machine: 2, disk: { data: 'orders' } })
   machines.container.disk.data = 'more orders'
   machines.open(1)
   await machines.pass(30_000)
   assert.equal(machines.container.machine, 2)
   await machines.stop(2)
-  await machines.pass(10_000)
+  await machines.pass(18_000)
   assert.partialDeepStrictEqual(machines.container, { machine: 1, disk: { data: 'more orders' } })
   assert.equal(machines.peak, 1)
 })
@@ -272,7 +366,7 @@ for (const service of [{}, withVolume])
     assert.deepEqual([machines.running(), machines.answerOf(1).why], [['mended at 1'], ''])
   })
 
-/** Each event follows a write directly, so no regular copy has it. */
+/** A client writes throughout these. */
 const events: Readonly<Record<string, (machines: Machines, writer: number) => Promise<void>>> = {
   'an update': async machines => machines.publish(`build ${machines.clock.now()}`, withVolume),
   async 'a broken update'(machines) {
@@ -286,10 +380,21 @@ const events: Readonly<Record<string, (machines: Machines, writer: number) => Pr
     await machines.pass(40_000)
     assert.deepEqual([machines.container.machine, machines.container.state], [writer, 'running'])
   },
-  async 'a writer that answers nobody for a minute'(machines, writer) {
-    machines.silent.add(writer)
-    await machines.pass(60_000)
-    machines.silent.clear()
+  async 'a partition of the writer'(machines, writer) {
+    machines.cutOff.add(writer)
+    await machines.pass(25_000)
+    if (machines.numbers.length > 2) assert.notEqual(machines.container.machine, writer)
+    machines.cutOff.clear()
+  },
+  async 'a short partition of the writer'(machines, writer) {
+    machines.cutOff.add(writer)
+    await machines.pass(6000 + (machines.clock.now() % 7000))
+    machines.cutOff.clear()
+  },
+  async 'a long partition of the writer with one other machine'(machines, writer) {
+    machines.cutOff.add(writer).add((writer % machines.numbers.length) + 1)
+    await machines.pass(80_000)
+    machines.cutOff.clear()
   },
   async 'an orderly stop'(machines, writer) {
     await machines.leave(writer)
@@ -298,7 +403,7 @@ const events: Readonly<Record<string, (machines: Machines, writer: number) => Pr
     machines.open(writer)
   },
   async 'an orderly stop of all edges, of which the writer returns last'(machines, writer) {
-    const others = numbers.filter(number => number !== writer)
+    const others = machines.numbers.filter(number => number !== writer)
     for (const number of [...others, writer]) await machines.leave(number)
     for (const number of others) machines.open(number)
     await machines.pass(40_000)
@@ -310,18 +415,70 @@ const events: Readonly<Record<string, (machines: Machines, writer: number) => Pr
   },
 }
 
-for (const seed of [1, 2, 3])
-  test(`no write is lost while its machine lives, and one machine writes at a time (seed ${seed})`, async () => {
-    const machines = await started(withVolume)
+for (const count of [2, 3, 5])
+  test(`no confirmed row is lost, and one of ${count} machines writes at a time`, async () => {
+    const machines = await started(withVolume, count)
     const names = Object.keys(events)
-    for (const [i, name] of shuffle(seededRandom(seed), [...names, ...names]).entries()) {
-      const { disk, machine } = machines.container
-      disk.data = `row ${i}`
-      await events[name]!(machines, machine)
-      await machines.pass(15_000)
-      assert.deepEqual([machines.container.disk.data, machines.peak], [`row ${i}`, 1], name)
+    machines.keepWriting()
+    for (const name of shuffle(seededRandom(count), [...names, ...names])) {
+      await events[name]!(machines, machines.container.machine)
+      await machines.pass(25_000)
+      const { length } = machines.confirmed
+      await machines.pass(5000)
+      assert.ok(machines.confirmed.length > length, `rows are confirmed after ${name}`)
+      assert.deepEqual([machines.lostRows, machines.peak], [[], 1], name)
     }
+    for (const { copies } of machines.disks.values()) assert.ok(copies.length < 10, 'old copies are deleted')
   })
+
+test('standby machines replace dead members, and a successor needs only what has changed', async () => {
+  const machines = await started(withVolume, 5)
+  machines.keepWriting()
+  for (const dead of [1, 2, 3]) {
+    await machines.stop(dead)
+    await machines.pass(80_000)
+    assert.deepEqual([machines.running(), machines.lostRows], [[`first at ${dead + 1}`], []])
+  }
+  assert.deepEqual(
+    [...machines.disks.values()].map(({ wholeCopies }) => wholeCopies),
+    [0, 1, 1, 1, 1],
+  )
+})
+
+test('the last of three machines goes on after one has died and the writer has left', async () => {
+  const machines = await started(withVolume)
+  machines.keepWriting()
+  await machines.stop(3)
+  await machines.pass(6000)
+  await machines.leave(1)
+  await machines.pass(30_000)
+  assert.deepEqual([machines.running(), machines.lostRows], [['first at 2'], []])
+})
+
+test('of two machines the writer goes on alone, and the other one only if the owner says so', async () => {
+  const machines = await started(withVolume, 2)
+  const { container } = machines
+  machines.keepWriting()
+  await machines.stop(2)
+  await machines.pass(30_000)
+  assert.equal(machines.container, container)
+  machines.open(2)
+  await machines.pass(30_000)
+  await machines.stop(1)
+  await machines.pass(100_000)
+  assert.deepEqual(machines.running(), [])
+  assert.match(machines.answerOf(2).why, /too few of the machines/)
+  Object.assign(machines, { numbers: [2], volumeEpoch: 1000 }).publish('alone', withVolume)
+  await machines.pass(15_000)
+  assert.deepEqual([machines.running(), machines.lostRows], [['alone at 2'], []])
+})
+
+test('the volumes pass a machine by that cannot start the application', async () => {
+  const machines = new Machines(withVolume)
+  machines.cannotStart.add(1)
+  await machines.pass(20_000)
+  assert.deepEqual(machines.running(), ['first at 2'])
+})
 
 test('an edge waits for its successor also if the programs take long to end', async () => {
   const machines = await started(withVolume)
@@ -349,7 +506,7 @@ test('a machine does not start with an old copy while another one has a newer', 
     [],
   )
   machines.isFetchBroken = false
-  await machines.pass(10_000)
+  await machines.pass(15_000)
   assert.equal(machines.container.disk.data, 'orders')
 })
 
@@ -365,7 +522,7 @@ for (const isHandedOver of [false, true]) {
     await machines.pass(10_000)
     assert.equal(machines.container.disk.data, isHandedOver ? 'orders' : '')
     await machines.stop(machines.container.machine)
-    await machines.pass(10_000)
+    await machines.pass(18_000)
     assert.equal(machines.container.disk.data, isHandedOver ? 'orders' : '')
   })
 }

@@ -12,10 +12,11 @@ import type { FindApplication } from './applications.ts'
 import { Autoscaling } from './autoscaling.ts'
 import { autoscalingView } from './autoscaling-view.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
+import type { Copies } from './engine.ts'
 import type { InstanceStates } from './instance-states.ts'
-import type { Holder, Volumes } from './io/replicate-volumes.ts'
-import { isChosen, isChosenWriter } from './placement.ts'
+import { isChosen } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
+import type { VolumeReplica } from './volume-replica.ts'
 
 export interface Room {
   readonly processors: number
@@ -31,7 +32,7 @@ export interface ReconcilerOptions {
     /** Removes the images that no container uses. */
     prune(): Promise<void>
   }
-  readonly volumes: Pick<Volumes, 'snapshotOf' | 'isUnsaved' | 'fetch' | 'save' | 'saveLast'>
+  readonly copies: Copies | undefined
   /** Called with the names that this machine must learn again after a restart, and with its free room. */
   readonly onChange: (names: readonly string[], free: Room) => Promise<void>
 }
@@ -47,12 +48,10 @@ class Hosted {
   failedRoot = ''
   /** The previous version is about to run again, so other machines must not take over. */
   fallsBack = false
-  /** No other machine starts an application with volumes while this one has them, also between two versions. */
-  isWriter = false
-  /** Programs have written to the volumes since this machine took them. */
-  hasWritten = false
-  /** After a restart of all machines, the one with the newest data may be the last to return. */
-  awaitsOthersUntil = 0
+  /** It is defined for an application with volumes, on a machine that keeps copies. */
+  replica: VolumeReplica | undefined
+  /** The application did not start here, so another machine may take the volumes until this time. */
+  yieldsUntil = 0
   /** This version should run. If it does not, `why` has the reason. */
   root = ''
   why = ''
@@ -74,13 +73,11 @@ const spareIntervalMs = 3000
 const decisionMs = 15_000
 /** This pause follows a failed start, and failed health checks. */
 const retryMs = 30_000
-/** This many machines keep copies of volumes, beside the one that runs the application. */
-const copiesMax = 3
 /** A large program may take this long to pass its first health check. */
 const startMs = 120_000
 const startPollMs = 200
-const othersMs = 60_000
 const namesMax = 1000
+const unpaid = 'its owner has no funds'
 
 export class Reconciler {
   readonly #host: Host
@@ -99,10 +96,7 @@ export class Reconciler {
   learn(name: string): void {
     if (this.#hosted.has(name) || this.#hosted.size >= namesMax || !isApplicationName(name)) return
     const hosted = new Hosted()
-    const { clock, tenures } = this.#host
-    hosted.undecidedUntil = clock.now() + decisionMs
-    if (this.#options.volumes.snapshotOf(tenures.keyOf(name)))
-      hosted.awaitsOthersUntil = clock.now() + othersMs
+    hosted.undecidedUntil = this.#host.clock.now() + decisionMs
     this.#hosted.set(name, hosted)
     this.#scheduleRound()
   }
@@ -111,21 +105,27 @@ export class Reconciler {
   answer(name: string): AppResponse {
     const { tenures } = this.#host
     this.learn(name)
-    const { volumes } = this.#options
-    const { isWriter, failedRoot } = this.#hosted.get(name) ?? new Hosted()
-    const snapshot = volumes.snapshotOf(tenures.keyOf(name))
+    const { copies } = this.#options
+    const { replica, failedRoot } = this.#hosted.get(name) ?? new Hosted()
+    const snapshot = copies?.snapshotOf(tenures.keyOf(name))
     return {
       ...this.#stateOf(name),
       ...(snapshot && { snapshot: { ...snapshot, owner: tenures.ownerOf(name) } }),
       ...(failedRoot !== '' && { failedRoot }),
-      volumes: isWriter ? 'writing' : volumes.isUnsaved(tenures.keyOf(name)) ? 'unsaved' : 'none',
+      ...(copies && { volumes: replica?.holds ? 'writing' : 'none' }),
     }
   }
 
-  /** An instance that still has the data of a former owner counts as stopped. */
+  /** An instance counts as stopped if it has the data of a former owner, or has lost the lease of its volumes. */
   running(name: string): Running | undefined {
-    const running = this.#hosted.get(name)?.running
-    return running !== undefined && this.#host.tenures.isCurrent(running.tenure) ? running : undefined
+    const { running, replica } = this.#hosted.get(name) ?? {}
+    const isCurrent = running !== undefined && this.#host.tenures.isCurrent(running.tenure)
+    return isCurrent && replica?.holds !== false ? running : undefined
+  }
+
+  /** Resolves when what an application has written so far cannot get lost with this machine. Fault app/failed. */
+  barrierOf(name: string): () => Promise<void> {
+    return this.#hosted.get(name)?.replica?.barrier() ?? (async () => {})
   }
 
   allRunning(): Running[] {
@@ -153,15 +153,16 @@ export class Reconciler {
     }
   }
 
-  /** Makes a last copy, and starts the application again. Fault app/failed if it does not run afterwards. */
-  async restart(name: string): Promise<void> {
+  /** Fault app/failed if the application does not run afterwards. */
+  async restart(name: string, whileStopped: () => Promise<void>): Promise<void> {
     const one = this.#hosted.get(name) ?? new Hosted()
     while (one.isBusy) await this.#pause()
     if (one.running === undefined) throw new Fault('app/failed', `${name} does not run here`)
     const deployment = one.running
     one.isBusy = true
     try {
-      await this.#end(one, true)
+      await this.#end(one)
+      await whileStopped()
       await this.#start(one, deployment)
     } finally {
       one.isBusy = false
@@ -170,17 +171,18 @@ export class Reconciler {
       throw new Fault('app/failed', `${name} did not start again: ${one.why}`)
   }
 
-  /** Stops the applications with volumes, and waits until another machine has the last copy of each. */
+  /** Stops the applications with volumes, and waits until the other machines can go on without this one. */
   async handOver(signal: AbortSignal): Promise<void> {
-    const { log } = this.#host
     this.#isLeaving = true
-    let left = [...this.#hosted].filter(([, { isWriter }]) => isWriter)
+    let left = [...this.#hosted]
     for (; left.length > 0 && !signal.aborted; await this.#pause())
-      left = left.filter(([name, one]) => one.isWriter || this.#isAwaited(name, one))
+      left = left.filter(
+        ([, { replica }]) => replica !== undefined && !(replica.isLeaving && replica.isDispensable),
+      )
     for (const [application] of left)
-      log.error(
+      this.#host.log.error(
         { application },
-        'no other machine has the newest data of an application: start this edge again',
+        'no other machine has taken over an application: start this edge again',
       )
   }
 
@@ -191,28 +193,13 @@ export class Reconciler {
     for (const { instance } of this.allRunning()) instance.detach()
   }
 
-  /** Whether a machine could take over, and none has fetched the copy of this one yet. */
-  #isAwaited(name: string, { previous, tenure }: Hosted): boolean {
-    const { peers } = this.#host
-    const { states, volumes } = this.#options
-    // An answer may have expired while the programs ended, so a living machine without one counts too.
-    const answers = peers
-      .members()
-      .filter(({ peer }) => peer !== peers.self && previous?.application.machines.includes(peer))
-      .map(({ peer }) => states.answerOf(name, peer))
-    const at = volumes.snapshotOf(tenure)?.at ?? 0
-    return (
-      answers.some(one => one?.state !== 'refused') && answers.every(one => (one?.snapshot?.at ?? 0) < at)
-    )
-  }
-
   #pause(): Promise<void> {
     return new Promise(resolve => this.#host.clock.after(startPollMs, resolve))
   }
 
   #stateOf(name: string): AppResponse {
     const now = this.#host.clock.now()
-    const { running, starting, root, why, undecidedUntil, isWriter, fallsBack } =
+    const { running, starting, root, why, undecidedUntil, replica, fallsBack } =
       this.#hosted.get(name) ?? new Hosted()
     if (running !== undefined) {
       const { instance, application } = running
@@ -224,8 +211,10 @@ export class Reconciler {
     if (starting !== undefined)
       return { state: 'starting', root: starting.root, why: starting.root === root ? '' : why }
     if (why !== '') return { state: fallsBack ? 'starting' : 'refused', root, why }
-    if (this.#isLeaving && !isWriter) return { state: 'refused', root, why: 'the machine is shutting down' }
-    if (isWriter || now < undecidedUntil) return { state: 'starting', root, why }
+    if (this.#isLeaving) return { state: 'refused', root, why: 'the machine is shutting down' }
+    if (replica?.holds || now < undecidedUntil) return { state: 'starting', root, why }
+    if (replica?.lacksMajority)
+      return { state: 'refused', root, why: 'too few of the machines that keep its volumes answer' }
     // The next machines then do not wait for this one.
     if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
     return { state: 'none', root, why }
@@ -236,8 +225,10 @@ export class Reconciler {
     if (this.#hasEnded || this.#hosted.size === 0) return
     this.#cancelRound ??= this.#host.clock.after(intervalMs, () => {
       this.#cancelRound = undefined
-      for (const [name, one] of this.#hosted)
-        if (!one.isBusy && this.#host.clock.now() >= one.lookAt) void this.#look(name, one)
+      for (const [name, one] of this.#hosted) {
+        const isDue = this.#host.clock.now() >= one.lookAt || one.replica?.holds || this.#isLeaving
+        if (isDue && !one.isBusy) void this.#look(name, one)
+      }
       this.#scheduleRound()
     })
   }
@@ -261,8 +252,10 @@ export class Reconciler {
     if (one.tenure !== tenure) {
       await this.#stop(one)
       one.previous = undefined
-      this.#release(one)
+      await this.#closeReplica(one)
     }
+    if (one.replica !== undefined) one.replica.isLeaving = this.#isLeaving
+    if (one.replica?.holds === false || this.#isLeaving) await this.#leaveVolumes(one)
     const found = await find(name, new AbortController().signal).catch(error => {
       if (isFault(error)) return 'unreadable' as const
       throw error
@@ -272,7 +265,8 @@ export class Reconciler {
       return
     }
     if (found === undefined || !found.application.machines.includes(peers.self)) {
-      await this.#stop(one, { isLast: true })
+      await this.#stop(one)
+      await this.#closeReplica(one)
       this.#hosted.delete(name)
       return
     }
@@ -281,7 +275,7 @@ export class Reconciler {
       one.tenure = tenure
       one.why = ''
       one.failedRoot = ''
-      one.retryAt = 0
+      one.retryAt = one.yieldsUntil = 0
     }
     if (!one.isListed) {
       one.isListed = true
@@ -295,56 +289,89 @@ export class Reconciler {
     const asked = hasVolumes || countMax > 1 ? machines : machines.slice(0, machines.indexOf(peers.self) + 2)
     await states.refresh(name, asked)
     if (hasVolumes) return this.#reconcileWriter(one, deployment)
+    // The previous version keeps its volumes until this one has replaced it.
+    if (volumesOf(one.running?.application ?? application).length === 0) await this.#closeReplica(one)
     const stateOf = (peer: string) => states.stateOf(name, peer)
     const isRunning = one.running?.instance.state() === 'running'
     if (isChosen(peers.self, application, stateOf, isRunning) || this.#isNeeded(name, one, application))
       return this.#run(one, deployment)
     one.undecidedUntil = 0
     one.lookAt = clock.now() + spareIntervalMs
-    await this.#stop(one, { isLast: true })
-    this.#release(one)
+    await this.#stop(one)
   }
 
+  /** The machine that holds the lease of the volumes runs the application. */
   async #reconcileWriter(one: Hosted, deployment: Deployment): Promise<void> {
-    const { peers, clock, log } = this.#host
-    const { states, volumes } = this.#options
-    const { name, tenure } = deployment
-    const { machines } = deployment.application
-    const answerOf = (peer: string) => states.answerOf(name, peer)
-    const writes = (peer: string) => states.writes(name, peer)
-    const isOurs = isChosenWriter(peers.self, machines, answerOf, writes)
-    if (machines.some(writes) || machines.every(answerOf) || volumes.isUnsaved(tenure))
-      one.awaitsOthersUntil = 0
-    if (one.isWriter) {
-      if (isOurs && !this.#isLeaving) return this.#run(one, deployment)
-      if (!isOurs && one.hasWritten)
-        log.error({ application: name }, 'another machine ran an application too: what it wrote here is lost')
-      await this.#stop(one, { isLast: isOurs })
-      return this.#release(one)
+    const { clock, sites } = this.#host
+    const { copies } = this.#options
+    const { name, application } = deployment
+    if (copies === undefined) {
+      if (application.machines.length === 1) return this.#run(one, deployment)
+      one.why = 'the machine keeps no copies of volumes'
+      return this.#stop(one)
     }
-    const isStandby = machines.filter(peer => !writes(peer)).indexOf(peers.self) < copiesMax
-    const hasNewest = (isOurs || isStandby) && (await this.#fetchVolumes(deployment))
-    if (
-      isOurs &&
-      hasNewest &&
-      !this.#isLeaving &&
-      clock.now() >= Math.max(one.retryAt, one.awaitsOthersUntil)
-    ) {
-      // The start follows in the next round, when a machine that claims them at the same time has seen this claim.
-      one.isWriter = true
-      one.hasWritten = volumes.isUnsaved(tenure)
-      one.why = ''
-    } else if (!isOurs) {
-      one.undecidedUntil = 0
-      // The writer may be waiting until its last copy is here.
-      if (machines.some(peer => answerOf(peer)?.state === 'running'))
+    try {
+      const replica = (one.replica ??= await copies.open(deployment))
+      replica.follow(application)
+      const isFree = await this.#followEarlierEdges(one, deployment, copies)
+      const isUnpaid = sites.isUnpaid(name)
+      if (isUnpaid) one.why = unpaid
+      else if (one.why === unpaid || (one.yieldsUntil > 0 && clock.now() >= one.yieldsUntil))
+        [one.why, one.yieldsUntil] = ['', 0]
+      replica.isAble = isFree && !isUnpaid && !this.#isLeaving && one.yieldsUntil === 0
+      if (!replica.holds || !replica.isAble) {
         one.lookAt = clock.now() + spareIntervalMs
+        return await this.#leaveVolumes(one)
+      }
+      await replica.take()
+    } catch (error) {
+      if (!isFault(error)) throw error
+      one.why = error.message
+      one.lookAt = one.yieldsUntil = clock.now() + retryMs
+      if (one.replica !== undefined) one.replica.isAble = false
+      return
     }
+    await this.#run(one, deployment)
   }
 
-  #release(one: Hosted): void {
-    one.isWriter = false
-    one.hasWritten = false
+  /**
+   * Edges of release 42b76520 know no lease, and cannot run an application with a sealed part. Returns false while one
+   * of them runs the application, or has newer data.
+   */
+  async #followEarlierEdges(one: Hosted, deployment: Deployment, copies: Copies): Promise<boolean> {
+    const { name, application } = deployment
+    if (application.serviceKeys !== undefined) return true
+    const earlier = this.#host.peers.members().flatMap(edge => {
+      const isListed = application.machines.includes(edge.peer)
+      const answer = isListed ? this.#options.states.answerOf(name, edge.peer) : undefined
+      return answer === undefined || answer.volumes !== undefined ? [] : [{ ...edge, ...answer }]
+    })
+    const isTaken = earlier.some(({ state }) => state === 'running' || state === 'failing')
+    if (isTaken) await this.#leaveVolumes(one)
+    if (one.running !== undefined) {
+      if (earlier.length > 0) copies.offerEarlier(deployment)
+      return true
+    }
+    const holders = earlier.flatMap(({ snapshot, ...edge }) => (snapshot ? [{ ...edge, snapshot }] : []))
+    return (await copies.followEarlier(deployment, holders)) && !isTaken
+  }
+
+  async #leaveVolumes(one: Hosted): Promise<void> {
+    const { replica } = one
+    if (replica === undefined) return
+    replica.isAble &&= !this.#isLeaving
+    const wasRunning = one.running !== undefined
+    await this.#end(one)
+    replica.leave()
+    if (wasRunning) await this.#tidy()
+  }
+
+  async #closeReplica(one: Hosted): Promise<void> {
+    if (one.replica === undefined) return
+    one.replica = undefined
+    // Its data is no longer there for a fallback.
+    one.previous = one.running
+    await this.#options.copies!.close(one.tenure)
   }
 
   /** Whether this machine has to help the machines that run an application, because their load is high. */
@@ -363,8 +390,8 @@ export class Reconciler {
   async #run(one: Hosted, deployment: Deployment): Promise<void> {
     const { running, previous } = one
     if (this.#host.sites.isUnpaid(deployment.name)) {
-      one.why = 'its owner has no funds'
-      return this.#stop(one, { isLast: true })
+      one.why = unpaid
+      return this.#stop(one)
     }
     if (running?.application.build === deployment.application.build) {
       one.why = ''
@@ -381,22 +408,20 @@ export class Reconciler {
     if (one.running === undefined && one.failedRoot === deployment.root && fallback !== undefined)
       await this.#start(one, fallback)
     one.fallsBack = false
-    // Another machine may be able to run it, but would lack what was written here.
-    if (one.running === undefined && !one.hasWritten) this.#release(one)
+    if (one.running === undefined && one.replica?.holds) one.yieldsUntil = this.#host.clock.now() + retryMs
   }
 
   async #watch(one: Hosted, running: Running): Promise<void> {
     const { clock, log } = this.#host
     const { instance } = running
     const isSilent = instance.state() === 'failing' && instance.stateMs() >= retryMs
-    const failure =
-      instance.failure() ||
-      (isSilent ? 'it does not answer its health check' : await this.#saveVolumes(running))
+    const failure = instance.failure() || (isSilent ? 'it does not answer its health check' : '')
     if (failure === '') return
     log.warn({ application: running.name, what: failure }, 'an application is stopped, and started again')
     one.why = failure
     // No other machine takes over from a writer, so it starts again at once, unless it has done so just now.
-    one.retryAt = clock.now() + (one.isWriter && instance.stateMs() >= retryMs ? 0 : retryMs)
+    if (volumesOf(running.application).length > 0 && instance.stateMs() >= retryMs) return this.#end(one)
+    one.retryAt = clock.now() + retryMs
     return this.#stop(one)
   }
 
@@ -414,7 +439,7 @@ export class Reconciler {
     if (!fits(own)) {
       one.why = 'the machine has no room for it'
       // The next machine cannot take the new version while this one has the data.
-      if (one.hasWritten) one.failedRoot = version
+      if (sharesVolumes && one.running !== undefined) one.failedRoot = version
       else await this.#stop(one)
       return
     }
@@ -426,34 +451,39 @@ export class Reconciler {
     try {
       next = await this.#options.containers.start(deployment, async () => {
         isPrepared = true
-        if (replacesFirst) await this.#end(one, false)
+        if (replacesFirst) await this.#end(one)
       })
-      await this.#untilHealthy(next.instance)
+      await this.#untilHealthy(one, next.instance)
       const before = one.running
       one.running = next
       one.previous = deployment
-      one.hasWritten = volumesOf(deployment.application).length > 0
-      one.isWriter = one.hasWritten
       if (version === one.root) [one.why, one.failedRoot] = ['', '']
       await before?.instance.stop()
       log.info({ application, version }, 'an application was started')
     } catch (error) {
       if (!isFault(error)) throw error
       if (one.running !== next) await next?.instance.stop()
-      one.why = error.message
-      one.retryAt = clock.now() + retryMs
-      if (isPrepared && version === one.root) one.failedRoot = version
+      // The version is not to blame if the lease has ended meanwhile.
+      if (!this.#mustLeave(one)) {
+        one.why = error.message
+        one.retryAt = clock.now() + retryMs
+        if (isPrepared && version === one.root) one.failedRoot = version
+      }
       log.warn({ application, what: error.message }, 'an application could not be started')
     } finally {
       one.starting = undefined
     }
-    await this.#options.containers.prune()
-    await this.#changed()
+    await this.#tidy()
+  }
+
+  #mustLeave({ replica }: Hosted): boolean {
+    return replica !== undefined && (!replica.holds || this.#isLeaving)
   }
 
   /** Fault app/failed if a service fails, or the entrance passes no health check in time. */
-  async #untilHealthy(instance: Instance): Promise<void> {
+  async #untilHealthy(one: Hosted, instance: Instance): Promise<void> {
     for (; instance.state() !== 'running'; await this.#pause()) {
+      if (this.#mustLeave(one)) throw new Fault('app/failed', 'the volumes move to another machine')
       if (instance.failure() !== '') throw new Fault('app/failed', instance.failure())
       if (instance.stateMs() > startMs)
         throw new Fault(
@@ -463,69 +493,21 @@ export class Reconciler {
     }
   }
 
-  /** With `isLast`, another machine may continue, so the volumes are copied once more. */
-  async #stop(one: Hosted, { isLast = false } = {}): Promise<void> {
+  async #stop(one: Hosted): Promise<void> {
     if (one.running === undefined) return
-    await this.#end(one, isLast)
-    await this.#options.containers.prune()
-    await this.#changed()
+    await this.#end(one)
+    await this.#tidy()
   }
 
-  async #end(one: Hosted, isLast: boolean): Promise<void> {
+  async #end(one: Hosted): Promise<void> {
     const { running } = one
     one.running = undefined
-    await running?.instance.stop(async () => {
-      if (!isLast || volumesOf(running.application).length === 0) return
-      await this.#options.volumes.saveLast(running).catch(error => {
-        if (!isFault(error)) throw error
-        const fields = { application: running.name, what: error.message }
-        this.#host.log.error(
-          fields,
-          'the newest data of an application could not be copied, and is here only',
-        )
-      })
-    })
+    await running?.instance.stop()
   }
 
-  /**
-   * Returns whether this machine has the newest copy. It ignores those of machines that still see another owner.
-   * Machines of an earlier version name no owner.
-   */
-  async #fetchVolumes({ name, tenure, application }: Deployment): Promise<boolean> {
-    const { peers, tenures, log } = this.#host
-    const { states, volumes } = this.#options
-    const owner = tenures.ownerOf(name)
-    const holders = application.machines.flatMap((peer): Holder[] => {
-      const snapshot = peer === peers.self ? undefined : states.answerOf(name, peer)?.snapshot
-      const edge = peers.members().find(member => member.peer === peer)
-      return edge && snapshot && (snapshot.owner ?? owner) === owner ? [{ ...edge, snapshot }] : []
-    })
-    if (!tenures.isCurrent(tenure)) return false
-    try {
-      await volumes.fetch(tenure, holders)
-      return true
-    } catch (error) {
-      if (!isFault(error)) throw error
-      log.warn(
-        { application: name, what: error.message },
-        'fetching the copy of a volume failed: trying again later',
-      )
-      return false
-    }
-  }
-
-  /** Returns why the application must stop, or an empty text. */
-  async #saveVolumes(running: Running): Promise<string> {
-    if (volumesOf(running.application).length === 0) return ''
-    try {
-      await this.#options.volumes.save(running)
-    } catch (error) {
-      if (!isFault(error)) throw error
-      if (error.code === 'bytes/too-large') return error.message
-      const fields = { application: running.name, what: error.message }
-      this.#host.log.warn(fields, 'the volumes of an application could not be copied')
-    }
-    return ''
+  async #tidy(): Promise<void> {
+    await this.#options.containers.prune()
+    await this.#changed()
   }
 
   #changed(): Promise<void> {

@@ -12,6 +12,8 @@ export const servicesFile = 'images/_services'
 /** This tar archive has a file or folder for each copy, named by its `entry`. */
 export const copiesFile = 'images/_copies'
 export const servicesBytesMax = 1024 * 1024
+/** Each link of each service takes an address in the network of the application. */
+export const externalLinksMax = 16
 
 /** These are Docker's defaults without raw sockets, devices, audit messages and capabilities of files. */
 export const grantedCapabilities = [
@@ -44,6 +46,10 @@ const healthCheck = v.object({
 const runtime = v.object({
   hostName,
   aliases: listOf(hostName),
+  // The service reaches these other applications of its owner under their aliases.
+  externalLinks: v.optional(
+    v.pipe(listOf(v.object({ application: hostName, alias: hostName })), v.maxLength(externalLinksMax)),
+  ),
   // If the Compose file does not say which service has the port for visitors, it is true for all.
   isEntrance: v.boolean(),
   waitsFor: listOf(v.object({ service: v.string(), until: v.picklist(conditions) })),

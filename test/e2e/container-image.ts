@@ -11,6 +11,7 @@ export const containerTools = [
   'podman',
   'runc',
   '/usr/libexec/podman/catatonit',
+  'btrfs',
   'busybox',
   'redis-check-rdb',
 ] as const
@@ -41,7 +42,7 @@ printf 'Content-Type: text/plain\\r\\nCache-Control: max-age=600\\r\\n\\r\\n%s' 
 `
 
 /** Copies a program of this machine with its libraries. */
-async function copyProgram(from: string, to: string, root: string): Promise<void> {
+export async function copyProgram(from: string, to: string, root: string): Promise<void> {
   const { stdout } = spawnSync('ldd', [from], { encoding: 'utf8' })
   const libraries = [...stdout.matchAll(/(?:=> |^\s+)(\/\S+)/gm)].map(([, path]) => path!)
   for (const library of libraries) {
@@ -51,7 +52,26 @@ async function copyProgram(from: string, to: string, root: string): Promise<void
   await copyFile(from, join(root, 'bin', to))
 }
 
-/** An image as `docker save` writes it, with a web server and Redis, and the folder `image` to build it. */
+/** Writes the files below `root` as `docker save` does. The folder `parts` gets the content of the archive. */
+export async function packImage(root: string, parts: string, archive: string, config: object): Promise<void> {
+  const pack = (from: string, to: string): void =>
+    assert.equal(spawnSync('tar', ['-C', from, '-cf', to, '.']).status, 0)
+  await mkdir(parts)
+  pack(root, join(parts, 'layer.tar'))
+  const layer = createHash('sha256').update(await readFile(join(parts, 'layer.tar')))
+  const description = {
+    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    os: 'linux',
+    config,
+    rootfs: { type: 'layers', diff_ids: [`sha256:${layer.digest('hex')}`] },
+  }
+  await writeFile(join(parts, 'config.json'), JSON.stringify(description))
+  const manifest = [{ Config: 'config.json', RepoTags: ['localhost/web:latest'], Layers: ['layer.tar'] }]
+  await writeFile(join(parts, 'manifest.json'), JSON.stringify(manifest))
+  pack(parts, archive)
+}
+
+/** Writes an image with a web server and Redis, and the folder `image` to build it. */
 export async function writeImage(folder: string): Promise<void> {
   const root = join(folder, 'root')
   await mkdir(join(root, 'bin'), { recursive: true })
@@ -62,6 +82,7 @@ export async function writeImage(folder: string): Promise<void> {
   await copyProgram('/usr/bin/redis-check-rdb', 'redis-server', root)
   await copyProgram('/usr/bin/redis-cli', 'redis-cli', root)
   for (const name of ['data', 'etc']) await mkdir(join(root, name))
+  await writeFile(join(root, 'data', 'seed'), 'from the image\n')
   await writeFile(join(root, 'etc', 'passwd'), 'root:x:0:0::/:/bin/sh\nredis:x:999:999::/:/bin/sh\n')
   await writeFile(join(root, 'etc', 'group'), 'root:x:0:\nredis:x:999:\n')
   await writeFile(join(root, 'bin', 'start-redis'), startRedis, { mode: 0o755 })
@@ -70,23 +91,11 @@ export async function writeImage(folder: string): Promise<void> {
   await writeFile(join(root, 'www', 'cgi-bin', 'work'), work, { mode: 0o755 })
   await writeFile(join(root, 'www', 'cgi-bin', 'cached'), cached, { mode: 0o755 })
   await writeFile(join(root, 'www', 'api', 'hello'), 'hello from a container')
-  const pack = (from: string, to: string): void =>
-    assert.equal(spawnSync('tar', ['-C', from, '-cf', join(folder, to), '.']).status, 0)
-  const image = join(folder, 'image')
-  await mkdir(image)
-  pack(root, join('image', 'layer.tar'))
-  const layer = createHash('sha256').update(await readFile(join(image, 'layer.tar')))
-  const config = {
-    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
-    os: 'linux',
-    config: { Cmd: ['/bin/httpd', '-f', '-p', '8000', '-h', '/www'], Volumes: { '/data': {} } },
-    rootfs: { type: 'layers', diff_ids: [`sha256:${layer.digest('hex')}`] },
-  }
-  await writeFile(join(image, 'config.json'), JSON.stringify(config))
-  const manifest = [{ Config: 'config.json', RepoTags: ['localhost/web:latest'], Layers: ['layer.tar'] }]
-  await writeFile(join(image, 'manifest.json'), JSON.stringify(manifest))
-  pack(image, 'web.tar')
-  await writeFile(join(image, 'Containerfile'), 'FROM scratch\nADD layer.tar /\n')
+  await packImage(root, join(folder, 'image'), join(folder, 'web.tar'), {
+    Cmd: ['/bin/httpd', '-f', '-p', '8000', '-h', '/www'],
+    Volumes: { '/data': {} },
+  })
+  await writeFile(join(folder, 'image', 'Containerfile'), 'FROM scratch\nADD layer.tar /\n')
   await mkdir(join(folder, 'settings'))
   await writeFile(
     join(folder, 'settings', 'redis.conf'),
@@ -103,6 +112,7 @@ services:
     ports: ["8000"]
     tmpfs: /data
     secrets: [password]
+    external_links: ["api:other", "stranger"]
     depends_on: { db: { condition: service_healthy } }
     stop_signal: SIGKILL
     mem_limit: 32m

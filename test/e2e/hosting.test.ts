@@ -47,7 +47,7 @@ x-inxt: { health: /api/hello, count-max: 3 }`
 
 // They run at once, since they mostly wait.
 describe('applications', { skip, concurrency: true }, () => {
-  const [deployed, grown, removed, paid] = Array.from({ length: 4 }, () => Promise.withResolvers<void>())
+  const [deployed, grown, linked, paid] = Array.from({ length: 4 }, () => Promise.withResolvers<void>())
   let place: Place
   let devnet: Devnet
   let data: string
@@ -92,7 +92,6 @@ describe('applications', { skip, concurrency: true }, () => {
     t.after(() => {
       deployed!.resolve()
       grown!.resolve()
-      removed!.resolve()
     })
     const { edges } = await devnet.network()
     let isBusy = true
@@ -122,6 +121,7 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.ok(machines.length >= 2)
     const { stdout } = await inxt(['app', 'logs', 'api', '--data', data])
     assert.match(stdout, /api: /)
+    await linked!.promise
     await command('app', 'remove', 'api', '--yes')
     await until('it is gone', 120_000, async () =>
       runningOf('api').then(
@@ -132,6 +132,7 @@ describe('applications', { skip, concurrency: true }, () => {
   })
 
   test('answer at every edge, and move with their data when their machine is killed', async t => {
+    t.after(() => linked!.resolve())
     await deployed!.promise
     const { edges } = await devnet.network()
     const file = join(place.folder, 'compose.yaml')
@@ -164,36 +165,32 @@ describe('applications', { skip, concurrency: true }, () => {
     assert.match(first.body.toString(), /^[0-9a-f-]{36}$/)
     const second = await fetchSite(edges[1]!, 'web.inxt', '/cgi-bin/cached')
     assert.deepEqual(second.body, first.body, 'the cache of the edge answers')
-    const database = [
-      '--service',
-      'db',
-      '--',
-      '/bin/redis-cli',
-      '-p',
-      '8000',
-      '-a',
-      password,
-      'get',
-      'visits',
+    const probe = [
+      'alias b=/bin/busybox',
+      'b grep CapBnd /proc/self/status; b grep -c : /proc/net/dev; b touch /probe; echo $?',
+      'b fallocate -l 2000000000 /large 2>&1; b rm /large',
+      'redis-cli -h cache.internal set colour ochre; redis-cli -h edge.internal get colour',
+      'b wget -qO- http://other/api/hello; b wget -qO- http://stranger/ 2>&1 || true',
     ]
-    const { stdout: before } = await command<{ stdout: string }>('app', 'exec', 'web', ...database)
-    const probe =
-      'b=/bin/busybox; $b grep CapBnd /proc/self/status; $b grep -c : /proc/net/dev; $b touch /probe; echo $?'
     const inside = await command<{ stdout: string }>(
       'app',
       'exec',
       'web',
-      '--service',
-      'web',
       '--',
       '/bin/sh',
       '-c',
-      probe,
+      probe.join('\n'),
+    )
+    linked!.resolve()
+    assert.match(
+      inside.stdout,
+      /CapBnd:\s+0+405fb\n2\n0\n.*No space left/,
+      'the usual capabilities, one interface beside loopback, and a writable layer with a quota',
     )
     assert.match(
       inside.stdout,
-      /CapBnd:\s+0+405fb\n2\n0\n/,
-      'the usual capabilities, one interface beside loopback, and a writable layer',
+      /\nOK\nNOAUTH.*\s+hello from a container.*503/,
+      'its store, and applications of its owner',
     )
     const { root } = await command<ApplicationResponse>('app', 'status', 'web')
     const { body: blocks } = await fetchSite(edges[0]!, edges[0]!.address, `/ipfs/${root}?format=car`)
@@ -205,10 +202,8 @@ describe('applications', { skip, concurrency: true }, () => {
     const keepsWrites = async (edge: (typeof edges)[number], event: () => Promise<void>): Promise<void> => {
       const last = await visit(edge)
       await event()
-      assert.equal(
-        await until('it counts again', 120_000, async () => (await visit(edge)) || undefined),
-        last + 1,
-      )
+      const next = await until('it counts again', 120_000, async () => (await visit(edge)) || undefined)
+      assert.equal(next, last + 1)
     }
     await keepsWrites(edges[0]!, async () => {
       const words = ['app', 'deploy', file, 'web', '--data', data]
@@ -225,22 +220,27 @@ describe('applications', { skip, concurrency: true }, () => {
       )
       assert.notEqual(broken.code, 0)
     })
-    await keepsWrites(edges[0]!, async () => void (await command('app', 'deploy', file, 'web')))
-    const cli = [process.execPath, join(projectRoot, 'cli', 'inxt.mjs')]
-    const counting = [
+    const exec = [
+      process.execPath,
+      join(projectRoot, 'cli', 'inxt.mjs'),
       'app',
       'exec',
       'web',
       '--data',
       data,
+    ]
+    const counting = [
+      ...exec,
       '-i',
+      '--service',
+      'db',
       '--',
       '/bin/sh',
       '-c',
-      'busybox wc -c; exit 7',
+      'cat /data/seed; busybox wc -c; exit 7',
     ]
-    const counted = await ran('sh', ['-c', 'head -c 3000000 /dev/zero | "$@"', 'sh', ...cli, ...counting])
-    assert.deepEqual([counted.stdout, counted.code], ['3000000\n', 7], counted.stderr)
+    const counted = await ran('sh', ['-c', 'head -c 3000000 /dev/zero | "$@"', 'sh', ...counting])
+    assert.deepEqual([counted.stdout, counted.code], ['from the image\n3000000\n', 7], counted.stderr)
     const archive = join(place.folder, 'data.tar')
     const volume = (kind: string, file: string, ...more: string[]) =>
       inxt(['app', 'volume', kind, 'web', volumeNameFor('db /data'), file, '--data', data, ...more])
@@ -249,44 +249,14 @@ describe('applications', { skip, concurrency: true }, () => {
       await visit(edges[0]!)
       assert.equal((await volume('import', archive, '--yes')).stderr, '')
     })
-    await keepsWrites(edges[0]!, async () =>
-      assert.match((await volume('import', file, '--yes')).stderr, /is unchanged/),
-    )
-    const visitedAt = Date.now()
-    await until('another machine has the data', 120_000, async () => {
-      await visit(edges[0]!) // without changes there would be no later copy
-      const { machines: now } = await ask(edge =>
-        callEdge(edge, hostingApi.application, { params: { name: 'web' } }),
-      )
-      return now.some(one => one.state !== 'running' && (one.snapshot?.at ?? 0) > visitedAt) || undefined
-    })
     const host = edges.find(({ address }) => address === running[0])!
     const left = edges.filter(edge => edge !== host)
     await grown!.promise
-    process.kill(host.pid, 'SIGKILL')
-    const killedAt = performance.now()
-    await until('another machine runs it', 120_000, async () => {
-      return (await runningOf('web')).some(edge => edge !== host.address) || undefined
-    })
-    const { count } = await command<ApplicationResponse>('app', 'status', 'web')
-    assert.equal(count, 1)
-    t.diagnostic(`runs elsewhere after ${((performance.now() - killedAt) / 1000).toFixed(1)} s`)
+    await keepsWrites(left[0]!, async () => void process.kill(host.pid, 'SIGKILL'))
     await answers(left)
-    assert.ok((await visit(left[0]!)) > Number(before))
     const folder = runningFolder(join(data, `edge-${host.number}`, 'hosting'))
     await until('nothing is left of its containers', 60_000, async () => !existsSync(folder) || undefined)
     await paid!.promise
-    await removed!.promise
-    const [writer] = await runningOf('web')
-    const last = left.find(({ address }) => address !== writer)!
-    await keepsWrites(last, async () => {
-      process.kill(left.find(edge => edge !== last)!.pid, 'SIGTERM')
-      await until(
-        'the last machine runs it',
-        120_000,
-        async () => (await runningOf('web'))[0] === last.address || undefined,
-      )
-    })
     await command('name', 'transfer', 'web', `0x${'11'.repeat(20)}`, '--yes')
     await until('the buyer does not get the password', 120_000, async () => {
       const { machines: now } = await command<ApplicationResponse>('app', 'status', 'web')

@@ -65,6 +65,7 @@ interface DeployOptions extends PublishingOptions {
   near?: string
   engine?: EngineName
   dropVolumes: boolean
+  dropSilentMachines: boolean
 }
 
 type Published = Application & { readonly states: ApplicationResponse['machines'] }
@@ -106,10 +107,20 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     const { refusal, notes } = candidates.some(isCluster)
       ? await checkForCluster(folder, services)
       : { notes: [] }
-    const chosen = chooseMachines(choice.narrow(candidates, needs, hasVolumes, refusal), needs, compose)
+    const allNeeds = { ...needs, hasVolumes }
+    const fitting = chooseMachines(
+      choice.narrow(candidates, allNeeds, hasVolumes, refusal),
+      allNeeds,
+      compose,
+    )
+    const chosen = hasVolumes ? withMajority(fitting) : fitting
     if (chosen.some(isCluster)) for (const note of notes) printWarning(note)
     const isInCluster = hasVolumes && isCluster(chosen[0]!)
-    const machines = withData(isInCluster || choice.isMove ? undefined : before, chosen)
+    const machines = withData(isInCluster || choice.isMove ? undefined : before, chosen, options)
+    if (hasVolumes && !isInCluster && machines.length < 3)
+      printWarning(
+        `with ${counted(machines.length, 'machine')} for its volumes, ${name} stops if the running one dies`,
+      )
     const key = randomBytes(32)
     const sealed: SealedServices = { owner: await ownerOf(name, options), hasPrivateImages, services }
     await writeFile(join(folder, servicesFile), JSON.stringify(sealed))
@@ -126,6 +137,7 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
           machines,
           kept.length === 0 || before?.volumeEngine !== undefined,
         ),
+        volumeEpoch: volumeEpochAfter(choice.isMove ? undefined : before, options),
       }),
     }
     await publish(folder, name, application, options, network, terminal)
@@ -137,7 +149,7 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
 
 /** Returns the public part, without machines. Fault bytes/malformed if machines would refuse the application. */
 function describe(
-  { count, countMax: most, entrance }: ComposeApplication,
+  { count, countMax: most, entrance, waitForCopy }: ComposeApplication,
   services: readonly FullService[],
 ): Application {
   const application = parseApplication(
@@ -148,6 +160,7 @@ function describe(
       count,
       countMax: most,
       entrance,
+      waitForCopy,
       services: services.map(publicPartOf),
     }),
   )
@@ -214,14 +227,32 @@ function withOwnRoom(all: readonly Machine[], before: Published | undefined): Ma
   })
 }
 
+/** The first three machines must have a majority for a lease, which edges of release 42b76520 do not grant. */
+function withMajority(machines: readonly Machine[]): readonly Machine[] {
+  const current = machines.filter(({ engine }) => engine !== undefined)
+  return current.length === 1 ? current : [...new Set([...current, ...machines])]
+}
+
 /** Returns the peers. Those that have the volumes or a copy come first, also if they offer no room now. */
-function withData(before: Published | undefined, chosen: readonly Machine[]): string[] {
+function withData(
+  before: Published | undefined,
+  chosen: readonly Machine[],
+  { dropSilentMachines }: DeployOptions,
+): string[] {
   const peers = chosen.map(({ peer }) => peer)
   if (before === undefined || volumesOf(before).length === 0) return peers
   const holders = before.states.filter(
-    one => one.state === 'running' || one.state === 'silent' || one.snapshot,
+    one => one.state === 'running' || (one.state === 'silent' && !dropSilentMachines) || one.snapshot,
   )
   return [...new Set([...holders.map(({ peer }) => peer), ...peers])].slice(0, 1 + sparesMax)
+}
+
+/** A higher epoch makes the first machines of the list the members, whichever ones the stored copies name. */
+function volumeEpochAfter(before: Published | undefined, { dropSilentMachines }: DeployOptions): number {
+  const epoch = before?.volumeEpoch ?? 0
+  if (before?.version === 2 && !dropSilentMachines) return epoch
+  // The date outranks the epochs of an application that was removed. Each election adds one.
+  return Math.max(Date.now(), epoch + 1_000_000)
 }
 
 async function publish(

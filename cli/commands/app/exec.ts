@@ -27,7 +27,8 @@ export async function appExec(name: string, command: readonly string[], options:
     if (isSession) {
       // The terminal in the container echoes the keys, and handles Ctrl-C.
       const input = () => (hasTerminal && stdin.isTTY ? stdin.setRawMode(true) : stdin)
-      const task = { kind: 'command', service, command: [...command], hasTerminal } as const
+      const size = hasTerminal && stdout.isTTY ? { rows: stdout.rows, columns: stdout.columns } : undefined
+      const task = { kind: 'command', service, command: [...command], hasTerminal, size } as const
       return runSession(task, { input, output: stdout, errorOutput: stderr }).finally(() => stdin.destroy())
     }
     const request = await sign({ service, command: [...command] })

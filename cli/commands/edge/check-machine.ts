@@ -38,6 +38,7 @@ import {
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { openSandbox } from '../../../services/functions/io/sandbox.ts'
+import { diskProblem } from '../../../services/hosting/io/loop-disk.ts'
 import { containerProblem } from '../../../services/hosting/io/podman.ts'
 import { delegationOf, delegationResult } from './check-delegation.ts'
 import { registerGas } from './register.ts'
@@ -297,8 +298,19 @@ async function checkHosting({ settings }: CheckContext): Promise<CheckResult> {
       : warning(name, what, 'Follow docs/operating/kubernetes.md, or set hosting.run to off.')
   }
   const problem = await containerProblem()
-  if (problem === undefined) return ok(name, 'run in containers')
-  return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')
+  if (problem !== undefined)
+    return warning(name, `do not run: ${problem}`, 'Install podman and runc, or set hosting.run to off.')
+  const [volumes, layers] = await Promise.all([diskProblem('btrfs'), diskProblem('ext4')])
+  const lacks = [
+    volumes && `those with volumes are refused, because ${volumes}`,
+    layers && `what they write is only measured every ten seconds, because ${layers}`,
+  ].filter(Boolean)
+  if (lacks.length === 0) return ok(name, 'run in containers, with volumes and quotas')
+  return warning(
+    name,
+    lacks.join('; '),
+    'Install btrfs-progs and e2fsprogs, and let the edge use /dev/loop-control.',
+  )
 }
 
 /** A running edge may be another installation than this command. */

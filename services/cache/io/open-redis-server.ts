@@ -1,34 +1,40 @@
 // The values of sites for programs that speak the Redis protocol.
 
+import type { Socket } from 'node:net'
 import { isFault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
 import { decodePassword } from '../redis-password.ts'
-import type { ConnectionOptions } from './redis-connection.ts'
-import { serveRedis } from './redis-server.ts'
+import { type ConnectionOptions, RedisConnection } from './redis-connection.ts'
+import { passwordCheckMs, type RedisServerOptions, serveRedis } from './redis-server.ts'
+
+/** Serves a client in an application on this machine. With `site`, it uses that store without a password. */
+export type AcceptClient = (socket: Socket, site: string | undefined) => void
 
 /** A port that is in use is logged: it may belong to a Redis of the machine. */
-export async function openRedis(host: Host, attach: ConnectionOptions['attach']): Promise<void> {
+export async function openRedis(host: Host, attach: ConnectionOptions['attach']): Promise<AcceptClient> {
   const { settings, log, stack, usage, certificates } = host
   const port = settings['redis.port']
-  if (port === 0) return
-  for (const address of host.addresses.listening) {
+  const options: RedisServerOptions = {
+    attach,
+    spaceOf: site => host.tenures.keyOf(site),
+    certificateFor: async name => certificates?.find(name),
+    onCommands: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
+    authenticate: (site, password) => authenticate(host, site, password),
+    onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
+  }
+  for (const address of port === 0 ? [] : host.addresses.listening) {
     try {
-      const server = await serveRedis(
-        { address, port },
-        {
-          attach,
-          spaceOf: site => host.tenures.keyOf(site),
-          certificateFor: async name => certificates?.find(name),
-          onCommands: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
-          authenticate: (site, password) => authenticate(host, site, password),
-          onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
-        },
-      )
+      const server = await serveRedis({ address, port }, options)
       stack.defer(() => server.close())
     } catch (error) {
       if (!isFault(error, 'net/port-taken')) throw error
       log.warn({ what: error.message, setting: 'redis.port' }, 'this edge serves no Redis clients')
     }
+  }
+  return (socket, site) => {
+    const client = new RedisConnection(socket, options, site)
+    const timer = setInterval(() => client.checkPassword(), passwordCheckMs).unref()
+    socket.once('close', () => clearInterval(timer))
   }
 }
 

@@ -56,9 +56,11 @@ export class RedisConnection {
   /** The client sent its last bytes at this time. */
   idleSince = performance.now()
 
-  constructor(socket: Socket, options: ConnectionOptions) {
+  /** With `site`, the client needs no password. */
+  constructor(socket: Socket, options: ConnectionOptions, site?: string) {
     this.#socket = socket.pause()
     this.#options = options
+    if (site !== undefined) this.#admit(site, () => true)
     this.#serve().catch(error => {
       socket.destroy()
       options.onBug(error)
@@ -72,7 +74,7 @@ export class RedisConnection {
   async #serve(): Promise<void> {
     const socket = this.#socket
     const { attach, onCommands } = this.#options
-    const begun = await this.#greet()
+    const begun = this.#site === undefined ? await this.#greet() : Buffer.alloc(0)
     // The reply to AUTH does not wait for a leader, so that no client takes a missing one for a wrong password.
     const first = begun?.length === 0 ? await this.#nextChunk() : begun
     if (first === undefined) return
@@ -116,13 +118,18 @@ export class RedisConnection {
     }
   }
 
+  #admit(name: string, isValid: () => boolean): void {
+    const { spaceOf } = this.#options
+    const space = spaceOf(name)
+    this.#site = { name, space, isValid: () => isValid() && spaceOf(name) === space }
+  }
+
   async #authenticate([name, password]: readonly string[]): Promise<Reply | undefined> {
-    const { authenticate, spaceOf } = this.#options
+    const { authenticate } = this.#options
     try {
       const isValid = password === undefined ? undefined : await authenticate(name!, password)
       if (isValid === undefined) return wrongPassword
-      const space = spaceOf(name!)
-      this.#site = { name: name!, space, isValid: () => isValid() && spaceOf(name!) === space }
+      this.#admit(name!, isValid)
       return undefined
     } catch (error) {
       if (isFault(error)) return { error: `CLUSTERDOWN ${error.message}` }

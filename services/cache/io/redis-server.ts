@@ -13,7 +13,7 @@ export interface RedisServerOptions extends ConnectionOptions {
 }
 
 /** Connections whose password has ended are closed after this time at most. */
-const passwordCheckMs = 1000
+export const passwordCheckMs = 1000
 const handshakeMs = 10_000
 /** A TLS handshake record begins with this byte (RFC 8446 §5.1), and no command does. */
 const handshakeRecord = 22

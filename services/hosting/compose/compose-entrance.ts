@@ -28,8 +28,16 @@ export function findEntrance(
   const needed = new Set(services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service)))
   const rank = ({ published, service }: (typeof all)[number]): number =>
     (published === undefined ? 4 : 0) + (needed.has(service.name) ? 2 : 0) + (published === '80' ? 0 : 1)
-  const isTool = ({ source }: ComposeService): boolean =>
-    'image' in source && databaseTools.test(source.image)
+  const isDatabase = ({ ports }: ComposeService): boolean =>
+    ports.length > 0 && ports.every(({ port }) => privatePorts.has(port))
+  const isTool = (service: ComposeService): boolean => {
+    const image = 'image' in service.source ? service.source.image : ''
+    // Beside nothing but databases, pgAdmin is the application. It has a login, unless this variable turns that off.
+    const hasLogin = image.includes('pgadmin') && !('PGADMIN_CONFIG_SERVER_MODE' in service.environment)
+    return (
+      databaseTools.test(image) && !(hasLogin && services.every(one => one === service || isDatabase(one)))
+    )
+  }
   const [first] = all
     .filter(({ port }) => !privatePorts.has(port) && !tlsPorts.has(port))
     .filter(({ service }) => (name === undefined ? !isTool(service) : service.name === name))

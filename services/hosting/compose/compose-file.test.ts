@@ -195,6 +195,14 @@ test('visitors reach the service in front, and never a database or its tool by a
   const db = { image: 'mariadb', ports: ['3306:3306'], expose: [33_060] }
   const tool = { image: 'adminer', ports: ['80:8080'] }
   assert.equal(portOf({ db, tool, web: { image: 'wordpress', expose: [8000] } }), 8000)
+  assert.throws(() => portOf({ db, tool }), /none publishes a port for visitors/)
+  const admin = { image: 'dpage/pgadmin4', ports: ['5050:80'] }
+  assert.equal(portOf({ db, admin }), 80)
+  assert.throws(() => portOf({ db, admin, web: { image: 'web' } }), /none publishes/)
+  assert.throws(
+    () => portOf({ db, admin: { ...admin, environment: ['PGADMIN_CONFIG_SERVER_MODE=False'] } }),
+    /none publishes/,
+  )
   const api = { image: 'api', ports: ['9229:9229', '80:80'] }
   assert.equal(portOf({ api, web: { image: 'web', ports: [3000], depends_on: ['api'] } }), 3000)
 })

@@ -11,7 +11,8 @@ import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
 import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
 
-export interface ComposeApplication extends Pick<Application, 'count' | 'countMax' | 'entrance'> {
+export interface ComposeApplication
+  extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance'> {
   readonly services: readonly ComposeService[]
   /** The limit applies to one machine for one month. */
   readonly priceMaxInxt: number | undefined
@@ -48,7 +49,7 @@ export function readCompose(
     })
   const services = active.map(([name, service]) => new ServiceReader(project, name, tableOf(service)).read())
   const { count, mostCount, ...options } = readOptions(root['x-inxt'], problems)
-  const { priceMaxInxt, countries, bytesPerS, hasPrivateImages } = options
+  const { priceMaxInxt, countries, bytesPerS, hasPrivateImages, waitForCopy } = options
   const { service: front, ...entrance } = findEntrance(services, options, project)
   const architecture = findArchitecture(
     active.map(([, service]) => service),
@@ -70,6 +71,7 @@ export function readCompose(
     bytesPerS,
     architecture,
     hasPrivateImages,
+    ...(waitForCopy && { waitForCopy }),
     entrance,
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
     insertedValues: [...project.interpolation.inserted],

@@ -1,6 +1,6 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
-import { countMax, healthPattern } from '../application.ts'
+import { countMax, healthPattern, type WaitForCopy, waitsForCopy } from '../application.ts'
 import { isOn, listOf, tableOf, textOf } from './compose-values.ts'
 
 export interface Options {
@@ -13,6 +13,7 @@ export interface Options {
   readonly port: number | undefined
   readonly health: string
   readonly hasPrivateImages: boolean
+  readonly waitForCopy: WaitForCopy | undefined
 }
 
 const optionNames = [
@@ -25,6 +26,7 @@ const optionNames = [
   'port',
   'health',
   'private-images',
+  'wait-for-copy',
 ]
 
 export function readOptions(value: unknown, problems: string[]): Options {
@@ -50,7 +52,11 @@ export function readOptions(value: unknown, problems: string[]): Options {
   const countries = options['countries'] === undefined ? [] : listOf(options['countries'])
   if (countries === undefined || !countries.every(one => /^[A-Z]{2}$/.test(one)))
     problems.push('x-inxt.countries: it must be a list such as [DE, AT]')
+  const waitForCopy = waitsForCopy.find(word => word === options['wait-for-copy'])
+  if (waitForCopy !== options['wait-for-copy'])
+    problems.push(`x-inxt.wait-for-copy: it must be one of ${waitsForCopy.join(', ')}`)
   return {
+    waitForCopy,
     countries: countries ?? [],
     bytesPerS: bandwidth === undefined ? undefined : 125_000 * Number(bandwidth),
     count: Number(count),

@@ -1,7 +1,19 @@
 // Reads one service of a Compose file.
 
-import { memoryBytesMin, processorsMin, type Service, serviceNamePattern } from '../application.ts'
-import { conditions, grantedCapabilities, type HealthCheck, type Runtime } from '../sealed-services.ts'
+import {
+  isApplicationName,
+  memoryBytesMin,
+  processorsMin,
+  type Service,
+  serviceNamePattern,
+} from '../application.ts'
+import {
+  conditions,
+  externalLinksMax,
+  grantedCapabilities,
+  type HealthCheck,
+  type Runtime,
+} from '../sealed-services.ts'
 import { type Mounts, readMounts } from './compose-mounts.ts'
 import type { ComposeProject } from './compose-project.ts'
 import {
@@ -58,8 +70,8 @@ const refused = new Map([
   ['extends', 'deploy the output of "docker compose config"'],
 ])
 const read = `image build entrypoint command environment env_file user working_dir tmpfs ports expose cpus mem_limit
-  deploy scale volumes secrets configs platform container_name hostname networks links restart depends_on healthcheck
-  init read_only cap_add cap_drop security_opt shm_size stop_grace_period stop_signal profiles stdin_open tty`
+  deploy scale volumes secrets configs platform container_name hostname networks links external_links restart depends_on
+  healthcheck init read_only cap_add cap_drop security_opt shm_size stop_grace_period stop_signal profiles stdin_open tty`
 /** These concern the user's own tools, and change nothing in a container. */
 const forTools = 'labels annotations attach develop pull_policy logging'
 const withoutEffect = 'ulimits pids_limit memswap_limit mem_reservation'.split(' ')
@@ -103,6 +115,7 @@ export class ServiceReader {
       hostName: textOf(keys['hostname']) ?? this.#name,
       aliases: [keys['container_name'], keys['hostname'], ...aliases].flatMap(name => textOf(name) ?? []),
       links: links.map(([service, alias = service]) => ({ service, alias })),
+      externalLinks: this.#externalLinks(),
       waitsFor: this.#waitsFor(links.map(([service]) => service)),
       isEntrance: false,
       health: this.#health(),
@@ -188,6 +201,18 @@ export class ServiceReader {
     const sharedMemoryBytes = sizeBytes(this.#keys['shm_size'] ?? '64m') ?? 0
     if (sharedMemoryBytes === 0) this.#report('shm_size', 'it must be a size, such as 128m')
     return { processors, memoryBytes, sharedMemoryBytes }
+  }
+
+  #externalLinks(): Runtime['externalLinks'] {
+    const links = entriesOf(this.#keys['external_links']).map(link => {
+      const [application = '', alias = application] = `${link}`.split(':')
+      if (!isApplicationName(application))
+        this.#report('external_links', `${application} cannot be the name of an application`)
+      return { application, alias }
+    })
+    if (links.length > externalLinksMax)
+      this.#report('external_links', `there can be at most ${externalLinksMax}`)
+    return links
   }
 
   #waitsFor(linked: readonly string[]): ComposeService['waitsFor'] {

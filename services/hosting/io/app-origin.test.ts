@@ -48,7 +48,6 @@ test('requests go to the nearest machine that runs the application, and to the n
     states: {
       refresh: async () => {},
       answerOf: () => undefined,
-      writes: () => false,
       stateOf: (_, peer) => running.get(peer),
       failed: (_, peer) => failed.push(peer),
     },

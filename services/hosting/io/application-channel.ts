@@ -46,6 +46,10 @@ export async function connectToApplication(
   }
 }
 
+export function connectLocally(path: string): Duplex {
+  return connect({ path, allowHalfOpen: true })
+}
+
 /** Accepts the streams of other edges. The returned route does the same for edges of release 42b76520. */
 export function acceptApplicationStreams(
   host: ChannelHost,
@@ -55,7 +59,7 @@ export function acceptApplicationStreams(
     const path = local()?.socketOf(name)
     if (path === undefined) throw new Fault('app/failed', `${name} does not run here`)
     return stream => {
-      const application = connect({ path, allowHalfOpen: true })
+      const application = connectLocally(path)
       stream.pipe(application).pipe(stream)
       stream.on('data', () => local()?.visited(name, from)).on('close', () => application.destroy())
       application.on('error', () => stream.destroy())

@@ -136,17 +136,6 @@ export class ClusterVolumes {
     }
   }
 
-  snapshotOf(): undefined {}
-  isUnsaved(): boolean {
-    return false
-  }
-  read(): never {
-    throw new Fault('content/missing', 'a cluster has no copies of volumes')
-  }
-  async fetch(): Promise<void> {}
-  async save(): Promise<void> {}
-  async saveLast(): Promise<void> {}
-
   #save(): Promise<void> {
     const state = { version: 1, tenures: Object.fromEntries(this.#kept) }
     return this.#inTurn('', () => writeWhole(join(this.#folder, stateFile), `${JSON.stringify(state)}\n`))

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, request as requestHttp } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { proxyVariables, serveInternet } from './internet-proxy.ts'
+import { serveWaysOut } from './links.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-internet-'))
 const socketPath = join(folder, 'proxy')
@@ -16,7 +17,7 @@ const mail = createServer((_, response) => response.end('mail'))
 await new Promise<void>(resolve => mail.listen(0, '127.0.0.1', resolve))
 const { port: mailPort } = mail.address() as AddressInfo
 /** Names lead to the server of this test, which stands for the Internet. */
-const end = await serveInternet(socketPath, {
+const accept = serveInternet({
   lookup(host, options, done) {
     const isPublic = host === 'public.example'
     if (!isPublic) done(new Error('it has no public address'), '', 0)
@@ -26,6 +27,13 @@ const end = await serveInternet(socketPath, {
   permits: () => false,
   refuses: origin => (origin.endsWith(`:${mailPort}`) ? 'its port is not allowed' : undefined),
 })
+const end = await serveWaysOut(socketPath, [{ address: '', port: 0, accept }])
+/** The forwarder begins each connection with the number of its way. */
+function createConnection(): Socket {
+  const socket = connect(socketPath)
+  socket.write(Uint8Array.of(0))
+  return socket
+}
 after(async () => {
   end()
   server.close()
@@ -35,11 +43,14 @@ after(async () => {
 
 async function get(path: string): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>()
-  const request = requestHttp({ socketPath, path, headers: { host: new URL(path).host } }, async response => {
-    let text = `${response.statusCode} `
-    for await (const part of response) text += part
-    resolve(text)
-  })
+  const request = requestHttp(
+    { createConnection, path, headers: { host: new URL(path).host } },
+    async response => {
+      let text = `${response.statusCode} `
+      for await (const part of response) text += part
+      resolve(text)
+    },
+  )
   request.on('error', reject).end()
   return promise
 }
@@ -47,7 +58,7 @@ async function get(path: string): Promise<string> {
 /** The status of CONNECT, and what a request through the tunnel returns. */
 async function tunnelled(path: string): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>()
-  const request = requestHttp({ socketPath, method: 'CONNECT', path })
+  const request = requestHttp({ createConnection, method: 'CONNECT', path })
   request.on('error', reject).on('connect', async (response, socket) => {
     socket.end('GET /x HTTP/1.0\r\nHost: inside\r\n\r\n')
     let text = `${response.statusCode} `

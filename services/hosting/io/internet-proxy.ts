@@ -1,7 +1,6 @@
-// The way of an application to the Internet: an HTTP proxy on a Unix socket, which its containers reach through their
-// own loopback interface (port-forwarder.ts). They have no other way out, so they reach only what the proxy permits.
+// The way of an application to the Internet: an HTTP proxy, which its containers reach through links.ts. They have no
+// other way there, so they reach only what the proxy permits.
 
-import { rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { connect, isIP, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -17,7 +16,6 @@ export interface Internet {
 
 /** Programs in the containers find the proxy at this port. */
 export const proxyPort = 3128
-const connectionsMax = 100
 const connectMs = 10_000
 const idleMs = 600_000
 /** Fields for the proxy itself (RFC 9110 §7.6.1). */
@@ -35,24 +33,13 @@ export function proxyVariables(
   return { ...Object.fromEntries(names.map(name => [name, url])), ...common }
 }
 
-/** The returned function ends it and its connections. */
-export async function serveInternet(path: string, internet: Internet): Promise<() => void> {
-  const open = new Set<Duplex>()
+/** The returned function takes a connection to the proxy. */
+export function serveInternet(internet: Internet): (socket: Duplex) => void {
   const server = createServer((request, response) => forward(internet, request, response))
-  server.maxConnections = connectionsMax
-  server.on('connection', socket => {
-    open.add(socket)
-    socket.on('close', () => open.delete(socket)).on('error', () => {})
-  })
   server.on('connect', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
     tunnel(internet, request.url ?? '', socket, head),
   )
-  await rm(path, { force: true }) // of a process that was killed
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve))
-  return () => {
-    server.close()
-    for (const socket of open) socket.destroy()
-  }
+  return socket => void server.emit('connection', socket)
 }
 
 /** Returns undefined if the application may connect to the server. */

@@ -14,11 +14,16 @@ export function serviceAddress(index: number): string {
   return `${prefix}${index + 2}`
 }
 
+/** Each link to something outside the application (links.ts) has one of these addresses. */
+export function linkAddress(index: number): string {
+  return `${prefix}${index + 100}`
+}
+
 /** Fault app/failed. */
-export function createBridge(podPid: number): Promise<void> {
+export function createBridge(podPid: number, linkAddresses: Iterable<string>): Promise<void> {
   return configure(podPid, [
     'link add services address 02:00:00:00:00:01 type bridge',
-    `address add ${bridgeAddress}/24 dev services`,
+    ...[bridgeAddress, ...linkAddresses].map(address => `address add ${address}/24 dev services`),
     'link set services up',
   ])
 }

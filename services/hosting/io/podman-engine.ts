@@ -1,48 +1,69 @@
 // The engine that runs applications on this machine, with Podman.
 
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { chmod, chown, mkdir, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
+import { Fault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
+import { volumesOf } from '../application.ts'
 import type { Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch, ServiceUsage } from '../engine.ts'
 import type { Internet } from './internet-proxy.ts'
-import { openPodman, type Podman } from './podman.ts'
+import type { Links } from './links.ts'
+import { diskProblem } from './loop-disk.ts'
+import { firstUser, openPodman, type Podman } from './podman.ts'
 import { Volumes } from './replicate-volumes.ts'
-import { startInstance } from './run-application.ts'
+import { type InstanceOptions, startInstance } from './run-application.ts'
 import type { Session } from './sessions.ts'
+import { extractVolume, openUserNamespace } from './volume-archive.ts'
+import { removeWritableLayers } from './writable-layers.ts'
+
+/** These are the ways out of the network of an application. */
+export interface Outside {
+  /** It is undefined if applications may not reach the Internet. */
+  readonly internet: Internet | undefined
+  readonly links: Links
+}
 
 export class PodmanEngine implements Engine {
   readonly name = 'podman'
-  readonly volumes: Volumes
+  readonly volumes: Volumes | undefined
+  readonly copies: Volumes | undefined
   readonly #host: Host
   readonly #podman: Podman
   readonly #folder: string
-  readonly #internet: Internet | undefined
+  readonly #outside: Outside
   /** Holds the CPU time of each container at the last measurement. Podman counts from the start of a container. */
   #cpuMs: ReadonlyMap<string, number> = new Map()
 
-  /** `internet` is undefined if applications may not reach the Internet. Faults: tool/missing, app/failed. */
-  static async open(host: Host, folder: string, internet: Internet | undefined): Promise<PodmanEngine> {
+  /** Faults: tool/missing, app/failed. */
+  static async open(host: Host, folder: string, outside: Outside): Promise<PodmanEngine> {
     const podman = await openPodman(folder)
     if (existsSync(join(folder, 'store'))) await podman.removeAll()
+    await removeWritableLayers(join(folder, 'layers'))
+    // The volumes are opened in any case, so that those of an earlier version stay with their owner.
     const volumes = await Volumes.open(host, podman, join(folder, 'volumes'))
-    return new PodmanEngine(host, podman, volumes, folder, internet)
+    const problem = await diskProblem('btrfs')
+    if (problem !== undefined)
+      host.log.warn({ what: problem }, 'this machine runs no applications with volumes')
+    return new PodmanEngine(host, podman, problem === undefined ? volumes : undefined, folder, outside)
   }
 
   private constructor(
     host: Host,
     podman: Podman,
-    volumes: Volumes,
+    volumes: Volumes | undefined,
     folder: string,
-    internet: Internet | undefined,
+    outside: Outside,
   ) {
     this.#host = host
     this.#podman = podman
-    this.volumes = volumes
+    this.volumes = this.copies = volumes
     this.#folder = folder
-    this.#internet = internet
+    this.#outside = outside
   }
 
   async start({
@@ -57,6 +78,11 @@ export class PodmanEngine implements Engine {
   }: Launch): Promise<Instance> {
     const { settings, clock } = this.#host
     const bytesMax = settings['hosting.imageBytesMax']
+    const { name, tenure, application } = deployment
+    const hasVolumes = volumesOf(application).length > 0
+    if (hasVolumes && this.volumes === undefined)
+      throw new Fault('app/failed', `the machine keeps no volumes: ${await diskProblem('btrfs')}`)
+    const { waitForCopy: when = 'always' } = application
     const imported = []
     for (const service of services)
       imported.push({ ...service, imageId: await this.#podman.importImage(folder, service.image, bytesMax) })
@@ -64,37 +90,32 @@ export class PodmanEngine implements Engine {
     return startInstance({
       podman: this.#podman,
       pod,
-      application: deployment.application,
+      name,
+      application,
       services: imported,
       folder,
       writtenBytesMax: settings['hosting.volumeBytesMax'],
       stateFolder,
       now: clock.now,
-      volumePrefix: `${deployment.tenure}.`,
-      internet: this.#internet,
+      layersFolder: join(this.#folder, 'layers'),
+      volumeFolders: await this.#volumeFolders(tenure, imported),
+      holding:
+        hasVolumes && when !== 'never'
+          ? { when, barrier: this.volumes!.of(tenure).replica.barrier() }
+          : undefined,
+      ...this.#outside,
       bytesPerSMax: settings['hosting.bytesPerSMax'],
-      prepare: pid => this.volumes.prepare(deployment, pid),
       onLine,
       onBug,
     })
   }
 
-  async execute(
-    { tenure, pod }: Running,
-    service: string,
-    command: readonly string[],
-  ): Promise<CommandResponse> {
-    await this.volumes.avoidPause(tenure)
+  execute({ pod }: Running, service: string, command: readonly string[]): Promise<CommandResponse> {
     return this.#podman.execute(pod, service, command)
   }
 
-  async attach(
-    { tenure, pod }: Running,
-    { service, command, hasTerminal }: Command,
-    { input, signal, send }: Session,
-  ): Promise<number> {
-    await this.volumes.avoidPause(tenure)
-    const child = this.#podman.attach(pod, service, command, hasTerminal)
+  async attach({ pod }: Running, command: Command, { input, signal, send }: Session): Promise<number> {
+    const child = this.#podman.attach(pod, command)
     signal.addEventListener('abort', () => child.kill())
     input.pipe(child.stdin.on('error', () => {}))
     const [[code]] = await Promise.all([
@@ -122,5 +143,35 @@ export class PodmanEngine implements Engine {
 
   async close(): Promise<void> {
     if (existsSync(join(this.#folder, 'store'))) await this.#podman.close()
+    await removeWritableLayers(join(this.#folder, 'layers'))
+    await this.volumes?.closeAll()
   }
+
+  /** A new volume begins with what the first image that mounts it has at that path, as in Docker. */
+  async #volumeFolders(tenure: string, services: InstanceOptions['services']): Promise<Map<string, string>> {
+    const folders = new Map<string, string>()
+    for (const { imageId, volumes = [] } of services)
+      for (const { name, path } of volumes) {
+        const fill = (folder: string) =>
+          this.#podman.withImage(imageId, root => copyFromImage(root, path, folder))
+        folders.set(name, await this.volumes!.of(tenure).disk.volume(name, fill))
+      }
+    return folders
+  }
+}
+
+/** Fault app/failed. */
+async function copyFromImage(root: string, path: string, to: string): Promise<void> {
+  await mkdir(to)
+  await chown(to, firstUser, firstUser)
+  const from = await realpath(join(root, path)).catch(() => '')
+  // A link in the image may lead to the files of this machine. Without a folder, any user may be the one that writes.
+  if (!from.startsWith(`${await realpath(root)}/`) || !(await stat(from)).isDirectory())
+    return chmod(to, 0o777)
+  using users = await openUserNamespace()
+  const tar = spawn('tar', ['--create', '--numeric-owner', '--file', '-', '.'], {
+    cwd: from,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
+  await extractVolume(users.pid, tar.stdout, to).finally(() => tar.kill())
 }

@@ -5,11 +5,12 @@
 
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { access, chown, mkdir, statfs, writeFile } from 'node:fs/promises'
+import { access, mkdir, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault } from '../../../base/fault.ts'
+import type { Command } from '../engine.ts'
 import type { FullService } from '../sealed-services.ts'
 import type { Exit } from '../supervisor.ts'
 
@@ -24,8 +25,8 @@ export interface Pod {
   readonly sharesLoopback: boolean
   /** This folder has the copies of the services, by their entry. */
   readonly copiesFolder: string
-  /** It precedes the names of volumes, so that applications and owners share none. */
-  readonly volumePrefix: string
+  /** Holds the folder of each volume, by its name. */
+  readonly volumeFolders: ReadonlyMap<string, string>
   /** Called before the programs start, with a process in their user namespace. */
   readonly prepare: (pid: number) => Promise<void>
 }
@@ -62,18 +63,11 @@ export interface Podman {
     timeoutMs?: number,
   ): Promise<CommandResponse>
   /** Starts a command with standard input, and without limits of time and output. */
-  attach(
-    pod: string,
-    service: string,
-    command: readonly string[],
-    hasTerminal: boolean,
-  ): ChildProcessWithoutNullStreams
-  /** Stops all programs of a pod for the time of `action`. */
-  paused<T>(pod: string, action: () => Promise<T>): Promise<T>
-  /** Creates a volume if it is missing, and returns its folder. With `isNew`, the volume is emptied first. */
-  volume(name: string, options?: { readonly isNew?: boolean }): Promise<string>
-  /** Returns the names of the volumes on this machine. */
-  volumes(): Promise<readonly string[]>
+  attach(pod: string, command: Command): ChildProcessWithoutNullStreams
+  /** Passes the folder with the files of an image to `read`. */
+  withImage(id: string, read: (folder: string) => Promise<void>): Promise<void>
+  /** Release 42b76520 kept the data in volumes of Podman. This folder has one for each of them. */
+  readonly volumesFolder: string
   removeVolumes(names: readonly string[]): Promise<void>
   /** The figures count from the start of each container. */
   usage(): Promise<ContainerUsage[]>
@@ -123,7 +117,8 @@ const removal = `${podRemoval}set -- "$store" "$@"${tidying}`
 const usageFormat = '{{.Name}} {{.CPUNano}} {{.ContainerStats.MemUsage}}'
 /** Users in containers are these on the machine, where nobody else has them. */
 export const firstUser = 1_000_000_000
-const users = `0:${firstUser}:65536`
+export const userCount = 65_536
+const users = `0:${firstUser}:${userCount}`
 /** Without the right to raise limits, Podman's own defaults fail. */
 const settings = `[containers]
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
@@ -146,7 +141,7 @@ async function freeBytes(folder: string): Promise<number> {
   return bavail * bsize
 }
 
-async function pathOf(program: string): Promise<string | undefined> {
+export async function pathOf(program: string): Promise<string | undefined> {
   for (const folder of (process.env['PATH'] ?? '').split(':')) {
     const path = join(folder, program)
     const isThere = await access(path).then(
@@ -252,13 +247,21 @@ export async function openPodman(folder: string): Promise<Podman> {
     },
     execute: (pod, service, command, timeoutMs) =>
       execute(['podman', ...common, 'exec', containerName(pod, service), ...command], env, timeoutMs),
-    attach(pod, service, command, hasTerminal) {
+    attach(pod, { service, command, hasTerminal, size }) {
       const options = ['--interactive', '--detach-keys=', ...(hasTerminal ? ['--tty'] : [])]
-      return spawn('podman', [...common, 'exec', ...options, containerName(pod, service), ...command], {
-        env,
-      })
+      const words = [...common, 'exec', ...options, containerName(pod, service), ...command]
+      if (!hasTerminal || size === undefined) return spawn('podman', words, { env })
+      // Podman takes the size from its own terminal, which `script` provides.
+      const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(words)}`
+      return spawn('script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null'], { env })
     },
-    ...volumeCommands(podman),
+    async withImage(id, read) {
+      await read(await podman(['image', 'mount', id])).finally(() => podman(['image', 'unmount', id]))
+    },
+    volumesFolder: join(store, 'volumes'),
+    async removeVolumes(names) {
+      if (names.length > 0) await podman(['volume', 'rm', '--force', ...names])
+    },
     async prune() {
       await podman(['image', 'prune', '--all', '--force'])
       await commands.run(() => runScript(tidying, []))
@@ -316,41 +319,13 @@ async function importImage(
   }
 }
 
-function volumeCommands(
-  podman: (words: readonly string[]) => Promise<string>,
-): Pick<Podman, 'paused' | 'volume' | 'volumes' | 'removeVolumes'> {
-  return {
-    async paused(pod, action) {
-      await podman(['pod', 'pause', pod])
-      try {
-        return await action()
-      } finally {
-        await podman(['pod', 'unpause', pod])
-      }
-    },
-    async volume(name, { isNew = false } = {}) {
-      if (isNew) await podman(['volume', 'rm', '--force', name]).catch(ignoreMissing)
-      const all = await podman(['volume', 'ls', '--format', '{{.Name}}'])
-      if (!all.split('\n').includes(name)) await podman(['volume', 'create', name])
-      const folder = await podman(['volume', 'inspect', '--format', '{{.Mountpoint}}', name])
-      if (isNew) await chown(folder, firstUser, firstUser)
-      return folder
-    },
-    volumes: async () =>
-      (await podman(['volume', 'ls', '--format', '{{.Name}}'])).split('\n').filter(Boolean),
-    async removeVolumes(names) {
-      for (const name of names) await podman(['volume', 'rm', '--force', name]).catch(ignoreMissing)
-    },
-  }
+/** Quotes words for a shell. */
+export function shellLine(words: readonly string[]): string {
+  return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
 }
 
 function containerName(pod: string, service: string): string {
   return `${pod}.${service}`
-}
-
-function ignoreMissing(error: unknown): string {
-  if (!isFault(error)) throw error
-  return ''
 }
 
 /** Runs a program, and returns the first part of its output. */
@@ -406,7 +381,7 @@ function createWords(pod: Pod, service: Pod['services'][number]): string[] {
     ...Object.entries(service.environment).map(([key, value]) => `--env=${key}=${value}`),
     `--volume=${pod.hostsFile}:/etc/hosts:ro`,
     ...service.temporary.map(path => `--tmpfs=${path}`),
-    ...volumes.map(({ name, path, isReadOnly }) => mount(pod.volumePrefix + name, path, isReadOnly)),
+    ...volumes.map(({ name, path, isReadOnly }) => mount(pod.volumeFolders.get(name)!, path, isReadOnly)),
     ...service.copies.map(({ entry, path, isReadOnly }) =>
       mount(join(pod.copiesFolder, `${entry}`), path, isReadOnly),
     ),

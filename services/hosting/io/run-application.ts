@@ -1,6 +1,6 @@
 // One application that runs on this machine: its containers, the way in, and steady health checks.
 
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
@@ -15,30 +15,36 @@ import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
 import { readCpuMs } from './cpu-time.ts'
 import { answers, slowMs } from './entrance-check.ts'
+import { type Holding, holdResponses } from './hold-responses.ts'
 import { type Internet, proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
+import { type Links, linksOf, serveWaysOut, type WayOut } from './links.ts'
 import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
 import type { Podman } from './podman.ts'
 import { extractCopies } from './sealed-files.ts'
+import { WritableLayers } from './writable-layers.ts'
 
 export interface InstanceOptions {
   readonly podman: Podman
   /** The name is unique among the pods of this machine. */
   readonly pod: string
+  readonly name: string
   readonly application: Application
   readonly services: readonly (FullService & { readonly imageId: string })[]
   /** This folder has the published files, decrypted. */
   readonly folder: string
   /** The containers may write this much outside their volumes. */
   readonly writtenBytesMax: number
+  readonly layersFolder: string
   /** The socket and the logs go into this folder, which must exist. */
   readonly stateFolder: string
   /** It is undefined if the application may not reach the Internet. */
   readonly internet: Internet | undefined
+  readonly links: Links
   /** The limit applies to each direction. */
   readonly bytesPerSMax: number
-  readonly volumePrefix: string
-  /** Fills the volumes. `pid` is a process of the application. */
-  readonly prepare: (pid: number) => Promise<void>
+  readonly volumeFolders: ReadonlyMap<string, string>
+  /** It is undefined if responses wait for nothing. */
+  readonly holding: Holding | undefined
   readonly onBug: (error: unknown) => void
   readonly onLine: (service: string, stream: string, text: string) => void
   readonly now: () => number
@@ -49,7 +55,6 @@ const startMs = 10_000
 const checkIntervalMs = 1000
 /** An instance counts as failing after this many failed checks in a row. */
 const failuresMax = 3
-const pausedTriesMax = 20
 const diskIntervalMs = 10_000
 
 /** Faults app/failed, bytes/malformed. Nothing is left then. */
@@ -66,7 +71,10 @@ export async function startInstance(options: InstanceOptions): Promise<Instance>
 
 class PodInstance implements Instance {
   readonly socket: string
-  pid = 0
+  /** Health checks use this socket, at which responses do not wait for a copy. */
+  readonly #direct: string
+  /** This process is in the network namespace and the user namespace of the application. */
+  #pid = 0
   readonly #options: InstanceOptions
   readonly #names: readonly string[]
   readonly #isSealed: boolean
@@ -86,29 +94,29 @@ class PodInstance implements Instance {
     this.#options = options
     this.#names = services.map(({ name }) => name)
     this.#stateAt = now()
-    this.socket = this.#file('sock')
+    this.#direct = this.#file('sock')
+    this.socket = options.holding === undefined ? this.#direct : this.#file('held')
     this.#isSealed = application.serviceKeys !== undefined
     const containers = containersOf(podman, pod, async (service, pid) => {
-      if (this.#isSealed) await connectService(this.pid, pid, this.#names.indexOf(service))
+      if (this.#isSealed) await connectService(this.#pid, pid, this.#names.indexOf(service))
     })
     this.#supervisor = new Supervisor(services, containers, now, this.#isSealed)
   }
 
   async open(): Promise<void> {
-    const { podman, pod, application, internet, volumePrefix, now } = this.#options
+    const { podman, pod, name, application, internet, holding, volumeFolders, now } = this.#options
     const sharesLoopback = !this.#isSealed
     const hosts = this.#options.services.map(({ name, hostName, aliases, isEntrance }, i) => ({
       address: sharesLoopback ? '127.0.0.1' : serviceAddress(i),
       names: [...new Set([name, hostName, ...aliases])],
       isEntrance,
     }))
+    // On a shared loopback interface, the links would take the ports of the application's own servers.
+    const links = sharesLoopback ? [] : linksOf(name, this.#options.services, this.#options.links)
+    const known = [...hosts, ...links]
     const proxyAddress = sharesLoopback ? '127.0.0.1' : bridgeAddress
-    const variables =
-      internet &&
-      proxyVariables(
-        proxyAddress,
-        hosts.flatMap(({ names }) => names),
-      )
+    const direct = known.flatMap(({ names }) => names)
+    const variables = internet && proxyVariables(proxyAddress, direct)
     const services = this.#options.services.map(service => {
       const logFile = this.#file(`${service.name}.log`)
       this.#files.defer(
@@ -116,39 +124,46 @@ class PodInstance implements Instance {
       )
       return { ...service, environment: { ...variables, ...service.environment }, logFile }
     })
-    const [hostsFile, copiesFolder] = [this.#file('hosts'), this.#file('copies')]
-    const lines = hosts.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
+    const [hostsFile, outSocket] = [this.#file('hosts'), this.#file('out')]
+    const lines = known.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
     await writeFile(hostsFile, ['127.0.0.1 localhost\n', ...lines].join(''))
-    const proxySocket = internet === undefined ? '' : this.#file('out')
-    if (internet !== undefined) this.#connections.defer(await serveInternet(proxySocket, internet))
+    const waysOut: WayOut[] = [...links]
+    if (internet !== undefined)
+      waysOut.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
+    this.#connections.defer(await serveWaysOut(outSocket, waysOut))
+    const layers = await WritableLayers.open(
+      join(this.#options.layersFolder, pod),
+      this.#options.writtenBytesMax,
+    )
+    this.#files.use(layers)
     const copies = services.flatMap(service => service.copies)
+    const copiesFolder = join(layers.folder, 'copies')
     const prepare = async (pid: number): Promise<void> => {
-      if (!sharesLoopback) await createBridge(pid)
-      await this.#options.prepare(pid)
+      if (!sharesLoopback) await createBridge(pid, new Set(links.map(({ address }) => address)))
       if (copies.length > 0) await extractCopies(pid, this.#options.folder, copies, copiesFolder)
     }
-    this.pid = await podman.create({
+    this.#pid = await podman.create({
       name: pod,
       hostsFile,
       sharesLoopback,
       copiesFolder,
       services,
-      volumePrefix,
+      volumeFolders,
       prepare,
     })
+    await layers.add(await podman.layersOf(pod, this.#names))
     const entrances = hosts.flatMap(({ address, isEntrance }) => (isEntrance ? address : [])).join()
-    const ways = [this.socket, entrances, `${application.entrance.port}`, proxySocket, `${proxyPort}`]
+    const listeners = waysOut.map(({ address, port }) => `${address}:${port}`).join()
+    const ways = [this.#direct, entrances, `${application.entrance.port}`, outSocket, listeners]
     const words = [`${this.#options.bytesPerSMax}`, ...ways]
-    this.#connections.defer(await forward(this.pid, words, podman.removal(pod)))
-    const written = [
-      ...(await podman.layersOf(pod, this.#names)),
-      ...(copies.length > 0 ? [copiesFolder] : []),
-    ]
-    if (application.countMax !== undefined) this.#load = measureLoad(this.pid, application, now)
+    this.#connections.defer(await forward(this.#pid, words, podman.removal(pod)))
+    if (holding !== undefined)
+      this.#connections.defer(await holdResponses(this.socket, this.#direct, holding))
+    if (application.countMax !== undefined) this.#load = measureLoad(this.#pid, application, now)
     this.#stateAt = now()
     this.#watching = this.#repeat(checkIntervalMs, () => this.#supervisor.turn())
     void this.#repeat(checkIntervalMs, () => this.#checkEntrance())
-    void this.#repeat(diskIntervalMs, () => this.#checkDisk(written))
+    void this.#repeat(diskIntervalMs, () => this.#checkDisk(layers))
   }
 
   state(): ReturnType<Instance['state']> {
@@ -176,14 +191,13 @@ class PodInstance implements Instance {
     this.#connections.dispose()
   }
 
-  async stop(whenStill?: () => Promise<void>): Promise<void> {
+  async stop(): Promise<void> {
     const { podman, pod } = this.#options
     this.#stopped.abort()
     try {
       // A turn that is under way could start a service again.
       await this.#watching
       await podman.stop(pod, this.#names)
-      await whenStill?.()
     } finally {
       this.detach()
       await podman.remove(pod)
@@ -206,7 +220,7 @@ class PodInstance implements Instance {
   async #checkEntrance(): Promise<void> {
     const { application, now } = this.#options
     const askedAt = now()
-    const isHealthy = this.#supervisor.isReady && (await answers(this.socket, application.entrance.health))
+    const isHealthy = this.#supervisor.isReady && (await answers(this.#direct, application.entrance.health))
     await this.#load?.measure(now() - askedAt)
     this.#failures = isHealthy ? 0 : this.#failures + 1
     const isFailing = this.#state === 'running' && this.#failures >= failuresMax
@@ -215,13 +229,9 @@ class PodInstance implements Instance {
     this.#state = next
   }
 
-  async #checkDisk(folders: readonly string[]): Promise<void> {
+  async #checkDisk(layers: WritableLayers): Promise<void> {
     const { writtenBytesMax } = this.#options
-    // Files vanish while they are counted, which `du` reports as an error beside its result.
-    const output = await new Promise<string>(resolve =>
-      execFile('du', ['-csxk', ...folders], (_, text) => resolve(text)),
-    )
-    if (1024 * Number(/(\d+)\D*$/.exec(output)?.[1]) > writtenBytesMax)
+    if (await layers.areTooLarge())
       this.#supervisor.failure = `its containers have written more than ${writtenBytesMax} bytes outside volumes`
   }
 }
@@ -238,15 +248,8 @@ function containersOf(
     start: async service =>
       void pids.set(service, await podman.start(pod, service, pid => connect(service, pid))),
     exitOf: async service => (isAlive(service) ? undefined : podman.exitOf(pod, service)),
-    async passes(service, { command, timeoutMs }) {
-      for (let tries = 0; ; tries++) {
-        const { code, stderr } = await podman.execute(pod, service, command, timeoutMs)
-        // A container is paused while its volumes are copied, which says nothing about its health.
-        if (!stderr.includes('container state improper') || !isAlive(service) || tries >= pausedTriesMax)
-          return code === 0
-        await delay(checkIntervalMs)
-      }
-    },
+    passes: async (service, { command, timeoutMs }) =>
+      (await podman.execute(pod, service, command, timeoutMs)).code === 0,
   }
 }
 

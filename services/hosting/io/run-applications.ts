@@ -31,7 +31,6 @@ export class Runner {
   readonly #host: Host
   readonly #options: RunnerOptions
   readonly #engine: Engine
-  readonly #volumes: Engine['volumes']
   readonly #reconciler: Reconciler
   #lastImageWork: Promise<unknown> = Promise.resolve()
   #measuredAt: number
@@ -58,11 +57,10 @@ export class Runner {
     this.#host = host
     this.#options = options
     this.#engine = engine
-    this.#volumes = engine.volumes
     this.#measuredAt = host.clock.now()
     this.#reconciler = new Reconciler(host, {
       ...options,
-      volumes: engine.volumes,
+      copies: engine.copies,
       containers: {
         start: (deployment, makeRoom) => this.#exclusively(() => this.#start(deployment, makeRoom)),
         prune: () => this.#exclusively(() => engine.prune()),
@@ -93,22 +91,24 @@ export class Runner {
     return this.#reconciler.running(name)?.instance.socket
   }
 
-  /** Returns an encrypted copy of a volume. Fault content/missing. */
-  readVolume(name: string, hash: string): AsyncIterable<Uint8Array> {
-    return this.#volumes.read(this.#host.tenures.keyOf(name), hash)
+  /** Returns an encrypted archive of a volume, if this machine offers it. */
+  readVolume(name: string, hash: string): AsyncIterable<Uint8Array> | undefined {
+    return this.#engine.copies?.readEarlier(this.#host.tenures.keyOf(name), hash)
   }
 
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
   async execute(name: string, service: string, command: readonly string[]): Promise<CommandResponse> {
     const running = this.#running(name)
-    return this.#engine.execute(running, serviceOf(running, service), command)
+    const barrier = this.#reconciler.barrierOf(name)
+    return this.#engine.execute(running, serviceOf(running, service), command).finally(barrier)
   }
 
   prepareSession(name: string, task: SessionRequest['task']): ReturnType<PrepareSession> {
     const running = this.#running(name)
     if (task.kind === 'command') {
       const service = serviceOf(running, task.service)
-      return session => this.#engine.attach(running, { ...task, service }, session)
+      const barrier = this.#reconciler.barrierOf(name)
+      return session => this.#engine.attach(running, { ...task, service }, session).finally(barrier)
     }
     const [{ kind, volume }, all] = [task, volumesOf(running.application)]
     if (!all.includes(volume))
@@ -117,8 +117,9 @@ export class Runner {
         `${name} has no volume ${volume}, but ${all.join(', ') || 'none at all'}`,
       )
     return async ({ input, send }) => {
-      if (kind === 'export') await this.#volumes.export(running, volume, archive => send('output', archive))
-      else await this.#volumes.import(running, volume, input, () => this.#reconciler.restart(name))
+      const volumes = this.#engine.volumes!
+      if (kind === 'export') await volumes.export(running, volume, archive => send('output', archive))
+      else await volumes.import(running, volume, input, action => this.#reconciler.restart(name, action))
       return 0
     }
   }
@@ -187,7 +188,7 @@ export class Runner {
       usage.add({ service: 'hosting', site, unit: 'reserved-cpu-ms', amount: processors * hours * 3_600_000 })
       usage.add({ service: 'hosting', site, unit: 'reserved-byte-hours', amount: memoryBytes * hours })
     }
-    await this.#volumes.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
+    await this.#engine.volumes?.clean(new Set(this.#reconciler.knownNames().map(name => tenures.keyOf(name))))
     for (const { pod, cpuMs, memoryBytes } of names.size === 0 ? [] : await this.#engine.usage()) {
       const site = names.get(pod)
       if (site === undefined) continue

@@ -1,6 +1,7 @@
 // Encrypts the private files of an application before they are published, and opens them on its machines.
 
 import { execFile } from 'node:child_process'
+import { createReadStream } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
@@ -66,7 +67,7 @@ export async function extractCopies(
   await rm(to, { recursive: true, force: true })
   await mkdir(to, { mode: 0o700 })
   await chown(to, firstUser, firstUser)
-  await extractVolume(pid, join(folder, copiesFile), to, ['--no-same-owner'])
+  await extractVolume(pid, createReadStream(join(folder, copiesFile)), to, ['--no-same-owner'])
   for (const { entry, isReadOnly } of copies) {
     // Podman would follow a link, and mount a file of the machine.
     const found = await lstat(join(to, `${entry}`)).catch(() => undefined)

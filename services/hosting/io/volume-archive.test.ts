@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { decryptArchive, encryptArchive, readVolumeState } from './volume-archive.ts'
+import { decryptArchive, encryptArchive } from './volume-archive.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-volume-'))
 after(() => rm(folder, { recursive: true }))
@@ -33,17 +33,4 @@ test('only the key opens the copy of a volume, and a changed copy is refused', a
     await assert.rejects(decryptArchive(copy, key, to, 1e9), { code: 'bytes/malformed' })
   }
   await assert.rejects(readFile(to), { code: 'ENOENT' })
-})
-
-test('every change of a file is seen, and links are not followed', async () => {
-  const volume = await mkdtemp(join(folder, 'volume-'))
-  await writeFile(join(volume, 'a'), 'x')
-  await symlink('/', join(volume, 'root'))
-  const first = await readVolumeState(volume)
-  assert.deepEqual(await readVolumeState(volume), first)
-  await writeFile(join(volume, 'b'), 'y'.repeat(100_000))
-  const second = await readVolumeState(volume)
-  assert.notEqual(second.signature, first.signature)
-  assert.ok(second.sizeBytes >= first.sizeBytes + 100_000 && second.sizeBytes < 1e6)
-  await assert.rejects(readVolumeState(volume, 2), { code: 'bytes/too-large' })
 })

@@ -1,56 +1,50 @@
-// Copies of volumes: archives that are compressed and encrypted, named by their hash.
+// Archives of volumes and of other files: plain, or compressed and encrypted, and then named by their hash.
 //
 //   version = 1 (1) | nonce (12) | AES-256-GCM of a compressed tar archive | tag (16)
 //
-// `tar` runs in the user namespace of the application. So a copy that a hostile machine made can create no devices
-// here, and no files outside the volume.
+// `tar` runs in the user namespace of the application. So a hostile archive can create no devices here, and no files
+// outside the volume.
 
 import { spawn } from 'node:child_process'
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createReadStream, createWriteStream } from 'node:fs'
-import { lstat, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault } from '../../../base/fault.ts'
+import { firstUser, userCount } from './podman.ts'
 
 const version = 1
 const headBytes = 13
 const tagBytes = 16
 
-export interface VolumeState {
-  readonly sizeBytes: number
-  /** It changes whenever a file does. */
-  readonly signature: string
-}
-
-/** Does not follow links. Fault bytes/too-large above `filesMax` entries. */
-export async function readVolumeState(folder: string, filesMax = 100_000): Promise<VolumeState> {
-  const hash = createHash('sha256')
-  let [sizeBytes, files] = [0, 0]
-  const read = async (at: string): Promise<void> => {
-    const entries = await readdir(at, { withFileTypes: true })
-    for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      if (++files > filesMax) throw new Fault('bytes/too-large', `a volume has more than ${filesMax} files`)
-      const path = join(at, entry.name)
-      const found = await lstat(path).catch(() => undefined) // it was removed just now
-      if (found === undefined) continue
-      const { size, blocks, mtimeMs, ctimeMs, mode, uid } = found
-      sizeBytes += Math.max(4096, 512 * blocks)
-      hash.update([path, size, mtimeMs, ctimeMs, mode, uid].join('\0'))
-      if (entry.isDirectory()) await read(path)
-    }
+/** Starts a process in a user namespace with the users of applications. Fault app/failed. */
+export async function openUserNamespace(): Promise<{ readonly pid: number } & Disposable> {
+  const child = spawn('unshare', ['--user', 'sh', '-c', 'echo; read line'], {
+    stdio: ['pipe', 'pipe', 'ignore'],
+  })
+  try {
+    await Promise.race([once(child.stdout, 'data'), once(child, 'close')])
+    for (const map of ['uid_map', 'gid_map'])
+      await writeFile(`/proc/${child.pid}/${map}`, `0 ${firstUser} ${userCount}`)
+  } catch (cause) {
+    child.kill()
+    throw new Fault('app/failed', 'this machine cannot create a user namespace', { cause })
   }
-  await read(folder)
-  return { sizeBytes, signature: hash.digest('hex') }
+  return { pid: child.pid!, [Symbol.dispose]: () => void child.kill() }
 }
 
-/** Writes the files of `folder` to an archive. `pid` is a process of the application. */
-export async function archiveVolume(pid: number, folder: string, file: string): Promise<void> {
+/** Passes an archive of `folder` to `read`. `pid` has the users of the application. Fault app/failed. */
+export async function archiveVolume(
+  pid: number,
+  folder: string,
+  read: (archive: Readable) => Promise<void>,
+): Promise<void> {
   const child = tarIn(pid, folder, ['--create', '--sparse'])
-  await Promise.all([pipeline(child.stdout, createWriteStream(file, { mode: 0o600 })), endOf(child)])
+  await Promise.all([read(child.stdout), endOf(child)]).finally(() => child.kill())
 }
 
 /** Makes a copy of an archive in `folder`, and returns its hash, which is the name of the file. */
@@ -117,13 +111,14 @@ export async function decryptArchive(
 /** Writes the files of an archive to an empty folder. */
 export async function extractVolume(
   pid: number,
-  archive: string,
+  archive: Readable,
   folder: string,
   options: readonly string[] = [],
 ): Promise<void> {
   const child = tarIn(pid, folder, ['--extract', '--same-permissions', ...options])
+  child.stdout.resume()
   // tar ends after the last file, before it has read the zeros behind it. Its exit code says whether it worked.
-  const written = pipeline(createReadStream(archive), child.stdin).catch(() => {})
+  const written = pipeline(archive, child.stdin).catch(() => {})
   await Promise.all([written, endOf(child)])
 }
 
@@ -142,6 +137,5 @@ async function endOf(child: ReturnType<typeof tarIn>): Promise<void> {
   let text = ''
   ;(child.stderr as Readable).on('data', part => (text = `${text}${part}`.slice(-500)))
   const [code] = await once(child, 'close')
-  // 1: a file changed while it was read.
-  if (code > 1) throw new Fault('app/failed', `the files of a volume cannot be copied: ${text.trim()}`)
+  if (code !== 0) throw new Fault('app/failed', `the files of a volume cannot be copied: ${text.trim()}`)
 }

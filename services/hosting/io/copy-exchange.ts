@@ -1,0 +1,149 @@
+// Carries the messages of volume replicas, and their copies, over the channel between edges.
+//
+// A copy has a stream of its own: the request, then the description of the copy, its parts, and an empty message.
+
+import type { Duplex } from 'node:stream'
+import * as v from 'valibot'
+import { utf8 } from '../../../base/bytes.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { type Infer, parseJson, type Schema } from '../../../base/schema.ts'
+import { faultIn, readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
+import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import type { Host } from '../../host.ts'
+import { labelOfTenure } from '../../tenures.ts'
+import { copy, copyId, type ReplicaMessage, replicaMessage, type VolumeReplica } from '../volume-replica.ts'
+import type { CopyStream, VolumeDisk } from './volume-disk.ts'
+
+export type ExchangeHost = Pick<Host, 'log'> & {
+  readonly peers: Pick<Host['peers'], 'channel'>
+  readonly tenures: Pick<Host['tenures'], 'keyOf' | 'ownerOf' | 'isCurrent'>
+}
+
+type Find = (tenure: string) => { readonly replica: VolumeReplica; readonly disk: VolumeDisk } | undefined
+
+const about = { name: v.string(), owner: v.optional(v.string()) }
+const envelope = v.object({ ...about, message: replicaMessage })
+const request = v.object({ ...about, ids: v.array(copyId) })
+const copyService = 'volume-copies'
+const messageBytesMax = 256 * 1024
+/** A machine that vanishes while it sends a copy does not end the connection. */
+const silentMs = 10_000
+
+export class CopyExchange {
+  readonly #host: ExchangeHost
+  readonly #find: Find
+  readonly #messages: PeerRequests
+  /** A machine gets one copy of an application at a time. */
+  readonly #served = new Map<string, Duplex>()
+
+  constructor(host: ExchangeHost, find: Find) {
+    const { channel } = host.peers
+    const onBug = (err: unknown): void => host.log.error({ err }, 'copying volumes failed because of a bug')
+    this.#host = host
+    this.#find = find
+    this.#messages = new PeerRequests(channel, {
+      name: 'volumes',
+      bytesMax: messageBytesMax,
+      timeoutMs: silentMs,
+      onBug,
+      answer: (bytes, from) => {
+        const { message, ...about } = decode(envelope, bytes)
+        this.#open(about, from).replica.receive(message, from)
+        return new Uint8Array()
+      },
+    })
+    channel.listen(copyService, {
+      accept: from => stream => {
+        stream.setTimeout(silentMs, () => stream.destroy())
+        this.#serve(stream, from.peer).then(
+          () => stream.end().resume(),
+          error => {
+            if (isFault(error)) writeMessage(stream, 0, error)
+            else if (!stream.destroyed) onBug(error)
+            stream.end().resume()
+          },
+        )
+      },
+    })
+  }
+
+  send(tenure: string, peer: string, message: ReplicaMessage): void {
+    if (!this.#host.tenures.isCurrent(tenure)) return
+    this.#messages.ask(peer, encode({ ...this.#about(tenure), message })).catch(() => {})
+  }
+
+  /** Faults: net/unreachable, content/missing, bytes/malformed. */
+  async request(tenure: string, peer: string, ids: readonly string[]): Promise<CopyStream & Disposable> {
+    if (!this.#host.tenures.isCurrent(tenure))
+      throw new Fault('content/missing', 'the name has another owner')
+    const stream = await this.#host.peers.channel.connect(peer, copyService)
+    stream.setTimeout(silentMs, () => stream.destroy())
+    const parts = async function* () {
+      for (let part = await next(stream); part.length > 0; part = await next(stream)) yield part
+    }
+    try {
+      writeMessage(stream, 0, encode({ ...this.#about(tenure), ids }))
+      const described = decode(copy, await next(stream))
+      return { copy: described, parts: parts(), [Symbol.dispose]: () => void stream.destroy() }
+    } catch (error) {
+      stream.destroy()
+      throw error
+    }
+  }
+
+  async #serve(stream: Duplex, from: string): Promise<void> {
+    const { ids, ...about } = decode(request, await next(stream))
+    const { disk } = this.#open(about, from)
+    const key = `${from} ${about.name}`
+    this.#served.get(key)?.destroy()
+    this.#served.set(key, stream)
+    stream.once('close', () => this.#served.get(key) === stream && this.#served.delete(key))
+    await disk.read(ids, async ({ copy, parts }) => {
+      writeMessage(stream, 0, encode(copy))
+      for await (const part of parts)
+        for (let at = 0; at < part.length; at += messageBytesMax) {
+          writeMessage(stream, 0, part.subarray(at, at + messageBytesMax))
+          await drained(stream)
+        }
+      writeMessage(stream, 0, new Uint8Array())
+    })
+  }
+
+  #about(tenure: string): { readonly name: string; readonly owner: string | undefined } {
+    const name = labelOfTenure(tenure)
+    return { name, owner: this.#host.tenures.ownerOf(name) }
+  }
+
+  /** Edges learn of a sale at different times, and exchange nothing meanwhile. Fault content/missing. */
+  #open({ name, owner }: { name: string; owner?: string | undefined }, from: string) {
+    const { tenures } = this.#host
+    const found = owner === tenures.ownerOf(name) ? this.#find(tenures.keyOf(name)) : undefined
+    if (found?.replica.lists(from)) return found
+    throw new Fault('content/missing', 'this machine shares no such volumes with yours')
+  }
+}
+
+function encode(value: unknown): Uint8Array {
+  return utf8(JSON.stringify(value))
+}
+
+function decode<S extends Schema>(schema: S, bytes: Uint8Array): Infer<S> {
+  return parseJson(schema, Buffer.from(bytes).toString(), 'bytes/malformed', 'the message about volumes')
+}
+
+async function next(stream: Duplex): Promise<Uint8Array> {
+  const message = await readMessage(stream, messageBytesMax).catch(cause => {
+    throw new Fault('net/unreachable', `the copy has broken off: ${cause.message}`, { cause })
+  })
+  if (message.isError) throw faultIn(message, 'the other machine')
+  return message.payload
+}
+
+async function drained(stream: Duplex): Promise<void> {
+  if (stream.writableNeedDrain)
+    await new Promise<void>(resolve => {
+      const done = (): void => resolve(void stream.off('drain', done).off('close', done))
+      stream.on('drain', done).on('close', done)
+    })
+  if (stream.destroyed) throw new Fault('net/unreachable', 'the other machine is gone')
+}

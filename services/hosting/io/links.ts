@@ -1,0 +1,120 @@
+// The ways out of the network of an application: to the store of its name, and to its owner's other applications.
+//
+// Each way is a port at an address of the application's bridge. The forwarder there (port-forwarder.ts) passes its
+// connections on to one Unix socket, and begins each with a byte that has the number of the way.
+
+import { once } from 'node:events'
+import { createServer, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import type { Host } from '../../host.ts'
+import type { FullService } from '../sealed-services.ts'
+import type { AppOriginOptions } from './app-origin.ts'
+import { connectLocally, connectToApplication } from './application-channel.ts'
+import { linkAddress } from './pod-bridge.ts'
+
+export interface Links {
+  /** Serves a Redis client. With `site`, the client uses that site's store without a password. */
+  acceptCacheClient(socket: Socket, site: string | undefined): void
+  /** Connects one application to the entrance of another one. Faults: access/denied, app/failed, net/unreachable. */
+  connect(from: string, to: string): Promise<Duplex>
+}
+
+export interface WayOut {
+  readonly address: string
+  readonly port: number
+  readonly accept: (socket: Socket) => void
+}
+
+const redisPort = 6379
+const httpPort = 80
+const connectionsMax = 500
+
+/** Returns the ways with their host names. */
+export function linksOf(
+  name: string,
+  services: readonly Pick<FullService, 'externalLinks'>[],
+  links: Links,
+): (WayOut & { readonly names: readonly string[] })[] {
+  const cache = (host: string, site: string | undefined) => ({
+    names: [host],
+    port: redisPort,
+    accept: (socket: Socket) => links.acceptCacheClient(socket, site),
+  })
+  const linked = Map.groupBy(
+    services.flatMap(({ externalLinks = [] }) => externalLinks),
+    ({ application }) => application,
+  )
+  const applications = [...linked].map(([to, all]) => ({
+    names: [...new Set(all.map(({ alias }) => alias))],
+    port: httpPort,
+    accept: (socket: Socket) => void join(socket, links.connect(name, to)),
+  }))
+  // ICANN reserves `internal` for private networks.
+  return [cache('cache.internal', name), cache('edge.internal', undefined), ...applications].map(
+    (way, i) => ({
+      ...way,
+      address: linkAddress(i),
+    }),
+  )
+}
+
+/** Connects to the nearest machine that runs `to`, if the same account owns `from`. */
+export async function connectApplications(
+  host: Host,
+  { find, states, socketOf }: Pick<AppOriginOptions, 'find' | 'states' | 'socketOf'>,
+  from: string,
+  to: string,
+): Promise<Duplex> {
+  const { sites, peers, settings } = host
+  const connectMs = settings['origin.connectMs']
+  if (sites.ownerOf(to) !== sites.ownerOf(from))
+    throw new Fault('access/denied', `${to} does not belong to the owner of ${from}`)
+  const socket = socketOf(to)
+  if (socket !== undefined) return connectLocally(socket)
+  const machines = (await find(to, AbortSignal.timeout(connectMs)))?.application.machines ?? []
+  const running = () =>
+    peers.members().filter(({ peer }) => machines.includes(peer) && states.stateOf(to, peer) === 'running')
+  const refreshed = states.refresh(to, machines)
+  if (running().length === 0) await refreshed
+  const [nearest] = peers.nearest(running(), 1)
+  if (nearest === undefined) throw new Fault('app/failed', `no machine runs ${to} at the moment`)
+  return connectToApplication(host, nearest.peer, to, connectMs)
+}
+
+/** The returned function ends the server and its connections. */
+export async function serveWaysOut(path: string, ways: readonly WayOut[]): Promise<() => void> {
+  const open = new Set<Socket>()
+  const server = createServer({ allowHalfOpen: true }, socket => {
+    open.add(socket)
+    socket.on('close', () => open.delete(socket)).on('error', () => {})
+    socket.once('readable', () => {
+      const way = ways[socket.read(1)?.[0]]
+      if (way === undefined) socket.destroy()
+      // The stream cannot flow until its listener of `readable` is gone.
+      else setImmediate(way.accept, socket)
+    })
+  })
+  server.maxConnections = connectionsMax
+  await once(server.listen(path), 'listening')
+  return () => {
+    server.close()
+    for (const socket of open) socket.destroy()
+  }
+}
+
+async function join(socket: Socket, connecting: Promise<Duplex>): Promise<void> {
+  try {
+    const other = await connecting
+    other.on('error', () => socket.destroy())
+    if (socket.destroyed) return void other.destroy()
+    socket
+      .on('close', () => other.destroy())
+      .pipe(other)
+      .pipe(socket)
+  } catch (error) {
+    const text = `${(error as Error).message}\n`
+    const head = `HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: ${Buffer.byteLength(text)}`
+    socket.resume().end(`${head}\r\n\r\n${text}`)
+  }
+}

@@ -1,0 +1,58 @@
+// Three edges that run applications, and the folder of their owner.
+
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { hostingApi } from '../../base/api/hosting.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { writeNetwork } from '../../client/network-profile.ts'
+import { testbedRtts } from '../bed/matrix.ts'
+import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
+import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { containerTools, writeStorage } from '../e2e/container-image.ts'
+import { until } from '../e2e/devnet.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { toolsMissing } from '../tools.ts'
+
+const size = 3
+
+export const log = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)}  ${line}`)
+
+/** Returns a folder for the owner's files and settings, which ends with the stack. */
+export async function openOwnerFolder(stack: AsyncDisposableStack): Promise<string> {
+  const missing = testbedMissing() || toolsMissing(...containerTools)
+  if (missing) throw new Error(missing)
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-applications-'))
+  stack.defer(() => removeFolder(folder))
+  process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(folder)
+  process.env['XDG_CONFIG_HOME'] = join(folder, 'config')
+  return folder
+}
+
+/** The bed has the round trips of cities. */
+export async function openCities(stack: AsyncDisposableStack): Promise<Testbed> {
+  const { rtts, source } = testbedRtts(size)
+  log(`ms between the machines (${source}): ${JSON.stringify(rtts)}`)
+  const bed = await openTestbed(rtts)
+  stack.defer(() => bed.close())
+  // `ip netns exec` would hide the control groups, which Podman needs. A machine of its own has them.
+  return { ...bed, inside: machine => ['nsenter', `--net=/run/netns/${bed.inside(machine).at(-1)}`] }
+}
+
+/** Waits until all machines are offered. Commands find the network with `--data folder`. */
+export async function openMachines(
+  stack: AsyncDisposableStack,
+  folder: string,
+  machines: Parameters<typeof openTestbedNetwork>[0],
+  settings: object,
+): Promise<TestbedNetwork> {
+  const network = await openTestbedNetwork(machines, size, stack, settings)
+  // The owner is near this edge.
+  const near = network.edges[1]!
+  await writeNetwork(folder, { ...network, edges: [near] })
+  await until('every machine is offered', 120_000, async () => {
+    const { machines } = await callEdge(near, hostingApi.machines)
+    return machines.filter(({ rttMs }) => rttMs !== null).length === size || undefined
+  })
+  return network
+}

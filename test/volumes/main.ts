@@ -1,0 +1,91 @@
+// `npm run volumes`: a client adds rows to PostgreSQL throughout a failing health check, a partition, an update, an
+// orderly stop and a broken update. It fails if a confirmed row is lost, or if the password is in a public block.
+
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { password } from '../e2e/container-image.ts'
+import { ran, until } from '../e2e/devnet.ts'
+import { fetchSite } from '../e2e/reader.ts'
+import { enterPrivateNetwork } from '../private-network.ts'
+import { log, openCities, openMachines, openOwnerFolder } from './machines.ts'
+import { writePostgresImage } from './postgres-image.ts'
+import { deadlineMs, Shop } from './shop.ts'
+
+enterPrivateNetwork()
+
+await using stack = new AsyncDisposableStack()
+const folder = await openOwnerFolder(stack)
+await writePostgresImage(folder)
+const bed = await openCities(stack)
+const network = await openMachines(stack, folder, bed, { hosting: { run: 'on' } })
+const shop = stack.use(new Shop(folder, network.edges))
+const deploy = (...variables: string[]) => shop.deploy('health: /', ...variables)
+
+const steps: Readonly<Record<string, () => Promise<void>>> = {
+  async 'the first deployment'() {
+    const { code, stderr } = await deploy()
+    assert.equal(code, 0, stderr)
+    shop.startClient()
+  },
+  async 'a failing health check'() {
+    const writer = await shop.writer()
+    await shop.exec('db', 'touch /tmp/ill')
+    await until('the application restarts', deadlineMs, async () => {
+      return (await shop.stateAt(writer))?.state !== 'running' || undefined
+    })
+    assert.equal(await shop.writer(), writer)
+  },
+  async 'a command in a terminal'() {
+    const command = shop.words('exec', 'shop', '-it', '--', 'sh').join(' ')
+    const typing = `(sleep 20; printf 'tty; stty size; exit 5\\r'; sleep 5) | script -qec 'stty rows 31 cols 97; ${command}' /dev/null`
+    const { code, stdout } = await ran('sh', ['-c', typing])
+    assert.match(stdout, /\/dev\/pts\/\d+\s+31 97\s/)
+    assert.equal(code, 5)
+  },
+  async 'a partition'() {
+    const writer = await shop.writer()
+    await bed.partition([[writer.number]])
+    await shop.writer(writer)
+    await shop.untilConfirmed(10)
+    await bed.heal()
+    const { at } = (await shop.stateAt(await shop.writer()))!.snapshot!
+    await until('the former writer has the copy of its successor', deadlineMs, async () => {
+      return ((await shop.stateAt(writer))?.snapshot?.at ?? 0) >= at || undefined
+    })
+  },
+  async 'an update'() {
+    const { code, stderr } = await deploy('VERSION=2')
+    assert.equal(code, 0, stderr)
+  },
+  async 'an orderly stop'() {
+    const writer = await shop.writer()
+    process.kill(writer.pid, 'SIGTERM')
+    await shop.writer(writer)
+  },
+  async 'a broken update'() {
+    const { code, stderr } = await deploy('START=postgres')
+    assert.match(stderr, /db ended with exit code 1.*"root" execution of the PostgreSQL server/s)
+    assert.notEqual(code, 0)
+  },
+  async 'a search for the password'() {
+    const writer = await shop.writer()
+    const { root } = (await shop.stateAt(writer))!
+    const { body } = await fetchSite(writer, writer.address, `/ipfs/${root}?format=car`)
+    assert.deepEqual([body.includes('_app.json'), body.includes(password)], [true, false])
+  },
+}
+
+try {
+  for (const [name, step] of Object.entries(steps)) {
+    await step()
+    await shop.untilConfirmed(5)
+    assert.deepEqual(await shop.lostRows(), [], name)
+    log(`after ${name}: ${shop.rows.length} rows are confirmed, and none is lost`)
+  }
+} catch (error) {
+  for (const file of network.walletFiles)
+    console.error(await readFile(join(dirname(file), 'edge.log'), 'utf8'))
+  console.error((await ran('env', shop.words('logs', 'shop'))).stdout)
+  throw error
+}
