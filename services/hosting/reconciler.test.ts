@@ -361,9 +361,12 @@ for (const service of [{}, withVolume])
     })
     await machines.pass(200_000)
     assert.equal(machines.container, container, 'the broken version is not tried again')
+    await machines.stop(1)
+    await machines.pass(25_000)
+    assert.deepEqual(machines.running(), ['first at 2'])
     machines.publish('mended', service)
     await machines.pass(10_000)
-    assert.deepEqual([machines.running(), machines.answerOf(1).why], [['mended at 1'], ''])
+    assert.deepEqual([machines.running(), machines.answerOf(2).why], [['mended at 2'], ''])
   })
 
 /** A client writes throughout these. */

@@ -42,7 +42,7 @@ class Hosted {
   running: Running | undefined
   /** A new version takes room until it has replaced the old one. */
   starting: Deployment | undefined
-  /** This version ran last. It runs again if its successor does not start. */
+  /** This version ran last, here or on another machine. It runs again if its successor does not start. */
   previous: Deployment | undefined
   /** The programs of this version did not start. */
   failedRoot = ''
@@ -288,6 +288,10 @@ export class Reconciler {
     // The question also tells the next machine about the application.
     const asked = hasVolumes || countMax > 1 ? machines : machines.slice(0, machines.indexOf(peers.self) + 2)
     await states.refresh(name, asked)
+    const isProven = asked
+      .map(peer => states.answerOf(name, peer))
+      .some(answer => answer?.state === 'running' && answer.root === found.root)
+    if (isProven && one.running === undefined) one.previous = deployment
     if (hasVolumes) return this.#reconcileWriter(one, deployment)
     // The previous version keeps its volumes until this one has replaced it.
     if (volumesOf(one.running?.application ?? application).length === 0) await this.#closeReplica(one)

@@ -320,7 +320,7 @@ async function failureOf(
   const hint =
     state === 'refused'
       ? 'Correct the cause, and deploy again.'
-      : `This machine goes on with the previous version. So that standby machines would too: inxt rollback ${name}`
+      : `The machines go on with the previous version until their edges restart. To keep it: inxt rollback ${name}`
   return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
 }
 
