@@ -57,7 +57,7 @@ export const hostingSettings = {
     min: mib,
     max: 1024 * gib,
     description:
-      'Maximum disk space for the volumes of one application. Their copies get twice as much, and its other files the same.',
+      'Maximum disk space for the volumes of one application, and for its other files. Copies get twice as much.',
     advice: 'Raise it for large databases.',
   },
   'hosting.bytesPerSMax': {

@@ -476,6 +476,17 @@ test('of two machines the writer goes on alone, and the other one only if the ow
   assert.deepEqual([machines.running(), machines.lostRows], [['alone at 2'], []])
 })
 
+test('a member that cannot fetch copies holds up the responses for half a minute only', async () => {
+  const machines = await started(withVolume, 2)
+  machines.isFetchBroken = true
+  machines.keepWriting()
+  await machines.pass(20_000)
+  assert.deepEqual(machines.confirmed, [])
+  assert.match(machines.answerOf(1).why, /no other machine has the newest copy/)
+  await machines.pass(20_000)
+  assert.ok(machines.confirmed.length > 35)
+})
+
 test('the volumes pass a machine by that cannot start the application', async () => {
   const machines = new Machines(withVolume)
   machines.cannotStart.add(1)

@@ -206,7 +206,8 @@ export class Reconciler {
       const isScaled = application.countMax !== undefined
       const load = isScaled && { load: instance.load(), visitors: this.#visitors.of(name, now) }
       const state = this.running(name) ? instance.state() : 'starting'
-      return { why: instance.problem() || why, ...load, state, root: running.root }
+      const stall = replica?.isStalled ? 'no other machine has the newest copy of its volumes yet' : ''
+      return { why: instance.problem() || why || stall, ...load, state, root: running.root }
     }
     if (starting !== undefined)
       return { state: 'starting', root: starting.root, why: starting.root === root ? '' : why }

@@ -39,7 +39,8 @@ const status = v.object({
 })
 export const replicaMessage = v.variant('kind', [...leaseMessages, status])
 export type ReplicaMessage = Infer<typeof replicaMessage>
-type Status = Infer<typeof status> & { readonly at: number }
+/** The status arrived `at` this time. At `progressAt`, the machine last fetched a copy or had the newest one. */
+type Status = Infer<typeof status> & { readonly at: number; readonly progressAt: number }
 
 /** The volumes and their copies on this machine. Each change is on the disk when its promise resolves. */
 export interface CopyStore {
@@ -79,6 +80,8 @@ const silentMs = 5000
 const replaceMs = 60_000
 /** The members take the lease in their order, unless there has been no holder for this long. */
 const orderMs = 15_000
+/** A member that fetches nothing for this long, for example with a full disk, must not hold up the responses. */
+const stuckMs = 30_000
 const copyIntervalMs = 3000
 const retryMs = 1000
 const pruneMs = 2000
@@ -112,6 +115,7 @@ export class VolumeReplica {
   /** These copies were here at the last pruning. The other machines may not know of later ones yet. */
   #settledIds: readonly string[] = []
   #heldAt: number
+  #addedAt = 0
   #statusAt = 0
   #copyAt = 0
   #retryAt = 0
@@ -151,6 +155,11 @@ export class VolumeReplica {
   /** Whether no machine can get the lease, because too few members answer. */
   get lacksMajority(): boolean {
     return this.#now > this.#heldAt + orderMs && !this.#hasMajority(this.#newestMembers)
+  }
+
+  /** Whether the newest copy has been on its way for some time. */
+  get isStalled(): boolean {
+    return this.#isWriter && this.#now > this.#addedAt + silentMs && !this.#isCommitted(this.head!)
   }
 
   /** Whether this machine can shut down without taking data or a vote from the others. */
@@ -225,7 +234,9 @@ export class VolumeReplica {
     if (!this.lists(from)) return
     if (message.kind === 'status') {
       const isNew = !this.#isHeard(from)
-      this.#others.set(from, { ...message, at: this.#now })
+      const [before, at] = [this.#others.get(from), this.#now]
+      const isStuck = !isNew && before?.head?.id === message.head?.id && message.head?.id !== this.head?.id
+      this.#others.set(from, { ...message, at, progressAt: isStuck ? before!.progressAt : at })
       this.#lease.observe(message.epoch)
       if (message.isHolder) this.#heldAt = this.#now
       if (isNew) this.#sendStatus()
@@ -405,11 +416,19 @@ export class VolumeReplica {
     const members = this.#members
     const others = members
       .filter(peer => peer !== this.#self)
-      .map(peer => ({ peer, isLeaving: false, at: this.#openedAt, ...this.#others.get(peer) }))
+      .map(peer => ({
+        peer,
+        isLeaving: false,
+        at: this.#openedAt,
+        progressAt: this.#openedAt,
+        ...this.#others.get(peer),
+      }))
       .sort((a, b) => a.at - b.at)
     // The majority must not depend on a silent member: not of two, and not after another one has left.
     const goneMs = members.length === 2 || others.some(({ isLeaving }) => isLeaving) ? silentMs : replaceMs
-    const gone = others.find(({ at, isLeaving }) => isLeaving || this.#now > at + goneMs)?.peer
+    const gone = others.find(
+      ({ at, progressAt, isLeaving }) => isLeaving || this.#now > at + goneMs || at > progressAt + stuckMs,
+    )?.peer
     const committed = `${this.#committedMembers}`
     if (gone !== undefined) {
       const next = members.filter(peer => peer !== gone)
@@ -417,10 +436,10 @@ export class VolumeReplica {
     }
     const learner = this.#learner
     if (learner === undefined || committed !== `${members}`) return undefined
-    const { head = nothing } = this.#others.get(learner)!
+    const { head = nothing, at, progressAt } = this.#others.get(learner)!
     // Under steady writes, the learner is always a little behind.
     const isClose = head.epoch === this.head!.epoch && head.index + silentMs >= this.head!.index
-    return isClose ? [...members, learner] : undefined
+    return isClose && at < progressAt + silentMs ? [...members, learner] : undefined
   }
 
   async #copyForWaiters(): Promise<void> {
@@ -444,6 +463,7 @@ export class VolumeReplica {
   async #add(epoch: number, members: readonly string[]): Promise<void> {
     const index = Math.max(Math.floor(this.#options.date()), (this.head?.index ?? 0) + 1)
     await this.#store.add({ epoch, index, members })
+    this.#addedAt = this.#now
     this.#sendStatus()
   }
 

@@ -38,7 +38,8 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   },
   async 'a command in a terminal'() {
     const command = shop.words('exec', 'shop', '-it', '--', 'sh').join(' ')
-    const typing = `(sleep 20; printf 'tty; stty size; exit 5\\r'; sleep 5) | script -qec 'stty rows 31 cols 97; ${command}' /dev/null`
+    const keys = `(sleep 20; printf 'tty; stty size; exit 5\\r'; sleep 5)`
+    const typing = `${keys} | script -qec 'stty rows 31 cols 97; ${command}' /dev/null`
     const { code, stdout } = await ran('sh', ['-c', typing])
     assert.match(stdout, /\/dev\/pts\/\d+\s+31 97\s/)
     assert.equal(code, 5)

@@ -70,8 +70,9 @@ const refused = new Map([
   ['extends', 'deploy the output of "docker compose config"'],
 ])
 const read = `image build entrypoint command environment env_file user working_dir tmpfs ports expose cpus mem_limit
-  deploy scale volumes secrets configs platform container_name hostname networks links external_links restart depends_on
-  healthcheck init read_only cap_add cap_drop security_opt shm_size stop_grace_period stop_signal profiles stdin_open tty`
+  deploy scale volumes secrets configs platform container_name hostname networks links external_links restart
+  depends_on healthcheck init read_only cap_add cap_drop security_opt shm_size stop_grace_period stop_signal
+  profiles stdin_open tty`
 /** These concern the user's own tools, and change nothing in a container. */
 const forTools = 'labels annotations attach develop pull_policy logging'
 const withoutEffect = 'ulimits pids_limit memswap_limit mem_reservation'.split(' ')

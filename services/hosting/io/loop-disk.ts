@@ -22,7 +22,7 @@ umount -l "$2"`
 const formats = {
   btrfs: ['mkfs.btrfs', '--quiet', '--metadata', 'single', '--nodiscard'],
   // These files end with their containers, so they need no journal.
-  ext4: ['mkfs.ext4', '-q', '-m', '0', '-i', '8192', '-O', '^has_journal', '-E', 'nodiscard'],
+  ext4: ['mkfs.ext4', '-q', '-m', '0', '-i', '8192', '-O', '^has_journal'],
 } as const
 
 /** Says why this machine cannot make such disks. It is undefined if it can. */

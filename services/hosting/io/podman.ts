@@ -233,7 +233,10 @@ export async function openPodman(folder: string): Promise<Podman> {
       }
     },
     async stop(pod, services) {
-      await Promise.all(services.map(service => podman(['stop', '--ignore', containerName(pod, service)])))
+      // Podman reports an error now and then while it cleans up after a program. `remove` ends whatever is left.
+      await Promise.allSettled(
+        services.map(service => podman(['stop', '--ignore', containerName(pod, service)])),
+      )
     },
     async layersOf(pod, services) {
       const names = services.map(service => containerName(pod, service))
