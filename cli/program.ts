@@ -10,6 +10,7 @@ import { addDns, addDomains } from './program/domains.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHosting } from './program/hosting.ts'
+import { addIpfs } from './program/ipfs.ts'
 import { addNames } from './program/names.ts'
 import { addDeployment, addNetworks } from './program/networks.ts'
 import { example, groupItems } from './program/options.ts'
@@ -62,6 +63,7 @@ First steps:
 program.commandsGroup('Sites:')
 addPublishing(program)
 addProxy(program)
+addIpfs(program)
 
 program.commandsGroup('Functions of a site:')
 addFunctions(program)

@@ -1,7 +1,7 @@
 // The sites that an account may publish, with their domains.
 
 import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/held-names.ts'
-import { cidOf } from './publish/point-name.ts'
+import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
@@ -13,6 +13,8 @@ export interface OwnSite {
   readonly expiresAt: number
   /** It is null if the name has no live version. */
   readonly cid: string | null
+  /** A site that follows a source has no CID on chain, and says so here. */
+  readonly follows?: string | undefined
   /** The account has claimed these domains for this site. */
   readonly domains: readonly string[]
 }
@@ -36,6 +38,7 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
     isOwner: holder === owner,
     expiresAt,
     cid: cidOf(contenthash) ?? null,
+    ...(followsText(contenthash) && { follows: followsText(contenthash) }),
     domains: domains.flatMap(({ domain, site }) => (site === node ? [domain] : [])),
   }))
 }

@@ -1,4 +1,4 @@
-// Settings of IPFS: where content from outside the network comes from.
+// Settings of IPFS: where content from outside the network comes from, and who learns of the content inside.
 
 import type { SettingDefinition } from './setting-definition.ts'
 
@@ -37,5 +37,20 @@ export const ipfsSettings = {
     description: 'How long a gateway, router or provider may be silent before its request fails.',
     advice:
       'The next source is asked after two seconds in any case. Gateways need time to find rare content.',
+  },
+  'ipfs.intervalMs': {
+    default: 60_000,
+    unit: 'ms',
+    min: 500,
+    max: 86_400_000,
+    description: 'How often an edge looks for new versions of followed sources, and for changes to announce.',
+    advice: 'Raise it if the endpoints of ens.rpc limit your requests.',
+  },
+  'ipfs.indexers': {
+    ...urls,
+    default: '',
+    description: 'Indexers (IPNI) to which the edge announces the sites that it stores.',
+    advice:
+      'With https://cid.contact, IPFS nodes can find these sites without a setting. The list becomes public.',
   },
 } as const satisfies Record<string, SettingDefinition>

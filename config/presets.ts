@@ -33,6 +33,7 @@ export const presets = {
     // Origins are on the same machine.
     'origin.ports': '1-65535',
     'origin.privateNetworks': '127.0.0.0/8',
+    'ipfs.intervalMs': 2000,
     'redis.port': 6379,
     'hosting.growMs': 2000,
     'hosting.shrinkMs': 5000,

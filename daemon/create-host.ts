@@ -19,6 +19,7 @@ import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
+import { hostedContent } from './content/hosted-content.ts'
 import { createSiteAdmission, labelBelow, type SiteAdmissionSources } from './dns/edge-authorization.ts'
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
@@ -70,6 +71,7 @@ export function createHost(context: ServiceContext, parts: HostParts): Host {
     },
     openStateFile: (name, codec) => openStateFile(join(folder, name), codec, log),
     sites,
+    content: hostedContent(context, parts),
     tenures: parts.tenures,
     peers: createPeers(parts),
     publishers: createGrantCheck(

@@ -20,6 +20,7 @@ import type { Handler } from '../edge/semantics/message.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
+import { serverHost } from '../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Service } from '../services/host.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
@@ -32,6 +33,7 @@ import { createProofs, publishNames } from './chain/name-proofs.ts'
 import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
+import { openFollowedRoots } from './content/followed-roots.ts'
 import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
@@ -168,7 +170,8 @@ async function joinNetwork(context: ServiceContext) {
   await awaitNames(context, chain)
   await refuseTwin(context, chain.follower.registry)
   const overlay = await openOverlay(context, () => events.emit('network'), proofs, chain.follower.registry)
-  const network = createNetwork(events, chain.follower, overlay)
+  const followed = await openFollowedRoots(context, chain.follower.registry)
+  const network = createNetwork(events, chain.follower, overlay, followed)
   chain.turns?.connect(network)
   const reputation = openReputation(context, network, followDraws(context, chain))
   const content = await openContent(context, network, reputation)
@@ -229,7 +232,13 @@ async function openNaming(context: ServiceContext, { events, chain, network, con
   const isPrivate = isPrivateNetwork(chain.addresses)
   certificates = await openCertificates(context, network, {
     isPrivate,
-    carriersOf: host => carriers?.addressesOf(host) ?? [],
+    carriersOf(host) {
+      const suffix = context.settings['edge.suffix']
+      if (!host.endsWith(`.ns.${suffix}`)) return carriers?.addressesOf(host) ?? []
+      // The host of an edge has a certificate that only this edge gets.
+      const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === host)
+      return edge === undefined ? [] : [edge.address]
+    },
     domains,
     subdomains,
     zones,

@@ -7,6 +7,7 @@ import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
+import { followedSource } from '../content/ipfs/content-path.ts'
 import { createNamedRoots, type NamedRoots } from '../content/replication/named-roots.ts'
 import { Withdrawals } from '../overlay/health/withdrawals.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
@@ -14,6 +15,7 @@ import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import type { Changes } from '../registry-contract/names/registry.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
+import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
 import type { Overlay } from './overlay/overlay.ts'
@@ -36,8 +38,9 @@ export interface Network {
   readonly withdrawals: Withdrawals
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
-  /** Returns the canonical CID that a name points to, if there is one. */
+  /** Returns the canonical CID that a name points to, directly or through a source that it follows. */
   rootOf(name: NameEntry): string | undefined
+  readonly followed: FollowedRoots
   /** Tracks the roots that names point to. */
   readonly named: Omit<NamedRoots, 'refresh'>
   /** Adds roots that names refer to in other ways, such as their zones. */
@@ -58,8 +61,17 @@ export interface Network {
 }
 
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
-export function createNetwork(events: EdgeEvents, follower: Follower, overlay: Overlay): Network {
+export function createNetwork(
+  events: EdgeEvents,
+  follower: Follower,
+  overlay: Overlay,
+  followed: FollowedRoots,
+): Network {
   const { registry } = follower
+  const rootOf = (name: NameEntry): string | undefined => {
+    const { root, source } = targetOf(name)
+    return source === undefined ? root : followed.get(name.label, source)
+  }
   let serving: readonly LiveEdge[] | undefined
   let alive: readonly LiveEdge[] | undefined
   let registered: readonly LiveEdge[] | undefined
@@ -115,6 +127,7 @@ export function createNetwork(events: EdgeEvents, follower: Follower, overlay: O
     self: () => network.liveEdges().find(({ peer }) => peer === overlay.peer),
     name: label => registry.lookup(label, Date.now()),
     rootOf,
+    followed,
     named,
     addReferences(roots) {
       others.push(roots)
@@ -159,20 +172,22 @@ function createExclusions() {
 /** Returns the key of the provider records for a root. */
 export const providerKey = (cid: string): string => `holder/${cid}`
 
-/**
- * The root of an entry is empty if its hash is not a valid CID. Each DNS query and request for a site needs its root,
- * and decoding it takes as long as the rest of an answer.
- */
-const roots = new WeakMap<NameEntry, string>()
+type Target = { readonly root?: string | undefined; readonly source?: string }
 
-/** Content hashes are untrusted input: a hash that is not a valid CID counts as no content. */
-function rootOf(name: NameEntry): string | undefined {
-  let root = roots.get(name)
-  if (root === undefined) {
+/** Each DNS query and request for a site needs its root, and decoding it takes as long as the rest of an answer. */
+const targets = new WeakMap<NameEntry, Target>()
+
+/** Content hashes are untrusted input: a hash that is neither a valid CID nor a source counts as no content. */
+function targetOf(name: NameEntry): Target {
+  let target = targets.get(name)
+  if (target === undefined) {
     const { contenthash } = name
-    roots.set(name, (root = contenthash === '0x' ? '' : (decodeRoot(contenthash) ?? '')))
+    const source = followedSource(contenthash)
+    target =
+      source === undefined ? { root: contenthash === '0x' ? undefined : decodeRoot(contenthash) } : { source }
+    targets.set(name, target)
   }
-  return root || undefined
+  return target
 }
 
 function decodeRoot(contenthash: string): string | undefined {

@@ -1,5 +1,7 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
+import { join } from 'node:path'
+import type { Ens } from '../registry-contract/ens/io/ens.ts'
 import { openCache } from '../services/cache/cache.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { openFunctions } from '../services/functions/functions.ts'
@@ -7,6 +9,8 @@ import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
+import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
+import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 
 /** Opens all services, and combines what they add to the edge. */
@@ -19,7 +23,18 @@ export async function openServices(host: Host): Promise<Service> {
     await openHosting(host, cache.acceptClient),
     openHandover(host),
     openProxyService(host),
+    await openIpfs(host, ensResolver(host)),
   ]
   const routes = Object.assign({}, ...services.map(service => service.routes))
   return Object.assign({}, ...services, { routes })
+}
+
+/** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
+function ensResolver(host: Host): ResolveEns {
+  let opening: Promise<Ens> | undefined
+  return async name => {
+    const { contentOf, openEns } = await import('./ens/open-ens.ts')
+    opening ??= openEns({ ...host, folder: join(host.folder, 'following') })
+    return contentOf(await (await opening).lookUp(name))
+  }
 }

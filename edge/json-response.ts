@@ -43,10 +43,10 @@ export function errorJson(
 /** Converts the Fault of a route: 4xx if the client can fix the request, 5xx if it can only retry. */
 export function faultJson(fault: Fault): IngressResponse {
   const [what, meaning, hint] = fault.responseLines()
-  return json(statusOf[fault.code], { code: fault.code, what, meaning, hint } satisfies Problem)
+  return json(statusOfFault[fault.code], { code: fault.code, what, meaning, hint } satisfies Problem)
 }
 
-const statusOf: Record<FaultCode, number> = {
+export const statusOfFault: Record<FaultCode, number> = {
   ...(Object.fromEntries(Object.keys(faultCodes).map(code => [code, 500])) as Record<FaultCode, number>),
   'input/invalid': 400,
   'bytes/malformed': 400,

@@ -8,6 +8,7 @@ import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import type { Meter } from '../base/meter.ts'
 import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
+import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
 import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { RequestLog } from '../edge/pipeline/log-requests.ts'
@@ -61,6 +62,7 @@ export interface Host {
   /** Opens the file `name` in the data folder. */
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
   readonly sites: HostedSites
+  readonly content: HostedContent
   /** A service stores the data of a site under `tenures.keyOf(label)`, never under the label. */
   readonly tenures: Tenures
   readonly peers: Peers
@@ -129,6 +131,25 @@ export interface HostedSites {
   onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
   /** Returns the same object until any zone changes. */
   zonesVersion(): object
+}
+
+/** The versions that the edge stores, and those of sites whose contenthash names a source to follow. */
+export interface HostedContent {
+  /** Returns the ENS name, domain or IPNS key that a site follows. */
+  sourceOf(label: string): string | undefined
+  /** Reads all names of the registry. */
+  followingSites(): Iterable<string>
+  followedRoot(label: string, source: string): string | undefined
+  /** The edge serves this version whenever the site follows the source. */
+  setFollowedRoot(label: string, source: string, root: string | undefined): void
+  /** Returns the live edges that store all of a root, the nearest first. */
+  holdersOf(root: string): Promise<readonly Peer[]>
+  /** Returns the holders of a site, or else this edge if it has the block. It is cheap for unknown CIDs. */
+  providersOf(cid: CID): Promise<readonly Peer[]>
+  /** Returns the live versions that this edge stores completely. */
+  publishedRoots(): readonly string[]
+  /** Stores a version as if it were uploaded. Faults: content/*, bytes/too-large, store/full, publish/refused. */
+  store(label: string, root: CID, download: (options: DagOptions) => Promise<void>): Promise<void>
 }
 
 /** The rules by which owners limit their deploy keys and revoke passwords. The methods throw chain/unreachable. */

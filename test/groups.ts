@@ -14,9 +14,17 @@ export type Kind = 'unit' | 'e2e'
 
 const e2ePattern = /^test\/(e2e|conformance)\//
 /** These files share one devnet (test/e2e/suite-devnet.ts). */
-const sharing = ['main-path', 'https', 'origin', 'proxy', 'browser', 'publishing', 'projects', 'sale'].map(
-  e2eFile,
-)
+const sharing = [
+  'main-path',
+  'https',
+  'origin',
+  'proxy',
+  'browser',
+  'publishing',
+  'projects',
+  'sale',
+  'ipfs',
+].map(e2eFile)
 /** The longest files start first, so that no long file runs alone at the end. */
 const longest = [
   'main-path',

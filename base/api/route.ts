@@ -13,6 +13,7 @@ export const callers = {
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
   publisher: 'The owner of the name or its deploy key, with a signed grant.',
   purger: 'Whoever has a purge key of the site, as `Authorization: Bearer KEY`.',
+  pinner: 'Whoever has the pinning key of the site, as `Authorization: Bearer KEY`.',
   account: 'An account that signs for one encrypted channel.',
   edge: 'A registered edge that proves its key.',
 } as const
@@ -28,7 +29,7 @@ type Access =
   | { readonly caller: 'publisher'; readonly grant: GrantPurpose }
 
 type RequestBody =
-  | { readonly method: 'GET'; readonly body?: undefined; readonly bytesMax?: undefined }
+  | { readonly method: 'GET' | 'DELETE'; readonly body?: undefined; readonly bytesMax?: undefined }
   | {
       readonly method: 'POST'
       /** This is the schema of a JSON body, or the media type of any other. Without it, the body is ignored. */

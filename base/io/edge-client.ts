@@ -53,7 +53,7 @@ export async function callEdge<R extends JsonRoute>(
 }
 
 interface EdgeRequest {
-  readonly method: 'GET' | 'POST'
+  readonly method: JsonRoute['method']
   readonly target: string
   readonly headers: Readonly<Record<string, string>>
   readonly body: string | Uint8Array

@@ -28,7 +28,7 @@ export interface HttpClientOptions {
 
 /** An absent limit does not apply. */
 export interface HttpRequestOptions {
-  readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT'
+  readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
   /** The request uses this stream instead of a connection, and closes it. */

@@ -7,7 +7,8 @@ import { createHttpClient } from '../../base/io/http-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
 import type { CheckResult } from '../../client/check-result.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
-import { cidOf } from '../../client/publish/point-name.ts'
+import { liveVersion } from '../../client/publish/follow-source.ts'
+import { followsText } from '../../client/publish/point-name.ts'
 import { collectReceipts } from '../../client/publish/receipts.ts'
 import { copiesNeeded } from '../../client/publish/store-copies.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
@@ -36,10 +37,12 @@ export async function checkSite(chain: OpenChain, network: Network, name: string
       hint: isShort ? `inxt name renew ${name}` : '',
     },
   ]
-  const root = cidOf(contenthash)
+  const root = await liveVersion(network.edges, name, contenthash)
   if (root === undefined) {
     const what =
-      contenthash === '0x' ? `${name} has no site` : `${name} points to content that edges do not serve`
+      contenthash === '0x' || followsText(contenthash)
+        ? `${name} has no site`
+        : `${name} points to content that edges do not serve`
     return [...results, { name: 'version', state: 'failed', what, hint: `inxt publish FOLDER ${name}` }]
   }
   const { edges } = network

@@ -28,6 +28,7 @@ import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { confirmAccessChange } from './confirm-access-change.ts'
+import { warnOfSource } from './warn-of-source.ts'
 
 interface KeyOptions extends AccountOptions {
   yes: boolean
@@ -88,6 +89,7 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
     steps.push({ what, call: { to: address, data: '0x', value: `0x${missingWei.toString(16)}` } })
   }
   const unconfirmedEdges = await carryOut(chain, wallet, steps, options)
+  if (before !== undefined && before !== address) await warnOfSource(chain, name)
   if (options.json) return printJson({ name, address, file, scopes, unconfirmedEdges })
   const terminal = createTerminal()
   terminal.line(`\n  ${address} can publish ${name}.`)
@@ -142,6 +144,7 @@ export async function deployKeyRevoke(typed: string, options: KeyOptions): Promi
     const what = `stop ${before} from publishing ${name}`
     unconfirmedEdges = await carryOut(chain, wallet, [{ what, call }], options)
   }
+  if (before !== undefined) await warnOfSource(chain, name)
   if (options.json) return printJson({ name, revoked: before ?? null, unconfirmedEdges })
   const text = before === undefined ? `${name} has no deploy key` : `${before} can publish ${name} no more`
   createTerminal().line(`\n  ${text}.\n`)

@@ -194,7 +194,7 @@ async function startEdges(plan: DevnetPlan, terminal: Terminal, stack: Stack): P
         member.configFile,
         `${JSON.stringify({ ...settingsOf(plan, member.address), hosting }, null, 2)}\n`,
       )
-      const edge = await startEdge(member)
+      const edge = await startEdge(member, { set: plan.set })
       stack.defer(() => edge.stop())
       advance(1)
       return edge

@@ -13,8 +13,8 @@ import { ownSites } from '../../client/own-sites.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { commitSubjects } from '../../client/project/git-source.ts'
 import { compareVersions, type SiteTree } from '../../client/publish/compare-versions.ts'
+import { liveVersion } from '../../client/publish/follow-source.ts'
 import { hashFiles } from '../../client/publish/hash-folder.ts'
-import { cidOf } from '../../client/publish/point-name.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { localTree } from '../../client/publish/read-local-folder.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
@@ -207,11 +207,11 @@ export async function history(
     terminal.line()
     terminal.table(
       ['', 'when', 'block', 'version', 'by', 'address', 'size', 'about'],
-      versions.map(({ cid, at, block, by, url, bytes, isRollback }, i) => [
+      versions.map(({ cid, follows, at, block, by, url, bytes, isRollback }, i) => [
         i === 0 ? 'live' : `${i}`,
         timeText(at),
         `${block}`,
-        cid ?? 'no site',
+        cid ?? follows ?? 'no site',
         by,
         address(url),
         bytes === null ? '' : sizeText(bytes),
@@ -242,7 +242,10 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
   const own = await ownSites(chain, (await chain.openWallet()).address)
   const all = own.map(site => ({
     ...site,
-    url: (site.cid && browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network)) ?? null,
+    url:
+      ((site.cid ?? site.follows) &&
+        browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network)) ??
+      null,
   }))
   if (options.json) return printJson(all)
   const terminal = createTerminal()
@@ -250,10 +253,10 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
   terminal.line()
   terminal.table(
     ['site', 'address', 'version', 'domains', 'role'],
-    all.map(({ name, url, cid, domains, isOwner }) => [
+    all.map(({ name, url, cid, follows, domains, isOwner }) => [
       name,
       url ?? '',
-      cid ?? 'no site',
+      cid ?? follows ?? 'no site',
       domains.join(' '),
       isOwner ? 'owner' : 'publisher',
     ]),
@@ -301,6 +304,6 @@ async function isFolder(path: string): Promise<boolean> {
 async function liveRoot(name: string, options: NetworkOptions): Promise<CID | undefined> {
   await using chain = await openChainFor(options)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
-  const cid = cidOf(contenthash)
+  const cid = await liveVersion((await findEdges(options)).edges, name, contenthash)
   return cid === undefined ? undefined : parseCid(cid)
 }

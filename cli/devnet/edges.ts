@@ -53,6 +53,8 @@ async function prepareEdges(): Promise<void> {
 }
 
 export interface StartOptions {
+  /** Each entry has the form `name=value`. */
+  readonly set?: readonly string[] | undefined
   readonly preset?: 'devnet' | 'internet'
   /** The edge runs behind this command prefix, such as `['ip', 'netns', 'exec', name]`. */
   readonly inside?: readonly string[]
@@ -66,7 +68,8 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
   await (prepared ??= prepareEdges())
   const log = await open(plan.logFile, 'a')
   const edge = [entryPoint, 'edge', '--preset', preset, '--data', plan.folder, '--config', plan.configFile]
-  const [program, ...words] = [...inside, process.execPath, ...nodeFlags, ...edge]
+  const settings = options.set?.flatMap(assignment => ['--set', assignment]) ?? []
+  const [program, ...words] = [...inside, process.execPath, ...nodeFlags, ...edge, ...settings]
   const child = spawn(program!, words, {
     stdio: ['ignore', log.fd, log.fd, 'ipc'],
     detached: thisPlatform.hasSignals,

@@ -18,6 +18,8 @@ export interface DevnetOptions {
   network: number
   /** If this is false, only the first site is published. */
   examples?: boolean
+  /** Every edge gets these settings, each in the form `name=value`. */
+  set?: readonly string[]
 }
 
 export interface EdgePlan {

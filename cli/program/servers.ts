@@ -286,6 +286,7 @@ export function addDevnet(program: Command): void {
     .option('--overlay-port <port>', 'port of every edge for other edges', wholeNumber, 4001)
     .option('--chain-port <port>', 'port of the local Ethereum chain', wholeNumber, 8545)
     .option('--network <n>', 'address range: the edges use 127.0.<n>.1, 127.0.<n>.2 …', wholeNumber, 1)
+    .option('--set <name=value>', 'one setting of every edge; may be repeated', collect, [])
     .option('--no-examples', 'publish the site welcome only, and not the guestbook')
     .action(async options => (await import('../commands/devnet.ts')).devnet(options))
 }

@@ -15,7 +15,7 @@ import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Imported } from '../publish/hash-folder.ts'
-import { cidOf } from '../publish/point-name.ts'
+import { cidOf, followsText } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -56,8 +56,13 @@ export async function keepEncrypted(
   using stored = readBlocksFrom(edges)
   const folder = 'blocks' in version ? version : undefined
   const root = 'blocks' in version ? version.root : version
-  const last =
-    cidOf(contenthash) ?? (await siteHistory(chain, name, versionsRead)).find(({ cid }) => cid)?.cid
+  const present = { cid: cidOf(contenthash), follows: followsText(contenthash) }
+  const isSite = (version: { cid?: string | null | undefined; follows?: string | undefined }) =>
+    version.cid ?? version.follows
+  const latest = isSite(present) ? present : (await siteHistory(chain, name, versionsRead)).find(isSite)
+  // A site that follows a source is public.
+  if (latest?.follows !== undefined) return
+  const last = latest?.cid
   // The hash cache knows only versions that were published straight from a folder.
   if (last === formatCid(root) || (last && last === folder?.earlier?.root)) return
   const host = `${name}.${chain.addresses.suffix}`
@@ -125,7 +130,9 @@ export async function becomesEncrypted(
   using stored = readBlocksFrom(edges)
   const [root, get] = 'blocks' in version ? [version.root, localTree(version).get] : [version, stored.get]
   if (!(await isEncrypted(root, get))) return false
-  const present = cidOf((await readName(chain.reader, chain.addresses, name)).contenthash)
+  const { contenthash } = await readName(chain.reader, chain.addresses, name)
+  if (followsText(contenthash) !== undefined) return true
+  const present = cidOf(contenthash)
   if (present === undefined || present === formatCid(root)) return false
   return !(await isEncrypted(parseCid(present), stored.get))
 }

@@ -8,6 +8,7 @@ import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { estimateCommit, guessGas } from '../../registry-contract/io/wallet/fees.ts'
@@ -17,6 +18,7 @@ import {
 } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Steps } from '../progress.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
@@ -49,8 +51,19 @@ export function pointingExpense(name: string, commitGas: number): Expense {
   }
 }
 
-export function contenthashOf(root: CID): string {
-  return `0x${toHex(encodeContenthash(root))}`
+/** A text is a contenthash already. */
+export function contenthashOf(root: CID | string): string {
+  return typeof root === 'string' ? root : `0x${toHex(encodeContenthash(root))}`
+}
+
+export function sourceText(source: string): string {
+  return isPinSource(source) ? 'the pins of its pinning key' : source
+}
+
+/** Returns words such as "follows mysite.eth", or undefined if the contenthash names no source. */
+export function followsText(contenthash: string): string | undefined {
+  const source = followedSource(contenthash)
+  return source && `follows ${sourceText(source)}`
 }
 
 /** Returns undefined for an empty hash (`0x`), and for other bytes that edges do not serve. */
@@ -79,7 +92,7 @@ export interface OwnedName {
 export async function ownName(
   account: Account,
   name: string,
-  root: CID | undefined,
+  root: CID | string | undefined,
   confirm: ConfirmCost,
   steps: Steps,
   clearsFirst = false,
@@ -103,6 +116,8 @@ export async function ownName(
   const before = isFree ? '0x' : contenthash.toLowerCase()
   const isClearedFirst = clearsFirst && before !== '0x'
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
+  if (next !== undefined && followsText(before) !== undefined)
+    await steps.step(`note: after this, ${name} no longer ${followsText(before)}`, async () => {})
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
   if ((isFree || isClearedFirst || next !== undefined) && costsMoney && wallet.print === undefined) {
     const expenses = await expensesOf(account, name, {
@@ -174,7 +189,7 @@ export interface PointedName {
 export async function pointName(
   { chain, registrar }: Account,
   { label, contenthash: expected, isClearedFirst }: OwnedName,
-  root: CID,
+  root: CID | string,
 ): Promise<PointedName> {
   const contenthash = contenthashOf(root)
   const before = await readName(chain.reader, chain.addresses, label)

@@ -6,13 +6,15 @@ import { childNode } from '../../registry-contract/names/label.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { changeBlocksOf } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { cidOf } from './point-name.ts'
+import { cidOf, followsText } from './point-name.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import { branchHost, readNotes, type VersionSource, versionHost } from './version-notes.ts'
 
 export interface SiteVersion {
   /** It is null if the name had no content from then on, or content that edges do not serve. */
   readonly cid: string | null
+  /** It says which source the name followed from then on. */
+  readonly follows?: string
   /** The time of the block is in ms since the epoch. */
   readonly at: number
   readonly block: number
@@ -30,7 +32,14 @@ export async function siteHistory(
   const blocksOf = (why: Fault) => changeBlocksOf({ edges }, label, why)
   const changes = await contentHistory(rpc, addresses, node, countMax, blocksOf)
   return changes.map(({ contenthash, blockAt, blockNumber, sender }) => {
-    return { cid: cidOf(contenthash) ?? null, at: blockAt, block: blockNumber, by: sender }
+    const follows = followsText(contenthash)
+    return {
+      cid: cidOf(contenthash) ?? null,
+      ...(follows && { follows }),
+      at: blockAt,
+      block: blockNumber,
+      by: sender,
+    }
   })
 }
 

@@ -7,9 +7,9 @@ import { base36 } from 'multiformats/bases/base36'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
-import { fromUtf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
-import { decodeContenthash, formatCid, parseCid } from '../dag/cid.ts'
+import { concatBytes, fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { cidOf, dagPbCodec, decodeContenthash, formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 
 /** `path` has decoded segments that are joined by '/'. It is empty for the root itself. */
 export type ContentPath =
@@ -18,6 +18,8 @@ export type ContentPath =
 
 const libp2pKeyCodec = 0x72
 const textMax = 4096
+/** NameRegistry.sol sets this limit. */
+const contenthashBytesMax = 128
 /** The multicodec `ipns-ns` (0xe5) as a varint. */
 const ipnsNamespace = [0xe5, 0x01] as const
 const domainPattern = /^(?=.{1,244}$)([a-z0-9_-]{1,63}\.)+[a-z0-9-]{1,63}$/
@@ -48,9 +50,36 @@ export function contenthashPath(contenthash: Uint8Array): ContentPath {
   if (multihash === undefined) throw malformed('a contenthash with an invalid IPNS name')
   // Early ENS tools stored a domain, or the text of a key, in an identity hash.
   const text = multihash.code === 0 ? fromUtf8(multihash.digest) : undefined
-  const isText = text !== undefined && /^[\w.-]+$/.test(text)
+  const isText = text !== undefined && /^[\w.-]+$|^[^\p{Cc}]+\.eth$/u.test(text)
   const name = isText ? text : CID.createV1(libp2pKeyCodec, multihash).toString(base36)
   return { kind: 'ipns', name: canonicalName(name), path: '' }
+}
+
+/** Returns the name that a site follows, if its contenthash, in hexadecimal digits, is one of IPNS. */
+export function followedSource(contenthash: string | undefined): string | undefined {
+  if (!contenthash?.startsWith('0xe501')) return undefined
+  try {
+    const content = contenthashPath(fromHex(contenthash)!)
+    return content.kind === 'ipns' ? content.name : undefined
+  } catch (error) {
+    return withoutFault(error)
+  }
+}
+
+/** The inverse of `followedSource`. Fault bytes/malformed for a name that the registry cannot store. */
+export function sourceContenthash(source: string): string {
+  const cid = ipnsKeyOf(source) ?? CID.createV1(dagPbCodec, digest.create(0, utf8(source)))
+  const bytes = concatBytes([Uint8Array.from(ipnsNamespace), cid.bytes])
+  if (bytes.length <= contenthashBytesMax && followedSource(`0x${toHex(bytes)}`) === source)
+    return `0x${toHex(bytes)}`
+  throw malformed(
+    `a site cannot follow "${source.slice(0, 80)}": the name is too long, or not in its canonical form`,
+  )
+}
+
+/** A grant names a source by this CID. */
+export function sourceRoot(source: string): string {
+  return formatCid(cidOf(rawCodec, utf8(source)))
 }
 
 /** Reads an IPNS key in any spelling, such as `k51…`, `12D3…` or `Qm…`. Undefined for all other texts. */

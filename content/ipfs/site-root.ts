@@ -8,16 +8,20 @@ import { type GetBlock, resolvePath } from '../dag/resolve-path.ts'
 /** The records of providers have keys of at most this length. Only an inlined root is longer. */
 const rootLengthMax = 120
 
+/** Fault content/unsupported. */
+export function requireShortRoot(root: CID): void {
+  if (formatCid(root).length <= rootLengthMax) return
+  throw new Fault('content/unsupported', `the CID of the site has more than ${rootLengthMax} characters`, {
+    hint: 'Add the site with a lower --inline-limit.',
+  })
+}
+
 /** Faults: content/unsupported, and those of `get`. */
 export async function requireSiteRoot(get: GetBlock, root: CID): Promise<void> {
-  const text = formatCid(root)
-  if (text.length > rootLengthMax)
-    throw new Fault('content/unsupported', `the CID of the site has more than ${rootLengthMax} characters`, {
-      hint: 'Add the site with a lower --inline-limit.',
-    })
+  requireShortRoot(root)
   if ((await resolvePath(get, root, '')).kind === 'directory') return
   if ((await resolvePath(get, root, 'index.html')).kind === 'file') return
-  throw new Fault('content/unsupported', `${text} is neither a folder nor an HTML page`, {
+  throw new Fault('content/unsupported', `${formatCid(root)} is neither a folder nor an HTML page`, {
     hint: 'Put the file into a folder: ipfs add --wrap-with-directory FILE',
   })
 }

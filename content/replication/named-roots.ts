@@ -17,6 +17,8 @@ export interface NamedRootsOptions {
 
 export interface NamedRoots extends Iterable<string> {
   has(root: string): boolean
+  /** Whether a name points to the root at present. */
+  isLive(root: string): boolean
   /** Returns the number of names that point to a root, plus one if it is among the other roots. */
   referencesTo(root: string): number
   /** Calls `subscriber` with each root that is added (`isNamed`) or removed. */
@@ -63,6 +65,7 @@ export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOpti
   let readAt = now()
   return {
     has: root => counts.has(root) || otherRoots.has(root),
+    isLive: root => counts.has(root),
     referencesTo: root => (counts.get(root) ?? 0) + Number(otherRoots.has(root)),
     *[Symbol.iterator]() {
       yield* counts.keys()

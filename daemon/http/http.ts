@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import type { EdgeStatus, HoldersResponse, RecordsResponse } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
+import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -17,6 +18,7 @@ import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
+import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import type { Service } from '../../services/host.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
 import type { Tenures } from '../../services/tenures.ts'
@@ -125,7 +127,11 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const ingress = createIngress({
     suffixes: [settings['edge.suffix']],
     // Load balancers and health checks may use the address where the edge listens.
-    ownHosts: [...addressesOf(settings), ...expandWildcards(listenAddresses(settings))],
+    ownHosts: [
+      ...addressesOf(settings),
+      ...expandWildcards(listenAddresses(settings)),
+      serverHost(`0x${toHex(network.overlay.publicKey)}`, settings['edge.suffix']),
+    ],
     sites,
     pull: openOrigins(context, sources.origins, {
       openApplication: services.application,

@@ -5,6 +5,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import type { Meter } from '../../base/meter.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
 import {
   createResponder,
   type Respond,
@@ -94,8 +95,11 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
         const { owner, delegate } = proven.record
         const isService = proven.site !== undefined && labels.length > 1 && labels[0] !== '_dnslink'
         if (isService) await options.services?.load(label, [owner, delegate])
-        isProved = true
+        const followed = followedSource(proven.record.contenthash)
+        isProved = followed === undefined
         source = `storage proof at block ${proven.record.block.number}, ${proven.source}`
+        if (followed !== undefined)
+          source += `; the site follows ${followed}, and most edges name its version`
       } catch (error) {
         if (!isFault(error)) throw error
         if (error.code !== 'name/invalid') {

@@ -10,6 +10,7 @@ import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { decodeContenthash, formatCid } from '../../content/dag/cid.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
 import { childNode, isLabel } from '../../registry-contract/names/label.ts'
 import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { type ProofTarget, type ProvenName, verifyProof } from '../../registry-contract/proofs/name-proof.ts'
@@ -56,6 +57,8 @@ export interface RegistryNamesOptions {
   readonly restored?: readonly SavedName[]
   /** It is called after each proof. `isNew`: the site differs from that of the last proof. */
   readonly onChange?: (isNew: boolean) => void
+  /** Returns the version that edges serve for a site that follows a source. Nothing proves it. */
+  readonly followedRoot?: (label: string, source: string) => Promise<string | undefined>
   /** Is called when an edge gave an invalid proof. */
   readonly onLie: (edge: string, label: string, what: string) => void
 }
@@ -130,7 +133,14 @@ export function createRegistryNames(options: RegistryNamesOptions): RegistryName
     // The clock may be wrong. On a quiet chain, the newest block is of the day before at most.
     const { minedAt = wallNow() } = (await arrived) ?? {}
     const now = Math.min(Math.max(wallNow(), minedAt), minedAt + dayMs)
-    const proven = { ...found, site: siteOf(found.record, now), provedAt: clock.now() }
+    let site = siteOf(found.record, now)
+    const source = followedSource(found.record.contenthash)
+    if (site !== undefined && source !== undefined) {
+      const before = names.get(label)?.site
+      const kept = before?.sequence === site.sequence ? before.contentCid : undefined
+      site = { ...site, contentCid: (await options.followedRoot?.(label, source)) ?? kept }
+    }
+    const proven = { ...found, site, provedAt: clock.now() }
     const isNew = names.get(label)?.site?.sequence !== proven.site?.sequence
     names.keep(label, proven)
     options.onChange?.(isNew)

@@ -21,6 +21,11 @@ export function serverName(peerKey: string): string {
   return `e-${peerKey.slice(2, 10)}`
 }
 
+/** The edge serves its own interface at this host, also over HTTPS. */
+export function serverHost(peerKey: string, suffix: string): string {
+  return `${serverName(peerKey)}.ns.${suffix}`
+}
+
 export interface Servers {
   /**
    * Returns live edges that answer DNS; the first is the primary of the zone. Never waits. The array is the same until

@@ -5,6 +5,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before } from 'node:test'
 import type { Network } from '../../client/network-profile.ts'
+import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type Devnet, type Place, reservePlace, startDevnet, until } from './devnet.ts'
 import { edgeView } from './reader.ts'
 
@@ -16,6 +17,9 @@ export interface SharedDevnet {
   /** The suite has this empty folder to itself. */
   readonly folder: string
 }
+
+/** The edges expect gateways of IPFS at this port and the next one, and a DNS server at this port. */
+export const outsideIpfs = { address: `127.0.${2 + (process.pid % 250)}.200`, port: 11_080 }
 
 const edgeCount = 5
 let suites = 0
@@ -63,7 +67,16 @@ export function shareDevnet(title: string): SharedDevnet {
 
 async function start(): Promise<{ place: Place; devnet: Devnet }> {
   const place = await reservePlace(edgeCount)
-  return { place, devnet: await startDevnet(place) }
+  const { address, port } = outsideIpfs
+  const settings = {
+    'ipfs.gateways': `http://${address}:${port},http://${address}:${port + 1}`,
+    'ipfs.routers': '',
+    'ipfs.dnsServers': `${address}:${port}`,
+    'ens.rpc': `http://127.0.0.1:${place.flags[place.flags.indexOf('--chain-port') + 1]}`,
+    'ens.chainId': devnetChainId,
+  }
+  const flags = [...place.flags, ...Object.entries(settings).flatMap(entry => ['--set', entry.join('=')])]
+  return { place, devnet: await startDevnet({ ...place, flags }) }
 }
 
 /** Resolves when every edge finds all others alive. */

@@ -21,6 +21,7 @@ import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
+import { warnOfSource } from '../warn-of-source.ts'
 import { hashOf } from './parse-contenthash.ts'
 
 export interface NameOptions extends AccountOptions {
@@ -217,6 +218,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
         `\n  deleted later. This applies unless you have run: inxt name hand-over ${label} ${to}`,
     )
+    await warnOfSource(session.chain, label)
     // A private network has no cost to confirm.
     if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)
     const transfer = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }

@@ -6,7 +6,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
-import { cidOf } from '../../../client/publish/point-name.ts'
+import { cidOf, followsText } from '../../../client/publish/point-name.ts'
 import { changeBlocksOf } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { type NameChange, nameHistory } from '../../../registry-contract/io/name-history.ts'
@@ -186,5 +186,9 @@ function changeText(change: NameChange): string {
 /** The CID, or the bytes if they are not a CID. */
 function contentText(hash: string): string {
   if (hash === '0x') return 'none'
-  return cidOf(hash) ?? `${hash.slice(0, 80)}${hash.length > 80 ? '…' : ''} (not served by edges)`
+  return (
+    cidOf(hash) ??
+    followsText(hash) ??
+    `${hash.slice(0, 80)}${hash.length > 80 ? '…' : ''} (not served by edges)`
+  )
 }

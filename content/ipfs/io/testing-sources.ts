@@ -16,6 +16,8 @@ export interface SourceOptions {
   readonly providers?: readonly string[]
   /** Every request is redirected to this origin. */
   readonly redirectTo?: string
+  /** By default, the source listens at a free port of 127.0.0.1. */
+  readonly at?: { readonly address: string; readonly port: number }
 }
 
 export interface TestSource extends Disposable {
@@ -42,11 +44,11 @@ export async function startSource(options: SourceOptions): Promise<TestSource> {
     const body = bodyOf(path)
     response.writeHead(body === undefined ? 404 : 200).end(body)
   })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const { port } = server.address() as AddressInfo
+  await once(server.listen(options.at?.port ?? 0, options.at?.address ?? '127.0.0.1'), 'listening')
+  const { address, port } = server.address() as AddressInfo
   return {
-    url: `http://127.0.0.1:${port}`,
-    multiaddr: `/ip4/127.0.0.1/tcp/${port}/http`,
+    url: `http://${address}:${port}`,
+    multiaddr: `/ip4/${address}/tcp/${port}/http`,
     requests,
     [Symbol.dispose]() {
       server.close()

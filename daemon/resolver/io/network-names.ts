@@ -10,6 +10,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import type { Meter } from '../../../base/meter.ts'
 import type { ResolverStatus } from '../../../base/resolver-api.ts'
+import { agreedVersion } from '../../../content/ipfs/io/agreed-version.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../../registry-contract/io/request-proof.ts'
@@ -124,6 +125,14 @@ export async function openNetworkNames(
           return records.map(({ value }) => Buffer.from(value, 'base64url'))
         },
       })),
+    async followedRoot(label, source) {
+      if (times.near().length === 0) await times.refresh()
+      return agreedVersion(
+        times.near().map(({ edge }) => edge),
+        label,
+        source,
+      )
+    },
     onLie: (edge, label, what) => log.warn({ edge, label, what }, 'an edge gave an invalid proof'),
   })
   stack.defer(saved.close)

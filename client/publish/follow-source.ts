@@ -1,0 +1,166 @@
+// Lets a site follow an ENS name, a DNSLink, an IPNS key, or the pins of a new pinning key.
+//
+// The edges fetch the present version first, and the name changes only if they could. So a source that they cannot use
+// costs no gas, and the site stays online throughout.
+
+import { randomBytes } from 'node:crypto'
+import { type FollowingState, followingApi, type PinNote } from '../../base/api/following.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { followedSource, sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
+import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
+import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { liveEdges } from '../status.ts'
+import { awaitBlock } from './confirm-by-dns.ts'
+import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
+import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { signGrant, whenRegistered } from './upload-missing-blocks.ts'
+
+export interface FollowRequest extends SessionOptions {
+  /** The name has no suffix. */
+  readonly name: string
+}
+
+export interface EdgeState extends FollowingState {
+  readonly address: string
+}
+
+export interface Followed {
+  readonly source: string
+  /** It is null if a site with a pinning key has no version yet. */
+  readonly root: string | null
+  readonly transaction: string | undefined
+  readonly edges: readonly EdgeState[]
+}
+
+/** The empty file stands for the later versions, which are not encrypted. */
+const plainVersion = parseCid('bafkqaaa')
+const pollMs = 300
+
+/** Faults: name/*, publish/*, chain/*, net/unreachable. */
+export async function followSource(request: FollowRequest, source: string): Promise<Followed> {
+  await using session = await openSession(request, await liveEdges(request.network))
+  return await follow(session, await own(session, request, source), source)
+}
+
+/** The present version becomes the first pin. Faults as those of `followSource`. */
+export async function followPins(request: FollowRequest): Promise<Followed & { readonly token: string }> {
+  const { name } = request
+  const key = new PinningKey(randomBytes(32))
+  const source = pinSource(key.key)
+  await using session = await openSession(request, await liveEdges(request.network))
+  const owned = await own(session, request, source)
+  const cid = await liveVersion(session.edges, name, owned.contenthash)
+  const site = { network: networkIdOf(session.account.chain.addresses), name }
+  const permit = (await session.account.wallet.sign(permitText(site, key.key))).toLowerCase()
+  const note = key.signNote(site, { permit, at: Date.now(), pin: cid === undefined ? undefined : { cid } })
+  return { ...(await follow(session, owned, source, note)), token: key.token(permit) }
+}
+
+/** Returns the root of a contenthash, which edges know if it names a source. Fault publish/conflict. */
+export async function liveVersion(
+  edges: readonly NetworkEdge[],
+  name: string,
+  contenthash: string,
+): Promise<string | undefined> {
+  const source = followedSource(contenthash)
+  if (source === undefined) return cidOf(contenthash)
+  const root = await agreedVersion(edges, name, source)
+  const states = root === undefined ? await readStates(edges, name) : []
+  if (root !== undefined || (states.length > 0 && states.every(state => state.root === null))) return root
+  throw new Fault('publish/conflict', `the edges do not agree on the version of ${name}`, {
+    meaning: 'Its source may have a new version at this moment.',
+    hint: `\`inxt follow ${name}\` shows the version of each edge. Try again in a minute.`,
+  })
+}
+
+/** Edges that do not answer are left out. */
+export async function readStates(
+  edges: readonly NetworkEdge[],
+  name: string,
+  source?: string,
+): Promise<EdgeState[]> {
+  const call = { params: { name }, query: { source }, timeoutMs: 5000 }
+  const states = await Promise.all(
+    edges.map(edge => callEdge(edge, followingApi.state, call).catch(withoutFault)),
+  )
+  return states.flatMap((state, i) => (state === undefined ? [] : [{ ...state, address: edges[i]!.address }]))
+}
+
+async function own(
+  session: Session,
+  { name, makePublic }: FollowRequest,
+  source: string,
+): Promise<OwnedName> {
+  const { account, edges, confirm, steps } = session
+  const contenthash = sourceContenthash(source)
+  await Promise.all(edges.map(edge => requireSupport(edge, name)))
+  await keepEncrypted(account.chain, edges, {
+    name,
+    version: plainVersion,
+    makePublic,
+    publisher: account.wallet.address,
+  })
+  return ownName(account, name, contenthash, confirm, steps)
+}
+
+async function requireSupport(edge: NetworkEdge, name: string): Promise<void> {
+  await callEdge(edge, followingApi.state, { params: { name } }).catch(cause => {
+    if (!isFault(cause, 'edge/failed')) return withoutFault(cause)
+    throw new Fault('edge/failed', `the edge ${edge.address} cannot follow a source`, {
+      meaning: 'It runs an earlier version, and would show no site. Nothing was changed.',
+      hint: 'Ask its operator to upgrade. Until then, publish each version with `inxt publish ipfs://CID NAME`.',
+      cause,
+    })
+  })
+}
+
+async function follow(session: Session, name: OwnedName, source: string, note?: PinNote): Promise<Followed> {
+  const { account, monitor, steps, deadlineMs } = session
+  const authorization = await signGrant(account.wallet, name.label, sourceRoot(source))
+  const call = { params: { name: name.label }, body: { source, note }, authorization }
+  const edges = await steps.step('the edges have the present version', async () => {
+    const preparing = monitor
+      .live()
+      .map(edge => whenRegistered(() => callEdge(edge, followingApi.prepare, call)))
+    const results = await Promise.allSettled(preparing)
+    if (results.every(({ status }) => status === 'rejected')) await Promise.all(preparing)
+    return awaitVersion(session, name.label, source)
+  })
+  const { transaction, blockNumber } = await steps.step(`${name.label} follows its source`, () =>
+    pointName(account, name, sourceContenthash(source)),
+  )
+  await awaitBlock({ monitor, deadlineMs, what: source }, blockNumber, steps)
+  return { source, root: edges.find(({ isCurrent }) => isCurrent)!.root, transaction, edges }
+}
+
+/** Returns when enough edges have the version, and every other one has named its problem. */
+async function awaitVersion(
+  { monitor, copies, deadlineMs }: Session,
+  name: string,
+  source: string,
+): Promise<EdgeState[]> {
+  let [progressAt, bytes] = [performance.now(), monitor.storedBytes()]
+  for (; ; await delay(pollMs)) {
+    const states = (await readStates(monitor.live(), name, source)).filter(state => state.source === source)
+    const ready = states.filter(({ isCurrent }) => isCurrent)
+    const failed = states.filter(({ isCurrent, problem }) => !isCurrent && problem !== null)
+    const isSettled = ready.length + failed.length === states.length
+    if (isSettled && ready.length >= copies) return states
+    if (monitor.storedBytes() !== bytes) [progressAt, bytes] = [performance.now(), monitor.storedBytes()]
+    const isIdle = states.every(({ isBusy }) => !isBusy)
+    const isHopeless = isIdle && (isSettled || (ready.length === 0 && failed.length >= copies))
+    if (!isHopeless && performance.now() < progressAt + deadlineMs) continue
+    const problems = [...new Set(failed.map(({ problem }) => problem))].slice(0, 5)
+    const what = `${ready.length} of ${states.length} edges have the version of ${source}`
+    throw new Fault(isHopeless ? 'publish/refused' : 'publish/timeout', [what, ...problems].join('\n'), {
+      meaning: `${name} is unchanged.`,
+      hint: 'Check the source, and that the gateways of the edges reach its content. Then run the command again.',
+    })
+  }
+}

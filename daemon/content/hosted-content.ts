@@ -1,0 +1,67 @@
+// Implements the part of the `Host` by which a service reads the block store, and adds versions from outside to it.
+
+import { realClock } from '../../base/io/clock.ts'
+import type { Block } from '../../content/dag/block.ts'
+import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
+import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import type { HostedContent } from '../../services/host.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeEvents } from '../edge-events.ts'
+import { createUploadQuota } from '../http/upload-quota.ts'
+import type { Network } from '../live-network.ts'
+import type { ContentPart } from './content.ts'
+
+export function hostedContent(
+  { settings }: EdgeContext,
+  { events, network, content }: { events: EdgeEvents; network: Network; content: ContentPart },
+): HostedContent {
+  const { store, replication, denied, pinnedSites } = content
+  const bytesMax = settings['content.siteBytesMax']
+  const quota = createUploadQuota({ siteBytesMax: bytesMax, uploadTtlMs: settings['content.uploadTtlMs'] })
+  const sourceOf = (label: string) => followedSource(network.follower.registry.lookup(label, 0)?.contenthash)
+  return {
+    sourceOf,
+    *followingSites() {
+      for (const { label, contenthash } of network.follower.registry.names())
+        if (followedSource(contenthash) !== undefined) yield label
+    },
+    followedRoot: network.followed.get,
+    setFollowedRoot(label, source, root) {
+      if (network.followed.get(label, source) === root) return
+      network.followed.set(label, source, root)
+      // For all other parts of the edge, a new version is a change of the name.
+      if (sourceOf(label) === source)
+        events.emit('chain', { labels: [label], edges: false, claims: false, gaps: 0 })
+    },
+    holdersOf: network.providers,
+    async providersOf(cid) {
+      const root = formatCid(cid)
+      if (denied.has(root)) return []
+      // Invented CIDs must not cause searches in the P-Grid.
+      const holders = network.named.has(root) ? await network.providers(root) : []
+      const self = network.self()
+      return holders.length === 0 && self !== undefined && (await store.has(cid)) ? [self] : holders
+    },
+    publishedRoots: () =>
+      pinnedSites
+        .roots()
+        .complete.map(formatCid)
+        .filter(root => network.named.isLive(root) && !denied.hasRoot(root)),
+    async store(label, cid, download) {
+      const root = formatCid(cid)
+      if (denied.hasName(label) || denied.has(root)) throw deniedFault(`this version of ${label}`)
+      const put = async (block: Block): Promise<void> => {
+        if (inlineBytes(block.cid) !== undefined) return
+        if (!(await store.has(block.cid))) {
+          quota.admit(label, root, block.bytes.length, realClock.now())
+          await store.put(block)
+        }
+        replication.blockUploaded(cid, block.cid, realClock.now())
+      }
+      await download({ find: block => store.get(block), put, bytesMax, blocksMax: siteBlocksMax(bytesMax) })
+      await replication.holdUploaded(cid, realClock.now())
+    },
+  }
+}

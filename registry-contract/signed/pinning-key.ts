@@ -1,0 +1,89 @@
+// A pinning key lets a client of the Pinning Service API publish one site without a transaction.
+//
+// It is an Ed25519 key. The site follows a name that contains the public key, and the owner or the deploy key signs a
+// permit for it (EIP-191). The bearer token holds the private key and the permit. The edge that receives a pin signs a
+// note with it, and every other edge verifies the note. See docs/decisions/0045.
+
+import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
+import { base32 } from 'multiformats/bases/base32'
+import type { Pin, PinNote } from '../../base/api/following.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { signerOfText } from './signed-text.ts'
+
+export interface PinnedSite {
+  readonly network: string
+  readonly name: string
+}
+
+/** No DNS server answers for `.invalid` (RFC 6761), so nobody else can publish under such a name. */
+const pinsDomain = '.pins.invalid'
+/** PKCS #8 puts these bytes before the seed of an Ed25519 key (RFC 8410). */
+const seedPrefix = Buffer.from('302e020100300506032b657004220420', 'hex')
+
+export const pinSource = (key: string): string => key + pinsDomain
+export const isPinSource = (source: string): boolean => source.endsWith(pinsDomain)
+
+export function permitText({ network, name }: PinnedSite, key: string): string {
+  return `INXT pinning key\nnetwork: ${network}\nname: ${name}\nkey: ${key}`
+}
+
+export function signerOfPermit(
+  site: PinnedSite,
+  { key, permit }: Pick<PinNote, 'key' | 'permit'>,
+): string | undefined {
+  return signerOfText(permitText(site, key), permit)
+}
+
+export class PinningKey {
+  /** This is the public key in base32. */
+  readonly key: string
+  readonly #seed: Buffer
+  readonly #privateKey: KeyObject
+
+  /** `seed` has 32 random bytes. */
+  constructor(seed: Uint8Array) {
+    this.#seed = Buffer.from(seed)
+    this.#privateKey = createPrivateKey({
+      key: Buffer.concat([seedPrefix, seed]),
+      format: 'der',
+      type: 'pkcs8',
+    })
+    this.key = base32.baseEncode(Buffer.from(this.#privateKey.export({ format: 'jwk' }).x!, 'base64url'))
+  }
+
+  token(permit: string): string {
+    return `pin.${Buffer.concat([this.#seed, Buffer.from(permit.slice(2), 'hex')]).toString('base64url')}`
+  }
+
+  signNote(site: PinnedSite, note: Pick<PinNote, 'permit' | 'at' | 'pin'>): PinNote {
+    const signature = sign(null, noteBytes(site, note), this.#privateKey).toString('base64url')
+    return { ...note, key: this.key, signature }
+  }
+}
+
+/** Reads the value of an Authorization header. The caller checks the permit. */
+export function readToken(header: string): { readonly key: PinningKey; readonly permit: string } | undefined {
+  const text = /^bearer +pin\.([\w-]{130})$/i.exec(header)?.[1]
+  if (text === undefined) return undefined
+  const bytes = Buffer.from(text, 'base64url')
+  return { key: new PinningKey(bytes.subarray(0, 32)), permit: `0x${bytes.toString('hex', 32)}` }
+}
+
+/** Whether the key of the note has signed it. The caller checks the permit. */
+export function isSignedNote(site: PinnedSite, note: PinNote): boolean {
+  try {
+    const x = Buffer.from(base32.baseDecode(note.key)).toString('base64url')
+    const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    return verify(null, noteBytes(site, note), key, Buffer.from(note.signature, 'base64url'))
+  } catch {
+    return false
+  }
+}
+
+function noteBytes(
+  { network, name }: PinnedSite,
+  { at, pin }: { at: number; pin?: Pin | undefined },
+): Uint8Array {
+  const fields = JSON.stringify([pin?.cid, pin?.name, pin?.origins, pin?.meta])
+  return utf8(`INXT pin\nnetwork: ${network}\nname: ${name}\nat: ${at}\npin: ${fields}`)
+}

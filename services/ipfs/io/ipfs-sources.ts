@@ -1,0 +1,117 @@
+// What followed sites need from outside: IPFS, ENS, and the other edges.
+
+import type { CID } from 'multiformats/cid'
+import { followingApi, type PinNote } from '../../../base/api/following.ts'
+import { createKeyedSemaphore } from '../../../base/concurrency/keyed-semaphore.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { formatCid, parseCid } from '../../../content/dag/cid.ts'
+import { agreedVersion, votersMax } from '../../../content/ipfs/io/agreed-version.ts'
+import type { IpfsClient, IpfsOptions } from '../../../content/ipfs/io/ipfs-client.ts'
+import { requireShortRoot, requireSiteRoot } from '../../../content/ipfs/site-root.ts'
+import { isPinSource } from '../../../registry-contract/signed/pinning-key.ts'
+import type { Host, Peer } from '../../host.ts'
+import type { Sources } from '../followed-site.ts'
+import type { PinNotes } from '../pin-notes.ts'
+
+export type ResolveEns = NonNullable<IpfsOptions['resolveEns']>
+
+const fetchesMax = 4
+/** A slow source must not keep its slot. The next attempt continues with the blocks that have arrived. */
+const fetchMsMax = 10 * 60_000
+const neighboursAsked = 3
+const timeoutMs = 3000
+
+export class IpfsSources implements Sources {
+  readonly #host: Host
+  readonly #notes: PinNotes
+  readonly #resolveEns: ResolveEns
+  readonly #slots = createKeyedSemaphore({ takenMax: fetchesMax, waitingMax: Number.POSITIVE_INFINITY })
+  #opening: Promise<IpfsClient> | undefined
+
+  constructor(host: Host, notes: PinNotes, resolveEns: ResolveEns) {
+    this.#host = host
+    this.#notes = notes
+    this.#resolveEns = resolveEns
+    host.stack.defer(async () => (await this.#opening?.catch(withoutFault))?.[Symbol.dispose]())
+  }
+
+  async lookUp(label: string, source: string): Promise<string | null> {
+    const cid = isPinSource(source)
+      ? await this.#newestPin(label, source)
+      : (await (await this.#client()).resolve({ kind: 'ipns', name: source, path: '' })).cid
+    if (cid === undefined) return null
+    requireShortRoot(cid)
+    return formatCid(cid)
+  }
+
+  async fetch(label: string, source: string, root: string, left: AbortSignal): Promise<void> {
+    const cid = parseCid(root)
+    const client = await this.#client()
+    const release = await this.#slots.take('', left)
+    const late = new AbortController()
+    const cancel = this.#host.clock.after(fetchMsMax, () =>
+      late.abort(new Fault('net/unreachable', `${root} is arriving slowly; the next attempt continues`)),
+    )
+    const signal = AbortSignal.any([left, late.signal])
+    try {
+      client.addProviders(cid, this.#notes.get(label, source)?.pin?.origins ?? [])
+      await this.#host.content.store(label, cid, async options => {
+        await requireSiteRoot(
+          async block => (await options.find(block)) ?? client.getBlock(block, cid, signal),
+          cid,
+        )
+        await client.getDag(cid, { ...options, signal })
+      })
+    } finally {
+      cancel()
+      release?.()
+    }
+  }
+
+  async isHeld(root: string): Promise<boolean> {
+    const { content, sites } = this.#host
+    const holders = (await content.holdersOf(root).catch(withoutFault)) ?? []
+    const cid = parseCid(root)
+    return holders.length > 0 && (await sites.getBlock(cid, cid).catch(withoutFault)) !== undefined
+  }
+
+  /** Only edges that the owner trusts with the secrets of the site may choose its version. */
+  agreedVersion(label: string, source: string): Promise<string | undefined> {
+    return agreedVersion(this.#nearest(this.#host.sites.trustedEdgesOf(label), votersMax), label, source)
+  }
+
+  /** An edge that misses the note reads it from its neighbours later. */
+  async spread(name: string, body: PinNote): Promise<void> {
+    const { peers } = this.#host
+    const others = peers.members().filter(({ peer }) => peer !== peers.self)
+    const call = { params: { name }, body, timeoutMs }
+    await Promise.all(others.map(edge => callEdge(edge, followingApi.note, call).catch(withoutFault)))
+  }
+
+  async #newestPin(name: string, source: string): Promise<CID | undefined> {
+    const call = { params: { name }, query: { source }, timeoutMs }
+    const asking = this.#nearest(this.#host.peers.live(), neighboursAsked).map(async edge => {
+      const note = (await callEdge(edge, followingApi.state, call).catch(withoutFault))?.note
+      if (note !== undefined) this.#notes.add(name, note)
+    })
+    await Promise.all(asking)
+    const note = this.#notes.get(name, source)
+    if (note === undefined) throw new Fault('content/missing', `no edge has a valid pin of ${name}`)
+    return note.pin && parseCid(note.pin.cid)
+  }
+
+  #nearest(edges: readonly Peer[], countMax: number): readonly Peer[] {
+    const { peers } = this.#host
+    const others = edges.filter(({ peer }) => peer !== peers.self)
+    return peers.nearest(others, countMax)
+  }
+
+  #client(): Promise<IpfsClient> {
+    const { settings, origins } = this.#host
+    this.#opening ??= import('../../../content/ipfs/io/ipfs-client.ts').then(
+      ({ IpfsClient }) => new IpfsClient({ settings, guard: origins.guard, resolveEns: this.#resolveEns }),
+    )
+    return this.#opening
+  }
+}

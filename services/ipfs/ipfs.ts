@@ -1,0 +1,72 @@
+// Connects an edge to IPFS: sites follow their names and pins there, and IPFS nodes find the sites of the network.
+
+import { followingApi } from '../../base/api/following.ts'
+import { Fault } from '../../base/fault.ts'
+import { sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { pinSource } from '../../registry-contract/signed/pinning-key.ts'
+import type { Host, Service } from '../host.ts'
+import { ipfsApi } from './api.ts'
+import { multiaddrsOf, routingRoutes, urlOf } from './delegated-routing.ts'
+import { Following } from './following.ts'
+import { IpfsSources, type ResolveEns } from './io/ipfs-sources.ts'
+import { PinNotes } from './pin-notes.ts'
+import { pinningRoutes } from './pinning-service.ts'
+
+const notFollowing = { source: null, root: null, isCurrent: false, isBusy: false, problem: null }
+
+export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Service> {
+  const { settings, peers } = host
+  const suffix = settings['edge.suffix']
+  const notes = new PinNotes(host, (label, source) => following.find(label, source) !== undefined)
+  await notes.restore()
+  const sources = new IpfsSources(host, notes, resolveEns)
+  const following: Following = new Following(host, sources)
+  const self = () => peers.registered().find(({ peer }) => peer === peers.self)
+  const addresses = (): string[] => [self()].flatMap(edge => (edge ? multiaddrsOf(edge, suffix) : []))
+  const advertisements =
+    settings['ipfs.indexers'] === ''
+      ? undefined
+      : await (await import('./io/announce-to-indexers.ts')).announceToIndexers(host, addresses)
+  return {
+    routes: {
+      ...routingRoutes(host),
+      ...pinningRoutes(host, {
+        following,
+        notes,
+        spread: (name, note) => sources.spread(name, note),
+        delegates: () => addresses().map(address => `${address}/p2p/${peers.self}`),
+      }),
+      ...serve(followingApi.state, ({ params: { name }, query }) => {
+        const [site, edge] = [following.find(name, query.source), self()]
+        if (edge === undefined) throw new Fault('net/unreachable', 'this edge is not registered yet')
+        const note = site && notes.get(name, site.source)
+        return { ...(site?.state() ?? notFollowing), note, url: urlOf(edge, suffix) }
+      }),
+      ...serve(
+        followingApi.prepare,
+        host.publishers,
+        ({ params: { name }, body: { source, note }, caller }) => {
+          if (caller.grant.root !== sourceRoot(source))
+            throw new Fault('access/denied', 'the grant is for another source')
+          // This rejects a source that no contenthash can name.
+          sourceContenthash(source)
+          following.prepare(name, source)
+          if (note !== undefined) notes.add(name, note)
+          return {}
+        },
+      ),
+      ...serve(followingApi.note, ({ params: { name }, body }) => {
+        if (notes.add(name, body)) following.find(name, pinSource(body.key))?.refresh()
+        return {}
+      }),
+      ...serve(ipfsApi.advertisement, ({ params }) => {
+        const bytes = advertisements?.get(params.cid)
+        if (bytes !== undefined) return bytes
+        throw new Fault('content/missing', 'this edge has no such advertisement', {
+          hint: 'An edge advertises its sites if ipfs.indexers is set.',
+        })
+      }),
+    },
+  }
+}
