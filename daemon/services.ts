@@ -1,6 +1,7 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
 import { join } from 'node:path'
+import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
 import { openCache } from '../services/cache/cache.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
@@ -35,6 +36,11 @@ function ensResolver(host: Host): ResolveEns {
   return async name => {
     const { contentOf, openEns } = await import('./ens/open-ens.ts')
     opening ??= openEns({ ...host, folder: join(host.folder, 'following') })
-    return contentOf(await (await opening).lookUp(name))
+    const record = await (await opening).lookUp(name).catch(cause => {
+      // Publishers read this message, and cannot know which endpoints are meant.
+      if (!isFault(cause, 'chain/unreachable')) throw cause
+      throw new Fault(cause.code, `The edge cannot read ENS through its ens.rpc. ${cause.message}`, { cause })
+    })
+    return contentOf(record)
   }
 }

@@ -98,7 +98,9 @@ export async function pinKey(typed: string | undefined, options: PublishingOptio
   terminal.line(`  ipfs pin remote service add ${name} ${endpoint} KEY`)
   terminal.line(`  ipfs pin remote add --service ${name} CID`)
   if (!endpoint.startsWith('https:'))
-    terminal.line(`  ${terminal.paint('yellow', 'note')} no edge has HTTPS, so the key travels unencrypted`)
+    terminal.line(
+      `  ${terminal.paint('yellow', 'note')} the endpoint has no HTTPS, so the key travels unencrypted`,
+    )
   printProblems(terminal, edges)
   terminal.line()
 }

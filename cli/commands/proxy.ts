@@ -9,7 +9,7 @@ import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import { RuleFiles } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
-import { cidOf } from '../../client/publish/point-name.ts'
+import { liveVersion } from '../../client/publish/follow-source.ts'
 import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
 import { liveEdges } from '../../client/status.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -70,7 +70,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
   await using chain = await openChainFor(options)
   using blocks = readBlocksFrom(await liveEdges(network))
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
-  const live = await RuleFiles.read(blocks.get, cidOf(contenthash))
+  const live = await RuleFiles.read(blocks.get, await liveVersion(network.edges, name, contenthash))
   const terminal = options.json ? quiet : createTerminal()
   if (options.url === undefined && options.rules === undefined) {
     const { origins, rules } = live.settings

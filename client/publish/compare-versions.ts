@@ -45,6 +45,9 @@ async function read(
   const known = path === '' ? undefined : (sizeOf?.(path) ?? (cid.code === rawCodec ? totalBytes : undefined))
   if (known !== undefined) return { sizeBytes: known }
   const node = decodeNode(cid, await get(cid))
+  // A root that is a file is served as the start page.
+  if (node.kind === 'file' && path === '')
+    return { entries: new Map([['index.html', { cid, totalBytes: node.sizeBytes }]]) }
   if (node.kind === 'file') return { sizeBytes: node.sizeBytes }
   if (node.kind === 'symlink') return { sizeBytes: 0 }
   const entries = new Map<string, Link>()

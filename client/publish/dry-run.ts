@@ -13,6 +13,7 @@ import { addressesOf } from '../network-profile.ts'
 import { type OpenChain, openChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
+import { liveVersion } from './follow-source.ts'
 import { type FolderRequest, type FolderSummary, importFor, summaryOf } from './hash-and-upload.ts'
 import { cidOf, pointingExpense, registrationExpense } from './point-name.ts'
 import { localTree } from './read-local-folder.ts'
@@ -53,13 +54,13 @@ export async function planPublication(
   })
   const record = await readName(chain.reader, addresses, name)
   const isFree = (await chain.reader.now()) * 1000 >= record.expiresAt
-  const live = isFree ? undefined : cidOf(record.contenthash)
+  const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges)
   const changes = await compareVersions(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
     localTree(imported),
   )
-  const isPointed = isLive && live !== summaryOf(name, imported).root
+  const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   const gasPrice = await readGasPrice(chain.rpc, addresses.chainId)

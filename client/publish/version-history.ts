@@ -118,7 +118,9 @@ export function earlierVersion(versions: readonly SiteVersion[], steps: number):
   if (steps > 0 && cid) return cid
   const why =
     versions[steps] !== undefined
-      ? 'there was no site then'
+      ? versions[steps].follows
+        ? 'the site followed a source then; use `inxt follow`'
+        : 'there was no site then'
       : versions.length < 2
         ? 'there is no earlier version'
         : `there are ${versions.length - 1} earlier versions`

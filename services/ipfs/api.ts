@@ -1,4 +1,4 @@
-// The routes that IPFS nodes and tools use: delegated routing, advertisements for indexers, and the Pinning Service API.
+// The routes for IPFS nodes and tools: delegated routing, advertisements for indexers, and the Pinning Service API.
 
 import * as v from 'valibot'
 import { pinObject } from '../../base/api/following.ts'

@@ -163,6 +163,7 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     await allShow('imported', '<h1>Home</h1>')
     const plan = await json('publish', `/ipfs/${cid}/index.html`, 'imported', '--dry-run', ...sources)
     assert.equal(plan.files, 1)
+    assert.ok(plan.changes.every(({ path }: { path: string }) => !['', 'index.html'].includes(path)))
     assert.match(
       await refusal('publish', `ipfs://${cid}/film.bin`, 'imported', ...sources),
       /neither a folder nor/,
