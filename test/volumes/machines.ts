@@ -47,11 +47,9 @@ export async function openMachines(
   settings: object,
 ): Promise<TestbedNetwork> {
   const network = await openTestbedNetwork(machines, size, stack, settings)
-  // The owner is near this edge.
-  const near = network.edges[1]!
-  await writeNetwork(folder, { ...network, edges: [near] })
+  await writeNetwork(folder, network)
   await until('every machine is offered', 120_000, async () => {
-    const { machines } = await callEdge(near, hostingApi.machines)
+    const { machines } = await callEdge(network.edges[0]!, hostingApi.machines)
     return machines.filter(({ rttMs }) => rttMs !== null).length === size || undefined
   })
   return network
