@@ -16,7 +16,7 @@ import { Shop } from '../../test/volumes/shop.ts'
 enterPrivateNetwork()
 
 const megabytes = 1000 * Number(process.argv.slice(2).find(word => Number(word) > 0) ?? 5)
-const rowsEach = 60
+const rowsEach = 40
 const file = '$PGDATA/ballast'
 const overwrite = `while busybox sleep 1; do
   dd if=/dev/urandom of=${file} bs=1000000 count=1 seek=$((RANDOM % ${megabytes})) conv=notrunc
@@ -60,6 +60,7 @@ await until('all machines have the volume', 3_600_000, async () => {
 log('writing')
 shop.startClient()
 const writeWithWaitMs = await measureWrites()
+log(`a write takes ${writeWithWaitMs} ms with the wait`)
 await deploy('never')
 const writeWithoutWaitMs = await measureWrites()
 

@@ -1,8 +1,9 @@
 // Three edges that run applications, and the folder of their owner.
 
+import { spawnSync } from 'node:child_process'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { writeNetwork } from '../../client/network-profile.ts'
@@ -10,7 +11,7 @@ import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { containerTools, writeStorage } from '../e2e/container-image.ts'
-import { until } from '../e2e/devnet.ts'
+import { processesNaming, until } from '../e2e/devnet.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 
@@ -47,6 +48,17 @@ export async function openMachines(
   settings: object,
 ): Promise<TestbedNetwork> {
   const network = await openTestbedNetwork(machines, size, stack, settings)
+  // Edges that stop one after the other would pass the applications on, and be killed while they start them.
+  stack.defer(async () => {
+    spawnSync(
+      'kill',
+      network.edges.map(({ pid }) => `${pid}`),
+    )
+    const edgesFolder = dirname(dirname(network.walletFiles[0]!))
+    await until('all programs have ended', 120_000, async () => {
+      return (await processesNaming(join(edgesFolder, 'edge-'))).length === 0 || undefined
+    })
+  })
   await writeNetwork(folder, network)
   await until('every machine is offered', 120_000, async () => {
     const { machines } = await callEdge(network.edges[0]!, hostingApi.machines)

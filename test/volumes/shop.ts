@@ -56,7 +56,9 @@ export class Shop implements AsyncDisposable {
 
   async exec(service: string, script: string): Promise<void> {
     const words = this.words('exec', 'shop', '-i', '--service', service, '--', 'sh', '-c', script)
-    const { code, stderr } = await ran('sh', ['-c', '"$@" < /dev/null', 'sh', ...words])
+    const { code, stderr } = await ran('sh', ['-c', '"$@" < /dev/null', 'sh', ...words], {
+      timeoutMs: 3_600_000,
+    })
     assert.equal(code, 0, stderr)
   }
 
