@@ -74,6 +74,8 @@ class Machines extends TestNetwork {
   readonly cannotStart = new Set<number>()
   /** These machines are alive, and reach only each other. */
   readonly cutOff = new Set<number>()
+  /** These edges are of release 42b76520, and give these answers. */
+  readonly earlier = new Map<string, AppResponse>()
   /** Holds the disks by machine and tenure. */
   readonly disks = new Map<string, Disk>()
   /** Clients have seen these rows. */
@@ -112,7 +114,8 @@ class Machines extends TestNetwork {
       states: createInstanceStates(
         host,
         name => reconciler.answer(name),
-        async ({ peer }, name) => this.#reconcilers.get(this.#reach(number, peer))!.answer(name),
+        async ({ peer }, name) =>
+          this.earlier.get(peer) ?? this.#reconcilers.get(this.#reach(number, peer))!.answer(name),
       ),
       copies: this.#copiesOf(number, host),
       containers: {
@@ -485,6 +488,18 @@ test('a member that cannot fetch copies holds up the responses for half a minute
   assert.match(machines.answerOf(1).why, /no other machine has the newest copy/)
   await machines.pass(20_000)
   assert.ok(machines.confirmed.length > 35)
+})
+
+test('no machine takes the volumes while an edge of the release runs the application', async () => {
+  const machines = new Machines(withVolume)
+  await machines.stop(3)
+  const { peers } = machines.start(3)
+  machines.earlier.set(peers.self, { state: 'running', root: 'first', why: '' })
+  await machines.pass(40_000)
+  assert.equal(machines.peak, 0)
+  await machines.stop(3)
+  await machines.pass(15_000)
+  assert.deepEqual(machines.running(), ['first at 1'])
 })
 
 test('the volumes pass a machine by that cannot start the application', async () => {
