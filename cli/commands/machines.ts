@@ -29,7 +29,7 @@ export async function machines(options: MachinesOptions): Promise<void> {
     architecture: options.arch,
   }
   const isAsked = needs.processors > 0 || needs.memoryBytes > 0
-  const found = (await readMachines(network, needs, options.near)).map(machine => {
+  const found = (await readMachines(network, needs, options.near, true)).map(machine => {
     const { cpu, memoryBytes } = machine
     const priceInxt = monthlyPrice(machine, isAsked ? needs : { processors: cpu, memoryBytes })
     const why = misfit(machine, needs)
@@ -45,8 +45,8 @@ export async function machines(options: MachinesOptions): Promise<void> {
   terminal.line()
   terminal.table(
     ['machine', 'country', 'processors', 'memory', 'Mbit/s', 'alive', 'INXT a month', 'round trip', ''],
-    found.map(({ edge, country, cpu, memoryBytes, priceInxt, rttMs, why, measured }) => [
-      edge,
+    found.map(({ edge, engine, country, cpu, memoryBytes, priceInxt, rttMs, why, measured }) => [
+      engine === 'kubernetes' ? `${edge} (cluster)` : edge,
       country ?? 'unknown',
       `${cpu}`,
       sizeText(memoryBytes),

@@ -161,6 +161,7 @@ async function change(request: {
 }): Promise<void> {
   const { network, name, root, options, done, undo } = request
   const terminal = options.json ? quiet : createTerminal()
+  await (await import('./app/app.ts')).refuseVolumeMove(network, name, root)
   terminal.line()
   const changed = await switchVersion({
     ...sessionOptions(options, network, terminal),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
 import type { Application } from './application.ts'
-import { EngineChoice, engineProblem } from './engine-choice.ts'
+import { areVolumesApart, EngineChoice, engineProblem } from './engine-choice.ts'
 import type { Machine } from './placement.ts'
 
 /** Clusters have capital letters. The first machine is the nearest. */
@@ -90,4 +90,13 @@ test('a machine whose engine has changed does not start with empty volumes', () 
     [engineProblem(withVolume, 'podman'), engineProblem(inCluster, 'kubernetes')],
     [undefined, undefined],
   )
+})
+
+test('a rollback across engines or clusters would leave the data behind', () => {
+  const versions = [withVolume, inCluster, { ...inCluster, machines: ['L'] }, { ...withVolume, services: [] }]
+  assert.deepEqual(
+    versions.map(version => areVolumesApart(inCluster, version)),
+    [true, false, true, false],
+  )
+  assert.equal(areVolumesApart(withVolume, { ...withVolume, machines: ['b', 'a'] }), false)
 })

@@ -28,6 +28,12 @@ export function engineProblem(application: Application, engine: EngineName): str
     : `its volumes ${volumes} are for machines with Podman, and this machine is a cluster`
 }
 
+/** Whether both versions have volumes, and would not find the same data in them. */
+export function areVolumesApart(...versions: [Application, Application]): boolean {
+  const [one, other] = versions.map(({ volumeEngine, machines }) => volumeEngine && machines[0])
+  return one !== other && versions.every(version => volumesOf(version).length > 0)
+}
+
 /** Narrows the machines among which a deployment chooses. */
 export class EngineChoice {
   /** Whether the owner leaves the data of the published version behind. */
@@ -80,8 +86,9 @@ export class EngineChoice {
     const isBound = hasVolumes && this.#holder === 'kubernetes'
     if (refusal !== undefined && (isBound || !others.some(fits))) throw refusal
     const [peer] = this.#before?.machines ?? []
-    const holder = machines.find(one => one.peer === peer && isCluster(one))
-    if (isBound && holder !== undefined) return [holder]
+    // An edge of release 42b76520 lists machines without their engine.
+    const holder = machines.find(one => one.peer === peer && one.engine !== 'podman')
+    if (isBound && holder !== undefined) return [{ ...holder, engine: 'kubernetes' }]
     if (isBound && !this.#mayGiveUp)
       throw new Fault(
         'input/invalid',

@@ -1,5 +1,5 @@
 // A Kubernetes cluster of one node in the network namespace of a check: etcd, the control plane, a kubelet, containerd,
-// CoreDNS and a registry. It has no kube-proxy, and its network plugin enforces no policies.
+// CoreDNS and two registries. It has no kube-proxy, and its network plugin enforces no policies.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
@@ -13,6 +13,10 @@ import { ran, until } from '../e2e/devnet.ts'
 import { clusterPrograms } from './downloads.ts'
 
 export const registry = '127.0.0.1:5000'
+export const privateRegistry = '127.0.0.1:5001'
+export const login = 'edge:secret'
+/** This is the login with bcrypt. */
+const hashedLogin = 'edge:$2b$04$NogeKGysIYimDPoBtyIC1.j.X/tOp2fLe62RY2QsuKKvgmxORk0ai'
 export const helperImage = `${registry}/busybox:1`
 const nodeAddress = '10.88.0.1'
 const server = 'https://127.0.0.1:6443'
@@ -41,7 +45,7 @@ wait`
 export class TestCluster {
   readonly #folder: string
   readonly #token = randomUUID()
-  readonly #children = new Map<string, ChildProcess>()
+  readonly #children = new Set<ChildProcess>()
 
   constructor(folder: string) {
     this.#folder = folder
@@ -105,14 +109,13 @@ export class TestCluster {
 
   /** The API server answers nothing during `action`. */
   async whileSilent(action: () => Promise<void>): Promise<void> {
-    const child = this.#children.get('kube-apiserver')!
+    const child = [...this.#children].find(({ spawnfile }) => spawnfile === 'kube-apiserver')!
     child.kill('SIGSTOP')
     await action().finally(() => child.kill('SIGCONT'))
   }
 
   async stop(): Promise<void> {
-    for (const child of [...this.#children.values()].reverse())
-      if (child.kill('SIGKILL')) await once(child, 'exit')
+    for (const child of [...this.#children].reverse()) if (child.kill('SIGKILL')) await once(child, 'exit')
     const remove = (group: string): void => {
       for (const entry of readdirSync(group, { withFileTypes: true }))
         if (entry.isDirectory()) remove(join(group, entry.name))
@@ -136,10 +139,7 @@ export class TestCluster {
   #run(program: string, ...words: string[]): void {
     const log = openSync(this.#file(`${program}.log`), 'a')
     const env = { PATH: `${clusterPrograms}:${process.env['PATH']}` }
-    this.#children.set(
-      program,
-      spawn(program, words, { cwd: this.#folder, stdio: ['ignore', log, log], env }),
-    )
+    this.#children.add(spawn(program, words, { cwd: this.#folder, stdio: ['ignore', log, log], env }))
   }
 
   async #startControlPlane(): Promise<void> {
@@ -168,14 +168,15 @@ export class TestCluster {
     this.#run('kube-scheduler', ...common)
   }
 
-  /** Its image of BusyBox also holds the namespaces of pods. */
+  /** The image of BusyBox also holds the namespaces of pods. */
   async #startRegistry(): Promise<void> {
-    await this.#write('registry.yaml', {
-      version: '0.1',
-      storage: { filesystem: { rootdirectory: this.#file('registry') } },
-      http: { addr: registry },
-    })
-    this.#run('docker-registry', 'serve', 'registry.yaml')
+    await this.#write('logins', `${hashedLogin}\n`)
+    for (const addr of [registry, privateRegistry]) {
+      const auth = addr === registry ? undefined : { htpasswd: { realm: 'images', path: 'logins' } }
+      const storage = { filesystem: { rootdirectory: this.#file(`registry-${addr}`) } }
+      await this.#write(`${addr}.yaml`, { version: '0.1', storage, http: { addr }, auth })
+      this.#run('docker-registry', 'serve', `${addr}.yaml`)
+    }
     await mkdir(this.#file('busybox/bin'), { recursive: true })
     await copyFile('/bin/busybox', this.#file('busybox/bin/busybox'))
     for (const name of execFileSync('/bin/busybox', ['--list'], { encoding: 'utf8' }).trim().split('\n'))

@@ -14,11 +14,11 @@ import { password, writeImage } from '../e2e/container-image.ts'
 import { inxt, projectRoot, type Ran, ran, reservePlace, startDevnet, until } from '../e2e/devnet.ts'
 import { fetchSite } from '../e2e/reader.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { helperImage, registry, TestCluster } from './cluster.ts'
+import { helperImage, login, privateRegistry, registry, TestCluster } from './cluster.ts'
 
 enterPrivateNetwork()
 
-/** Both servers use port 8000. Redis starts as root, and fails its health check once `/sick` exists in its volume. */
+/** Both servers use port 8000. Redis starts as root, and fails its health check while it has the file /sick. */
 const shop = (start: string) => `
 services:
   web:
@@ -41,9 +41,9 @@ services:
     environment: [PASSWORD]
     volumes: ["data:/data", "./settings:/etc/redis:ro"]
     healthcheck:
-      test: "! busybox rm /data/sick && redis-cli -p 8000 -a \${PASSWORD} ping"
+      test: "test ! -e /sick && redis-cli -p 8000 -a \${PASSWORD} ping"
       interval: 5s
-      retries: 1
+      retries: 4
       start_period: 30s
     mem_limit: 64m
 volumes: { data: }
@@ -151,12 +151,15 @@ before(async () => {
   process.kill(own.pid, 'SIGTERM')
   await until('the edge has ended', deadlineMs, async () => !existsSync(`/proc/${own.pid}`) || undefined)
   const file = join(data, 'edge-2', 'edge.json')
+  const registryAuth = join(place.folder, 'registry.json')
+  await writeFile(registryAuth, JSON.stringify({ auths: { [privateRegistry]: { auth: btoa(login) } } }))
   // Debian's containerd has no user namespaces.
   const hosting = {
     run: 'on',
     engine: 'kubernetes',
     kubeconfig,
-    registry: `http://${registry}/apps`,
+    registry: `http://${privateRegistry}/apps`,
+    registryAuth,
     helperImage,
     userNamespaces: 'off',
     processors: 2,
@@ -166,6 +169,8 @@ before(async () => {
   await startEdge()
 })
 after(() => stack.disposeAsync())
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => stack.disposeAsync().finally(() => process.exit(1)))
 
 test('the rights of the edge suffice, and end at the namespaces of its applications', async () => {
   const folder = join(data, 'edge-2')
@@ -203,7 +208,8 @@ test('an application without volumes is updated without a gap, and leaves nothin
     '--engine',
     'kubernetes',
   )
-  assert.match(sick.stderr, /the service web fails its health check.*no answer/s)
+  assert.match(sick.stderr, /the service web fails its health check/)
+  await untilLogged('page', /Startup probe failed: no answer/)
   await cluster.whileSilent(async () => {
     await until(
       'the edge notices',
@@ -259,8 +265,9 @@ test('services start in order, find each other, and run commands', async () => {
 test('no write is lost by updates, a failing health check, or restarts of the edge', async t => {
   const [namespace] = await namespacesOf('shop')
   const writers = async () =>
-    (await cluster.get(`/api/v1/namespaces/${namespace}/pods?labelSelector=app.kubernetes.io/component=db`))
-      .items
+    (
+      await cluster.get(`/api/v1/namespaces/${namespace}/pods?labelSelector=app.kubernetes.io/component=db`)
+    ).items.filter((pod: { spec: { nodeName?: string } }) => pod.spec.nodeName)
   const watched = new AbortController()
   t.after(() => watched.abort())
   const mostWriters = new Set<number>()
@@ -277,11 +284,14 @@ test('no write is lost by updates, a failing health check, or restarts of the ed
     )
   })
   await keepsWrites(() => output(deploy('shop', shop('/bin/start-redis'))))
+  await keepsWrites(() =>
+    cluster.kubectl('delete', 'pods', '-n', namespace!, '-l', 'app.kubernetes.io/component=db'),
+  )
   watched.abort()
   await watching
   assert.deepEqual([...mostWriters].sort(), [0, 1])
   await keepsWrites(async () => {
-    await output(app('exec', 'shop', '--service', 'db', '--', 'busybox', 'touch', '/data/sick'))
+    await output(app('exec', 'shop', '--service', 'db', '--', 'busybox', 'touch', '/sick'))
     await until(
       'the kubelet restarts it',
       deadlineMs,
@@ -311,6 +321,7 @@ test('a volume leaves the cluster and returns only by export and import', async 
     await keepsWrites(async () => {
       await output(app('volume export', 'shop', 'data', archive))
       await output(move(engine, '--drop-volumes'))
+      assert.match((await inxt(['rollback', 'shop', '--data', data])).stderr, /has its volumes elsewhere/)
       await output(app('volume import', 'shop', 'data', archive, '--yes'))
     })
 })

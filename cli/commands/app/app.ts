@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApplicationResponse, type EngineName, hostingApi } from '../../../base/api/hosting.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
@@ -31,7 +31,7 @@ import {
   volumesOf,
 } from '../../../services/hosting/application.ts'
 import type { ComposeApplication } from '../../../services/hosting/compose/compose-file.ts'
-import { EngineChoice, isCluster } from '../../../services/hosting/engine-choice.ts'
+import { areVolumesApart, EngineChoice, isCluster } from '../../../services/hosting/engine-choice.ts'
 import { readCopies } from '../../../services/hosting/io/read-copies.ts'
 import { sealFiles } from '../../../services/hosting/io/sealed-files.ts'
 import { checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
@@ -384,4 +384,18 @@ async function readPublished({ edges }: Network, root: string): Promise<string> 
   const parts: Uint8Array[] = []
   for await (const part of readFileContent({ get, cid: found.cid })) parts.push(part)
   return Buffer.concat(parts).toString('utf8')
+}
+
+/** Fault input/invalid if the version `root` is an application that would not find the data of the published one. */
+export async function refuseVolumeMove(network: Network, name: string, root: string): Promise<void> {
+  const before = await readBefore(network, name).catch(withoutFault)
+  const next = before && (await readPublished(network, root).then(parseApplication).catch(withoutFault))
+  if (next === undefined || !areVolumesApart(before!, next)) return
+  throw new Fault(
+    'input/invalid',
+    `that version of ${name} has its volumes elsewhere, without the newer data`,
+    {
+      hint: 'Deploy its Compose file instead, which keeps the present volumes.',
+    },
+  )
 }

@@ -71,9 +71,9 @@ test('app export gives each service its pod, within a namespace with limits', as
   const { objects } = await exported(t, shop)
   assert.equal(
     [...objects.keys()].join(' ').replace(/my-data-\w{6}/, 'my-data'),
-    'Namespace/inxt-app-shop ResourceQuota/application NetworkPolicy/application NetworkPolicy/entrance ' +
-      'PersistentVolumeClaim/my-data ' +
-      'Service/web Service/setup Service/db Service/shop Deployment/web Job/setup Deployment/db',
+    'Namespace/inxt-app-shop PersistentVolumeClaim/my-data ResourceQuota/application NetworkPolicy/application ' +
+      'NetworkPolicy/entrance Service/web Service/setup Service/db Service/shop ' +
+      'Deployment/web Job/setup Deployment/db',
   )
   assert.equal(objects.get('ResourceQuota/application').spec.hard['limits.cpu'], '750m')
   assert.equal(objects.get('Deployment/db').spec.strategy.type, 'Recreate')

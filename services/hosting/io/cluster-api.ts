@@ -5,10 +5,9 @@
 
 import type { IncomingMessage } from 'node:http'
 import { Agent, type RequestOptions, request } from 'node:https'
-import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
-import { WebSocketHandler } from '@kubernetes/client-node/dist/web-socket-handler.js'
+import { type ChannelSocket, WebSocketHandler } from '@kubernetes/client-node/dist/web-socket-handler.js'
 import { Fault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { type ClusterObject, type Kind, kinds } from '../kubernetes/application-objects.ts'
@@ -26,20 +25,7 @@ export class ClusterFault extends Fault {
   }
 }
 
-export interface Execution {
-  readonly namespace: string
-  readonly pod: string
-  readonly container: string
-  readonly command: readonly string[]
-  readonly hasTerminal?: boolean
-  readonly input?: Readable
-  readonly signal: AbortSignal
-  /** The command waits while its output is not read. */
-  readonly read: (kind: 'output' | 'errorOutput', source: Readable) => Promise<unknown>
-}
-
 const timeoutMs = 20_000
-const channels = { input: 0, output: 1, errorOutput: 2, status: 3, close: 255 }
 
 export function pathOf(kind: Kind, namespace: string | undefined, name = ''): string {
   const [version, plural] = kinds[kind]
@@ -145,79 +131,27 @@ export class ClusterApi {
     throw new ClusterFault(what, message, status)
   }
 
-  /** Returns the exit code. The client's `Exec` would buffer any amount of input and output. */
-  async execute({
-    namespace,
-    pod,
-    container,
-    command,
-    hasTerminal = false,
-    input,
-    signal,
-    read,
-  }: Execution): Promise<number> {
-    const query = new URLSearchParams({
-      container,
-      stdout: 'true',
-      stderr: `${!hasTerminal}`,
-      tty: `${hasTerminal}`,
+  /** Opens a WebSocket whose messages begin with the number of a channel. */
+  connect(path: string, onBytes: (channel: number, bytes: Buffer) => void): Promise<ChannelSocket> {
+    return new Promise((resolve, reject) => {
+      let isLate = false
+      const timer = setTimeout(() => {
+        isLate = true
+        reject(silence(new Error('the connection was not accepted in time')))
+      }, timeoutMs)
+      const take = (channel: number, bytes: Buffer): true => {
+        onBytes(channel, bytes)
+        return true
+      }
+      new WebSocketHandler(this.#config)
+        .connect(path, null, take)
+        .then(socket => (isLate ? socket.terminate() : resolve(socket)))
+        .catch(({ message }) =>
+          reject(new ClusterFault(`the cluster cannot run the command: ${message}`, '')),
+        )
+        .finally(() => clearTimeout(timer))
     })
-    query.set('stdin', `${input !== undefined}`)
-    for (const word of command) query.append('command', word)
-    const outputs = { output: new PassThrough(), errorOutput: new PassThrough() }
-    let status = ''
-    const onMessage = (channel: number, bytes: Buffer): boolean => {
-      const output = channel === channels.output ? outputs.output : outputs.errorOutput
-      if (channel === channels.status) status += bytes
-      else if (channel !== channels.close && bytes.length > 0 && !output.write(bytes)) socket?.pause()
-      return true
-    }
-    let socket: Awaited<ReturnType<WebSocketHandler['connect']>> | undefined
-    const connecting = new WebSocketHandler(this.#config).connect(
-      `${pathOf('Pod', namespace, pod)}/exec?${query}`,
-      null,
-      onMessage,
-    )
-    const opened = await connecting.catch(event => {
-      throw new ClusterFault('the cluster cannot run the command', `${event.message}`)
-    })
-    socket = opened
-    const closed = new Promise(resolve => opened.once('close', resolve))
-    const end = (): void => opened.terminate()
-    signal.addEventListener('abort', end)
-    if (signal.aborted) end()
-    const send = (...parts: Uint8Array[]) =>
-      new Promise(resolve => opened.send(Buffer.concat(parts), resolve))
-    const sendInput = async (source: Readable): Promise<void> => {
-      for await (const bytes of source.iterator({ destroyOnReturn: false }))
-        await send(Uint8Array.of(channels.input), bytes)
-      await send(Uint8Array.of(channels.close, channels.input))
-    }
-    if (input !== undefined) sendInput(input).catch(end)
-    const reading = (['output', 'errorOutput'] as const).map(kind =>
-      read(
-        kind,
-        outputs[kind].on('drain', () => opened.resume()),
-      ),
-    )
-    void closed.then(() => Object.values(outputs).map(output => output.end()))
-    try {
-      await Promise.all([closed, ...reading])
-    } finally {
-      signal.removeEventListener('abort', end)
-      end()
-    }
-    return exitCodeOf(status)
   }
-}
-
-function exitCodeOf(status: string): number {
-  if (status === '') throw new ClusterFault('the connection to the command has broken off', '')
-  const { status: outcome, reason, details, message } = JSON.parse(status)
-  if (outcome === 'Success') return 0
-  if (reason === 'NonZeroExitCode') return Number(details.causes[0].message)
-  // Only the owner reads this message.
-  throw new Fault('app/failed', `${message}`)
 }
 
 function silence(error: unknown): ClusterFault {

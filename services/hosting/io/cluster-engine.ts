@@ -18,6 +18,7 @@ import { idOf, labelNames, namespaceOf, shortHash } from '../kubernetes/object-n
 import { imageArchitecture } from '../placement.ts'
 import { checkSetup } from './check-cluster.ts'
 import { type ClusterApi, ClusterFault } from './cluster-api.ts'
+import { runCommand } from './cluster-command.ts'
 import { ClusterInstance } from './cluster-instance.ts'
 import { ClusterNamespace } from './cluster-namespace.ts'
 import { ClusterVolumes } from './cluster-volumes.ts'
@@ -75,7 +76,7 @@ export class ClusterEngine implements Engine {
     const signal = AbortSignal.any([over.signal, AbortSignal.timeout(executeMs)])
     const texts = { output: '', errorOutput: '' }
     try {
-      const code = await this.#api.execute({
+      const code = await runCommand(this.#api, {
         ...instanceOf(running).placeOf(service),
         command,
         signal,
@@ -96,16 +97,11 @@ export class ClusterEngine implements Engine {
     }
   }
 
-  async attach(
-    running: Running,
-    { service, command, hasTerminal }: Command,
-    session: Session,
-  ): Promise<number> {
+  async attach(running: Running, { service, ...command }: Command, session: Session): Promise<number> {
     const { input, signal, send: read } = session
-    return this.#api.execute({
+    return runCommand(this.#api, {
       ...instanceOf(running).placeOf(service),
-      command,
-      hasTerminal,
+      ...command,
       input,
       signal,
       read,

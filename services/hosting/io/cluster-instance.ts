@@ -13,7 +13,8 @@ import { type ApplicationObjects, volumePodName } from '../kubernetes/applicatio
 import { idOf } from '../kubernetes/object-names.ts'
 import { containerOf, podOf, Rollout } from '../kubernetes/rollout.ts'
 import { createPacer } from '../limit-byte-rate.ts'
-import { type ClusterApi, ClusterFault, type Execution, pathOf } from './cluster-api.ts'
+import { type ClusterApi, ClusterFault, pathOf } from './cluster-api.ts'
+import type { Execution } from './cluster-command.ts'
 import { ClusterLogs } from './cluster-logs.ts'
 import type { ClusterNamespace } from './cluster-namespace.ts'
 import { answers, slowMs } from './entrance-check.ts'
@@ -147,10 +148,11 @@ export class ClusterInstance implements Instance {
         await namespace.endPods()
         this.#pods = []
         const endsAt = performance.now() + volumePodMs
-        await api.apply(objects.volumePod(volume))
         while (!containerOf((await namespace.pods())[0])?.state?.running) {
           if (performance.now() > endsAt)
             throw new Fault('app/failed', 'the pod for the volume does not start')
+          // The quota refuses the pod until the cluster has counted those that have ended.
+          await api.apply(objects.volumePod(volume)).catch(this.#options.onFault)
           await delay(intervalMs)
         }
         await action({ namespace: namespace.name, pod: volumePodName, container: volumePodName })

@@ -15,7 +15,8 @@ import type { Host } from '../../host.ts'
 import type { Running } from '../deployment.ts'
 import { type ApplicationObjects, volumePodFolder } from '../kubernetes/application-objects.ts'
 import { dataFolder } from '../kubernetes/pod-template.ts'
-import type { ClusterApi, Execution } from './cluster-api.ts'
+import type { ClusterApi } from './cluster-api.ts'
+import { type Execution, runCommand } from './cluster-command.ts'
 import type { ClusterInstance, Place } from './cluster-instance.ts'
 import { ClusterNamespace } from './cluster-namespace.ts'
 
@@ -170,7 +171,7 @@ export class ClusterVolumes {
     failure = 'tar failed',
   ): Promise<void> {
     let problem = ''
-    const code = await this.#api.execute({
+    const code = await runCommand(this.#api, {
       ...place,
       ...streams,
       command: ['/bin/busybox', 'sh', '-c', `cd ${volumePodFolder} && ${script}`],

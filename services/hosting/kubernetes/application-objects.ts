@@ -75,8 +75,9 @@ export class ApplicationObjects {
   all(): ClusterObject[] {
     return [
       this.namespace,
-      ...this.limits,
+      // A cluster refuses claims until it has counted the use of a new quota.
       ...this.claims.values(),
+      ...this.limits,
       ...this.settings,
       ...this.workloads.values(),
     ]
@@ -125,8 +126,6 @@ export class ApplicationObjects {
       'limits.memory': `${sum(({ memoryBytes }) => memoryBytes)}`,
       pods: `${pods.length}`,
       persistentvolumeclaims: `${claimsMax}`,
-      'services.nodeports': '0',
-      'services.loadbalancers': '0',
     }
     return this.#object('ResourceQuota', 'application', { spec: { hard } })
   }
@@ -208,11 +207,11 @@ export class ApplicationObjects {
     const template = { metadata: { labels }, spec }
     if (service.isEntrance) labels[labelNames.entrance] = 'true'
     const others = volumesOf({ services: services.filter(other => other !== service) })
+    // A deleted pod is replaced while it still runs, and ReadWriteOnce does not keep two pods on one node apart.
+    if (service.volumes?.length) spec.affinity = { podAntiAffinity: onNodeOf(this.#selectorOf(service)) }
     if (service.volumes?.some(volume => others.includes(volume.name))) {
       labels[labelNames.sharing] = 'true'
-      const labelSelector = { matchLabels: { [labelNames.sharing]: 'true' } }
-      const terms = [{ labelSelector, topologyKey: 'kubernetes.io/hostname' }]
-      spec.affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } }
+      spec.affinity!.podAffinity = onNodeOf({ [labelNames.sharing]: 'true' })
     }
     if (isJob(service, services)) {
       const runsOnce = service.restart === 'no' && conditionsOn(service, services).length > 0
@@ -227,4 +226,9 @@ export class ApplicationObjects {
     const selector = { matchLabels: this.#selectorOf(service) }
     return this.#object('Deployment', name, { spec: { replicas, strategy, selector, template } })
   }
+}
+
+function onNodeOf(matchLabels: Record<string, string>) {
+  const terms = [{ labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' }]
+  return { requiredDuringSchedulingIgnoredDuringExecution: terms }
 }

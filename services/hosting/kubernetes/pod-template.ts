@@ -19,15 +19,17 @@ const stopSMax = 25
 
 /**
  * Gives a new volume the files and the owner of its folder in the image, as Docker does. The arguments are pairs of a
- * claim and that folder. `old` is left if an import was interrupted.
+ * claim and that folder. $0 names the draft, because two services may fill one volume at once. `old` is left if an
+ * import was interrupted.
  */
 const fillScript = `set -e; b=/inxt/bin/busybox
 while $b test $# -gt 0; do
   cd "$1"
   if $b test ! -d ${dataFolder}; then
-    $b rm -rf new
-    if $b test -d old; then $b mv old new; elif $b test -d "$2"; then $b cp -a "$2/." new; else $b mkdir new; fi
-    $b mv new ${dataFolder}
+    if $b test -d old; then $b mv old "$0"
+    elif $b test -d "$2"; then $b rm -rf "$0"; $b cp -a "$2/." "$0"
+    else $b mkdir -p "$0"; fi
+    $b mv -nT "$0" ${dataFolder} || $b test -d ${dataFolder}
   fi
   shift 2
 done`
@@ -211,7 +213,14 @@ export class ServicePod {
       {
         name: 'inxt-fill-volumes',
         image,
-        command: [`${tools.mountPath}/busybox`, 'sh', '-c', fillScript, 'sh', ...pairs],
+        command: [
+          `${tools.mountPath}/busybox`,
+          'sh',
+          '-c',
+          fillScript,
+          `new-${idOf(this.#service.name)}`,
+          ...pairs,
+        ],
         volumeMounts: [tools, ...claims.map(([name]) => ({ name, mountPath: `/inxt/${name}` }))],
       },
     ].map(container => fileContainer(this.#service, container))
