@@ -102,6 +102,8 @@ test('app export gives each service its pod, within a namespace with limits', as
 })
 
 for (const [fields, expected] of [
+  ['external_links: [billing]', /web.external_links: a cluster has no links/],
+  ['command: redis-cli -h cache.internal', /web: a cluster has no link to cache.internal/],
   ['user: node', /web.user: a cluster needs numbers/],
   ['volumes: ["./large:/large:ro"]', /web: a cluster mounts at most 1 MiB/],
   ['volumes: ["./linked:/linked:ro"]', /web: a cluster mounts no links/],

@@ -38,6 +38,8 @@ export interface ClusterPlan {
   readonly registryAuth: string | undefined
 }
 
+/** Applications under Podman reach key-value stores at these names. */
+const storeHosts = ['cache.internal', 'edge.internal']
 /** A Secret holds 1 MiB. */
 const filesBytesMax = 1024 * 1024
 
@@ -80,6 +82,10 @@ export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | '
       problems.push(`${key}.user: a cluster needs numbers, such as 1000:1000`)
     if (entrypoint[0] === '' && command.length === 0)
       problems.push(`${key}: it has no entrypoint and no command`)
+    if (service.externalLinks?.length)
+      problems.push(`${key}.external_links: a cluster has no links to other applications`)
+    for (const host of storeHosts.filter(one => mentions(service, one)))
+      problems.push(`${key}: a cluster has no link to ${host}`)
     const files = service.copies.flatMap(({ entry }) => copies.get(entry) ?? [])
     if (files.reduce((sum, { bytes }) => sum + bytes.length, 0) > filesBytesMax)
       problems.push(`${key}: a cluster mounts at most 1 MiB of files; put the others into the image`)
