@@ -88,10 +88,13 @@ export class TestCluster {
     return stdout
   }
 
+  /** Returns JSON as a value, and other responses as text. */
   // biome-ignore lint/suspicious/noExplicitAny: objects of the API have many forms
   async get(path: string): Promise<any> {
     const words = ['-fsS', '--cacert', this.#file('keys/apiserver.crt'), '--oauth2-bearer', this.#token]
-    return JSON.parse((await ran('curl', [...words, server + path])).stdout)
+    const { code, stdout, stderr } = await ran('curl', [...words, server + path])
+    assert.equal(code, 0, stderr)
+    return stdout.startsWith('{') ? JSON.parse(stdout) : stdout
   }
 
   /** Returns the path of the file. */
@@ -162,7 +165,7 @@ export class TestCluster {
       '--service-account-signing-key-file=accounts.pem',
       '--kubelet-preferred-address-types=InternalIP',
     )
-    await until('the API server answers', 240_000, () => this.get('/api/v1/namespaces/kube-system'))
+    await until('the API server answers', 240_000, () => this.get('/readyz'))
     const common = ['--kubeconfig=admin.json', '--leader-elect=false', '--secure-port=0']
     this.#run('kube-controller-manager', ...common, '--service-account-private-key-file=accounts.pem')
     this.#run('kube-scheduler', ...common)

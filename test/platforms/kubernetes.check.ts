@@ -189,7 +189,8 @@ test('the rights of the edge suffice, and end at the namespaces of its applicati
 
 test('an application without volumes is updated without a gap, and leaves nothing', async () => {
   await output(deploy('page', page('one'), '--engine', 'kubernetes'))
-  assert.equal(await visit('page', '/'), 'one')
+  // The other edge asks for the state once a second.
+  await until('it answers', deadlineMs, async () => (await visit('page', '/')) === 'one' || undefined)
   const seen = new Set<string>()
   const updating = output(deploy('page', page('two'), '--engine', 'kubernetes'))
   await until(
@@ -230,7 +231,7 @@ test('an application without volumes is updated without a gap, and leaves nothin
 
 test('services start in order, find each other, and run commands', async () => {
   await output(deploy('shop', shop('/bin/start-redis'), '--engine', 'kubernetes'))
-  assert.deepEqual([await visit('shop', '/cgi-bin/visits'), await count()], ['1', 2])
+  assert.deepEqual([await count(), await count()], [1, 2])
   const exec = ['shop', '--service', 'db', '--']
   const redis = ['redis-cli', '-p', '8000', '-a', password]
   assert.equal(await output(app('exec', ...exec, ...redis, 'get', 'starts $(PASSWORD)')), '1\n')
@@ -267,7 +268,10 @@ test('no write is lost by updates, a failing health check, or restarts of the ed
   const writers = async () =>
     (
       await cluster.get(`/api/v1/namespaces/${namespace}/pods?labelSelector=app.kubernetes.io/component=db`)
-    ).items.filter((pod: { spec: { nodeName?: string } }) => pod.spec.nodeName)
+    ).items.filter(
+      (pod: { spec: { nodeName?: string }; status: { phase: string } }) =>
+        pod.spec.nodeName && !['Succeeded', 'Failed'].includes(pod.status.phase),
+    )
   const watched = new AbortController()
   t.after(() => watched.abort())
   const mostWriters = new Set<number>()
