@@ -123,7 +123,7 @@ export function addHosting(program: Command): void {
     .argument('<file>', 'Compose file')
     .argument(...nameWords)
     .option('--registry <address>', 'registry with the images that the file builds', 'localhost')
-    .option('--secrets', 'also print the Secrets, which have all variables and mounted files', false)
+    .option('--secrets', 'keep the variables in Secrets, as an edge does', false)
     .action(async (file, name, options) =>
       (await import('../commands/app/export.ts')).appExport(file, name, options),
     )

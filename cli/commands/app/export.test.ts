@@ -44,19 +44,21 @@ async function exported(t: TestContext, compose: string, secrets = false) {
   })
   const all = parseAllDocuments(text, { version: '1.1' }).map(document => document.toJS())
   const objects = new Map(all.map(one => [`${one.kind}/${one.metadata.name}`, one]))
-  return { text, objects, warned: warnings.mock.calls.map(call => call.arguments[0]).join('') }
+  return { objects, warned: warnings.mock.calls.map(call => call.arguments[0]).join('') }
 }
 
-test('app export prints no private value unless it is asked to', async t => {
-  const { text, objects, warned } = await exported(t, shop)
-  for (const value of ['quince-3381', 'file content'])
-    assert.deepEqual([text.includes(value), text.includes(btoa(value))], [false, false])
-  assert.match(warned, /need the Secrets web.files, db.variables; --secrets/)
+test('app export prints the values of variables, and warns of that', async t => {
+  const { objects, warned } = await exported(t, shop)
+  const [db] = objects.get('Deployment/db').spec.template.spec.containers
+  assert.deepEqual(db.env[0], { name: 'PASSWORD', value: 'quince-3381' })
+  assert.match(warned, /keep it private/)
+})
+
+test('with --secrets, only the Secrets have private values', async t => {
   const { objects: all } = await exported(t, shop, true)
-  assert.deepEqual(
-    [...all].filter(([name]) => !name.startsWith('Secret/')),
-    [...objects],
-  )
+  const others = JSON.stringify([...all].filter(([name]) => !name.startsWith('Secret/')))
+  for (const value of ['quince-3381', 'file content'])
+    assert.deepEqual([others.includes(value), others.includes(btoa(value))], [false, false])
   const [db] = all.get('Deployment/db').spec.template.spec.containers
   const read = (name: string): string => {
     const { secretKeyRef } = db.env.find((one: { name: string }) => one.name === name).valueFrom
@@ -72,7 +74,7 @@ test('app export gives each service its pod, within a namespace with limits', as
   assert.equal(
     [...objects.keys()].join(' ').replace(/my-data-\w{6}/, 'my-data'),
     'Namespace/inxt-app-shop PersistentVolumeClaim/my-data ResourceQuota/application NetworkPolicy/application ' +
-      'NetworkPolicy/entrance Service/web Service/setup Service/db Service/shop ' +
+      'NetworkPolicy/entrance Secret/web.files Service/web Service/setup Service/db Service/shop ' +
       'Deployment/web Job/setup Deployment/db',
   )
   assert.equal(objects.get('ResourceQuota/application').spec.hard['limits.cpu'], '750m')

@@ -49,7 +49,8 @@ export async function exportedText(file: string, name: string, options: ExportOp
     namespace: namespacePrefix + (name.length > 54 ? idOf(name) : name),
     entrance,
     replicas: count,
-    isPrivate: word => privateValues.some(value => word.includes(value)),
+    hasPlainVariables: !options.secrets,
+    isPrivate: word => options.secrets && privateValues.some(value => word.includes(value)),
     helperImage: hostingSettings['hosting.helperImage'].default,
     volumeBytes: hostingSettings['hosting.volumeBytesMax'].default,
     storageClass: '',
@@ -58,15 +59,12 @@ export async function exportedText(file: string, name: string, options: ExportOp
     architecture,
     registryAuth: undefined,
   }).all()
-  const withheld = options.secrets ? [] : all.filter(({ kind }) => kind === 'Secret')
-  if (withheld.length > 0)
-    printWarning(
-      `the pods need the Secrets ${withheld.map(one => one.metadata.name).join(', ')}; --secrets prints them too`,
-    )
+  if (variables.length > 0 || all.some(({ kind }) => kind === 'Secret'))
+    printWarning('the output has the values of all variables and mounted files, so keep it private')
   printWarning('images are not read, so the Compose file must repeat their VOLUME and HEALTHCHECK')
   // kubectl reads YAML 1.1, in which `yes` and `on` are no texts.
   const format = { aliasDuplicateObjects: false, version: '1.1' } as const
-  return all.flatMap(one => (withheld.includes(one) ? [] : stringify(one, format))).join('---\n')
+  return all.map(one => stringify(one, format)).join('---\n')
 }
 
 /** An edge tries each service if the file does not say which one has the port. A Service of a cluster cannot. */

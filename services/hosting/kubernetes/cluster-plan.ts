@@ -22,6 +22,8 @@ export interface ClusterPlan {
   readonly services: readonly FullService[]
   /** Holds the files of each copy, by its entry. */
   readonly copies: ReadonlyMap<number, readonly CopiedFile[]>
+  /** The pods have the values of their variables in place of references to a Secret. */
+  readonly hasPlainVariables?: boolean
   /** Words of commands with this property go into a Secret. */
   readonly isPrivate: (word: string) => boolean
   /** This image has a statically linked BusyBox, which prepares volumes. */

@@ -39,7 +39,7 @@ export function firstCheckMs({ startMs, retries, intervalMs }: HealthCheck): num
   return startMs + Math.max(1, retries) * Math.max(1000 * checkPeriodSMin, intervalMs)
 }
 
-/** The kubelet replaces `$(NAME)` and `$$` in commands. */
+/** The kubelet replaces `$(NAME)` and `$$` in commands and variables. */
 function escaped(word: string): string {
   return word.replaceAll('$', () => '$$')
 }
@@ -244,6 +244,7 @@ export class ServicePod {
   }
 
   #addVariable(name: string, value: string): void {
+    if (this.#plan.hasPlainVariables) return void this.#variables.push({ name, value: escaped(value) })
     const secret = `${idOf(this.#service.name)}.variables`
     const key = /^[\w.-]+$/.test(name) ? name : `-${this.#variables.length}`
     this.#addSecret(secret, key, Buffer.from(value))
