@@ -100,6 +100,7 @@ export class PaymentUpgrade {
     await this.#endNotice(contracts.PaymentAccounts.address, successor, predecessor)
     const moved = await this.#run(present, 'account', 'allow', ...chain, '--yes')
     assert.equal(moved.balanceWei, balanceWei)
+    assert.equal(moved.terms.edges.length, this.#network.edges.length, JSON.stringify(moved.terms))
     const bill = await this.#claim(present, 3)
     assert.deepEqual([bill.epoch.start, bill.approvers.needed], [epoch.end, 0], 'each period is paid once')
     await this.#run(present, 'earnings', 'verify', ...chain)

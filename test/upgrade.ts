@@ -114,7 +114,8 @@ async function readOn(first: NetworkEdge, signal: AbortSignal): Promise<void> {
 async function readOnce(order: readonly NetworkEdge[], problems: string[]): Promise<boolean> {
   for (const { address, dnsPort } of order) {
     const found = await digShort(address, dnsPort, site).catch(() => [])
-    for (const target of found) {
+    // Each reader prefers its own edge, so that all edges earn.
+    for (const target of found.toSorted((a, b) => Number(b === address) - Number(a === address))) {
       try {
         const { status, body } = await fetchSite({ address: target, httpPort: order[0]!.httpPort }, site, '/')
         if (status === 200 && body.length > 0) return true
