@@ -59,15 +59,24 @@ export function Sites({ route: [name, part = 'overview', ...below] }: { readonly
     setRound(before => before + 1)
   }
   if (name === newSite) return <NewSite onChange={onChange} />
-  if (sites === undefined)
-    return problem ? <Problem text={problem} /> : <Loading text="Reading your sites…" />
+  const waiting = problem ? (
+    <div class="stack">
+      <Problem text={problem} />
+      <button type="button" onClick={onChange}>
+        Try again
+      </button>
+    </div>
+  ) : (
+    <Loading text="Reading your sites…" />
+  )
+  if (sites === undefined) return waiting
   if (name === undefined) return <SiteList sites={sites} />
   const site = sites.find(one => one.name === name)
   if (site !== undefined) {
     const known = Object.hasOwn(parts, part) ? (part as PartName) : 'overview'
     return <SitePage key={name} site={site} part={known} below={below} round={round} onChange={onChange} />
   }
-  if (sites === lists.current.outdated) return problem ? <Problem text={problem} /> : <Loading />
+  if (sites === lists.current.outdated) return waiting
   return (
     <>
       <Heading title={name} above={['Sites', '#sites']} />

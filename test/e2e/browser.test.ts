@@ -25,7 +25,9 @@ import {
   confirm,
   dashboardOf,
   deposit,
+  errorCodeOf,
   expectAccessible,
+  expectSmall,
   openAs,
   publishFrom,
 } from './owner-pages.ts'
@@ -98,6 +100,29 @@ describe('a browser', { skip: missing }, () => {
     await expectAccessible(ownerPage)
     for (const edge of network.edges)
       assert.equal((await fetchSite(edge, 'shop.inxt', '/')).status, 200, edge.address)
+  })
+
+  test('the dashboard runs commands for the signed-in account, which cannot read the sites of others', async () => {
+    const dashboard = dashboardOf(shared)
+    const { token } = (await (
+      await fetch(`${dashboard}sign-in/local`, { method: 'POST', body: '{}' })
+    ).json()) as { token: string }
+    const run = (command: string, ...words: string[]) =>
+      errorCodeOf(dashboard, token, { command, arguments: words })
+    assert.equal(await run('stats', 'one', 'two'), undefined)
+    assert.equal(await run('stats', 'one', 'shop'), 'access/denied')
+    for (const command of ['logs', 'secret list', 'kv list'])
+      assert.equal(await run(command, 'shop'), 'access/denied', command)
+    const stranger = await ownerPage.evaluate<string>("sessionStorage['inxt-token']")
+    const request = { command: 'deny list', server: network.edges[0]!.address }
+    assert.equal(await errorCodeOf(dashboard, stranger, request), 'access/denied')
+    assert.equal(
+      await errorCodeOf(dashboard, stranger, {
+        ...request,
+        server: network.edges[ownerAccount - 1]!.address,
+      }),
+      undefined,
+    )
   })
 
   test('loads the welcome site over HTTP/2 without a console message, and revalidates it later', async () => {
@@ -294,6 +319,8 @@ describe('a browser', { skip: missing }, () => {
     for (const url of [address('dashboard'), `http://${network.edges[1]!.address}:9480/`]) {
       await page.goto(url)
       await page.getByText('5 of 5 edges of .inxt answer').waitFor()
+      // An edge compresses the files of a site only after their first request.
+      if (url.startsWith('http:')) await expectSmall(page)
       await page.getByRole('link', { name: 'Earnings' }).click()
       await page.getByText('To collect').waitFor()
     }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
+import type { ActionEvent, CommandRequest } from '../../client/dashboard/action-events.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -77,6 +78,22 @@ export async function confirm(
     await dialog.getByLabel(label, { exact: true }).fill(value)
   if (shown !== undefined) await dialog.getByText(shown).waitFor()
   await dialog.getByRole('button', { name: button, exact: true }).click()
+}
+
+/** Runs a command past the page, with the token of a sign-in, and returns the code of its error. */
+export async function errorCodeOf(
+  dashboard: string,
+  token: string,
+  request: CommandRequest,
+): Promise<string | undefined> {
+  const init = {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}` },
+    body: JSON.stringify(request),
+  }
+  const text = await (await fetch(new URL('/do/command', dashboard), init)).text()
+  const last = JSON.parse(text.trim().split('\n').at(-1)!) as ActionEvent
+  return 'error' in last ? (last.error.code ?? last.error.what) : undefined
 }
 
 /** Counts the bytes that the page has received so far, as they were sent. */

@@ -1,5 +1,5 @@
-// A private network of one edge, in Chromium: a guest joins on the edge's page and runs a site there, and the operator
-// uses `inxt dashboard` on the server. The root server of the test is an address at which nothing listens.
+// `npm run dashboard`: a private network of one edge, in Chromium. A guest joins on the edge's page and runs a site
+// there, and the operator uses `inxt dashboard` on the server. The root server is an address at which nothing listens.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -11,12 +11,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
-import type { ActionEvent, CommandRequest } from '../../client/dashboard/action-events.ts'
-import { removeFolder } from '../remove-folder.ts'
-import { toolsMissing } from '../tools.ts'
-import { projectRoot, until } from './devnet.ts'
-import { confirm, expectAccessible, expectSmall, publishFrom, visit } from './owner-pages.ts'
-import { fetchSite } from './reader.ts'
+import type { CommandRequest } from '../client/dashboard/action-events.ts'
+import { projectRoot, until } from './e2e/devnet.ts'
+import { confirm, errorCodeOf, expectAccessible, expectSmall, publishFrom, visit } from './e2e/owner-pages.ts'
+import { fetchSite } from './e2e/reader.ts'
+import { removeFolder } from './remove-folder.ts'
+import { toolsMissing } from './tools.ts'
 
 const edge = { address: '127.0.77.2', httpPort: 18_080 }
 const markup = '<img src=x>'
@@ -90,17 +90,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   const textAt = async (site: string, path = '/'): Promise<string> =>
     (await fetchSite(edge, `${site}.cdn.test`, path)).body.toString()
 
-  /** Sends a request past the page, with its sign-in, and returns the code of its error. */
-  async function refusalOf(page: Page, request: CommandRequest): Promise<string | undefined> {
-    const headers = { authorization: `Bearer ${await page.evaluate("sessionStorage['inxt-token']")}` }
-    const response = await fetch(new URL('/do/command', page.url()), {
-      method: 'POST',
-      headers,
-      body: JSON.stringify(request),
-    })
-    const last = JSON.parse((await response.text()).trim().split('\n').at(-1)!) as ActionEvent
-    return 'error' in last ? last.error.code : undefined
-  }
+  const refusalOf = async (page: Page, request: CommandRequest): Promise<string | undefined> =>
+    errorCodeOf(page.url(), await page.evaluate<string>("sessionStorage['inxt-token']"), request)
 
   test('the operator invites a guest, who joins and publishes without a wallet', async () => {
     await operator.getByRole('link', { name: 'Members' }).click()
