@@ -9,7 +9,7 @@ import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
-import type { SiteProps } from './site-state.tsx'
+import { isPublished, type SiteProps } from './site-state.tsx'
 
 interface EditProps extends OriginSettings {
   readonly name: string
@@ -257,7 +257,7 @@ export function ConnectServer({
   site,
   onChange,
 }: Partial<Pick<SiteProps, 'site'>> & Pick<SiteProps, 'onChange'>) {
-  const isReplaced = Boolean(site?.cid)
+  const isReplaced = site !== undefined && isPublished(site)
   return (
     <CommandButton
       label="Connect a server"

@@ -9,26 +9,27 @@ import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
-import { type SiteProps, useVersions } from './site-state.tsx'
+import { isPublished, type SiteProps, useVersions } from './site-state.tsx'
 import { TrafficSummary, useTraffic } from './traffic.tsx'
 import { VersionSource } from './versions.tsx'
 
 export function Overview(props: SiteProps) {
-  const { name, cid } = props.site
+  const { name } = props.site
+  const isLive = isPublished(props.site)
   const traffic = useTraffic(name, 7)
   const health = useCommand<{ checks: CheckResult[] }>(
-    cid ? { command: 'doctor', arguments: [name] } : undefined,
+    isLive ? { command: 'doctor', arguments: [name] } : undefined,
   )
   return (
     <>
       <Card
-        class={cid ? '' : 'wide'}
+        class={isLive ? '' : 'wide'}
         title="Live version"
         tools={<a href={`#sites/${name}/versions`}>All versions</a>}
       >
         <LiveVersion {...props} />
       </Card>
-      {cid && (
+      {isLive && (
         <Card title="Health">
           <Read of={health} what="checks">
             {({ checks }) => <Checks checks={checks} />}
@@ -51,7 +52,7 @@ function LiveVersion(props: SiteProps) {
   const nameOf = useAccountName()
   if (answer === undefined) return problem ? <Problem text={problem} /> : <Loading />
   const [live] = answer.versions
-  if (!live?.cid)
+  if (live === undefined || !isPublished(live))
     return (
       <Empty title="Nothing is published">
         <p>Publish a folder{live && ', or restore an earlier version'}.</p>
@@ -67,7 +68,7 @@ function LiveVersion(props: SiteProps) {
         ],
         live.bytes !== null && ['Size', bytesText(live.bytes)],
         live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
-        ['Copies', `${answer.holders.length} of ${edges.length} edges store all of it`],
+        live.cid !== null && ['Copies', `${answer.holders.length} of ${edges.length} edges store all of it`],
         [
           'Domains',
           <a key="domains" href={`#sites/${name}/domains`}>

@@ -7,10 +7,11 @@ import { Card } from '../controls/layout.tsx'
 import { dayText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
-import type { SiteProps } from './site-state.tsx'
+import { isPublished, type SiteProps } from './site-state.tsx'
 
 export function Settings(props: SiteProps) {
-  const { name, expiresAt, isOwner, cid } = props.site
+  const { name, expiresAt, isOwner } = props.site
+  const isLive = isPublished(props.site)
   const hasEnded = expiresAt < Date.now()
   return (
     <>
@@ -34,11 +35,11 @@ export function Settings(props: SiteProps) {
         class="wide risky"
         title="Removal"
         note={
-          cid
+          isLive
             ? 'The site goes offline. The name and its history stay yours.'
             : 'The site is offline. The name stays registered.'
         }
-        tools={cid && <Unpublish {...props} />}
+        tools={isLive && <Unpublish {...props} />}
       />
     </>
   )

@@ -12,7 +12,7 @@ import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useCommand } from '../wallet/use-command.tsx'
-import { SiteState } from './site-state.tsx'
+import { isPublished, SiteState } from './site-state.tsx'
 
 const pageSize = 12
 const days = 14
@@ -109,11 +109,13 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
                 </h2>
                 <SiteState site={site} />
               </div>
-              <p>{site.cid && site.url ? <SiteLink url={site.url} /> : 'No address yet'}</p>
+              <p>{isPublished(site) && site.url ? <SiteLink url={site.url} /> : 'No address yet'}</p>
               <p>{site.domains.join(', ') || (!site.isOwner && 'You may publish it.')}</p>
               <Requests statistics={statistics.get(site.name)} />
               <p title={at ? timeText(at) : undefined}>
-                {at ? `${site.cid ? 'Published' : 'Unpublished'} ${agoText(at)}` : times && 'Never published'}
+                {at
+                  ? `${isPublished(site) ? 'Published' : 'Unpublished'} ${agoText(at)}`
+                  : times && 'Never published'}
               </p>
             </li>
           )

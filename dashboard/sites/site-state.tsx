@@ -16,11 +16,19 @@ export interface SiteProps {
   readonly onChange: () => void
 }
 
-export function SiteState({ site: { expiresAt, cid } }: Pick<SiteProps, 'site'>) {
-  const leftMs = expiresAt - Date.now()
+/** A site that follows a source, such as an IPNS name, has no CID on the chain. */
+export interface Content {
+  readonly cid: string | null
+  readonly follows?: string | undefined
+}
+
+export const isPublished = ({ cid, follows }: Content): boolean => cid !== null || follows !== undefined
+
+export function SiteState({ site }: Pick<SiteProps, 'site'>) {
+  const leftMs = site.expiresAt - Date.now()
   if (leftMs < 0) return <Badge tone="bad">Expired</Badge>
   if (leftMs < renewalMs) return <Badge tone="warning">Expires in {durationText(leftMs)}</Badge>
-  return cid ? <Badge tone="good">Live</Badge> : <Badge>Not published</Badge>
+  return isPublished(site) ? <Badge tone="good">Live</Badge> : <Badge>Not published</Badge>
 }
 
 export function useVersions({ site, round }: SiteProps) {

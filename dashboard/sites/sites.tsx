@@ -18,7 +18,7 @@ import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
 import { SiteList } from './site-list.tsx'
-import { type SiteProps, SiteState } from './site-state.tsx'
+import { isPublished, type SiteProps, SiteState } from './site-state.tsx'
 import { Traffic } from './traffic.tsx'
 import { Values } from './values.tsx'
 import { Versions } from './versions.tsx'
@@ -94,7 +94,7 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
   const [title, Part] = parts[part]
   const note = (
     <>
-      <SiteState site={site} /> {site.cid && site.url && <SiteLink url={site.url} />}
+      <SiteState site={site} /> {isPublished(site) && site.url && <SiteLink url={site.url} />}
     </>
   )
   return (

@@ -12,9 +12,9 @@ import { Badge, Empty, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
-import { type SiteProps, useVersions } from './site-state.tsx'
+import { type Content, isPublished, type SiteProps, useVersions } from './site-state.tsx'
 
-type Version = SiteOverview['versions' | 'previews'][number]
+type Version = SiteOverview['versions' | 'previews'][number] & Content
 
 const heads = ['Version', 'Published', 'Size:number optional', 'Actions']
 const changesShown = 500
@@ -71,11 +71,16 @@ export function Versions(props: SiteProps) {
 }
 
 export function VersionSource({
-  version: { cid, message, commit, branch, isModified },
+  version: { cid, follows, message, commit, branch, isModified },
 }: {
   readonly version: Version
 }) {
-  if (cid === null) return <span class="soft">The site was unpublished</span>
+  if (cid === null)
+    return (
+      <span class={follows ? 'source' : 'soft'}>
+        {follows ? `The site ${follows}` : 'The site was unpublished'}
+      </span>
+    )
   return (
     <span class="source">
       <bdi class={message ? '' : 'soft'}>{message ?? 'No message'}</bdi>
@@ -105,7 +110,7 @@ function Row({ version, before, isLive, children }: RowProps) {
       <td>
         <div class="beside">
           <VersionSource version={version} />
-          {isLive && cid && <Badge tone="good">Live</Badge>}
+          {isLive && isPublished(version) && <Badge tone="good">Live</Badge>}
           {'isRollback' in version && version.isRollback && <Badge>Restored</Badge>}
         </div>
       </td>
