@@ -52,7 +52,11 @@ function terminalOf({ onProgress }: CommandCaller, onLine: (line: string) => voi
     onProgress,
     paint: (_, text) => text,
     line: (text = '') => onLine(text),
-    table: (head, rows) => onLine(tableLines(head, rows).join('\n')),
+    // Columns would not fit into a dialog, so each row becomes a line of text.
+    table(head, rows) {
+      for (const [title, ...cells] of rows)
+        onLine(`${title}: ${cells.flatMap((cell, i) => (cell ? `${cell} ${head[i + 1]}` : [])).join('; ')}`)
+    },
   }
 }
 

@@ -40,7 +40,7 @@ export function SiteList({ sites }: { readonly sites: readonly ListedSite[] }) {
           <input
             type="search"
             aria-label="Search sites"
-            placeholder="Search names and domains"
+            placeholder="Search"
             onInput={event => setTyped(event.currentTarget.value)}
           />
         )}
