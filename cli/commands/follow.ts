@@ -1,7 +1,8 @@
 // `inxt follow` and `inxt pin-key`: sites that are published on IPFS, and that edges update by themselves.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../client/network-profile.ts'
 import {
   type EdgeState,
@@ -13,7 +14,9 @@ import {
 import { sourceText } from '../../client/publish/point-name.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
+import { versionWarnings } from '../../client/publish/version-warnings.ts'
 import { liveEdges } from '../../client/status.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { followedSource, parseContentPath } from '../../content/ipfs/content-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { findEdges, openChainFor } from '../open-chain.ts'
@@ -34,10 +37,11 @@ export async function follow(
   terminal.line()
   if (source === undefined) return showOrStop(name, network, options, terminal)
   const followed = await followSource({ ...sessionOptions(options, network, terminal), name }, source)
-  if (options.json) return printJson({ name, ...followed })
+  const warnings = await warningsOf(network, followed.edges)
+  if (options.json) return printJson({ name, ...followed, warnings })
   terminal.line(`\n  ${name} follows ${source}. Whoever controls that name can now publish the site.`)
   terminal.line(`  root  ${followed.root}`)
-  printProblems(terminal, followed.edges)
+  printProblems(terminal, followed.edges, warnings)
   printAddresses(terminal, siteUrls(`${name}.${network.suffix}`, network.edges), network)
   terminal.line()
 }
@@ -66,7 +70,8 @@ async function showOrStop(
     return options.json ? printJson(changed) : terminal.line(`\n  ${name} stays at ${root}.\n`)
   }
   const edges = await readStates(live, name)
-  if (options.json) return printJson({ name, source, edges })
+  const warnings = await warningsOf(network, edges)
+  if (options.json) return printJson({ name, source, edges, warnings })
   terminal.line(`  ${name} follows ${sourceText(source)}.\n`)
   const stateText = ({ isCurrent, problem }: EdgeState) =>
     isCurrent ? 'current' : problem ? 'failing' : 'updating'
@@ -74,7 +79,7 @@ async function showOrStop(
     ['edge', 'version', 'state'],
     edges.map(edge => [edge.address, edge.root ?? 'no site', stateText(edge)]),
   )
-  printProblems(terminal, edges)
+  printProblems(terminal, edges, warnings)
   terminal.line()
 }
 
@@ -118,8 +123,27 @@ function sourceOf(typed: string): string {
   return path.name
 }
 
-function printProblems(terminal: Terminal, edges: readonly EdgeState[]): void {
-  for (const { address, problem } of edges)
-    if (problem !== null)
-      terminal.line(`  ${terminal.paint('yellow', 'warning')} ${address}: ${printableText(problem)}`)
+/** Edges serve whatever the source names, so only this command can tell the owner what is wrong with it. */
+async function warningsOf(network: Network, states: readonly EdgeState[]): Promise<string[]> {
+  const root = (states.find(({ isCurrent }) => isCurrent) ?? states[0])?.root
+  if (!root) return []
+  using blocks = readBlocksFrom(
+    network.edges.filter(edge => states.some(one => one.address === edge.address)),
+  )
+  try {
+    return await versionWarnings(blocks.get, parseCid(root))
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return [`the files of the version were not checked: ${error.message}`]
+  }
+}
+
+function printProblems(
+  terminal: Terminal,
+  edges: readonly EdgeState[],
+  warnings: readonly string[] = [],
+): void {
+  const problems = edges.flatMap(({ address, problem }) => (problem === null ? [] : `${address}: ${problem}`))
+  for (const text of [...problems, ...warnings])
+    terminal.line(`  ${terminal.paint('yellow', 'warning')} ${printableText(text)}`)
 }
