@@ -9,7 +9,7 @@ import type { ImportedSite } from '../../client/publish/hash-folder.ts'
 import { importDag } from '../../client/publish/import-dag.ts'
 import { edgeReports, requireLive } from '../../client/status.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import { parseContentPath } from '../../content/ipfs/content-path.ts'
+import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
 import type { Terminal } from '../terminal.ts'
 
@@ -34,11 +34,17 @@ export async function importFromIpfs(
   const isRemote = typed.includes('://') || !/\.car$/i.test(typed)
   const source = isRemote ? await fetchSite(typed, options, context.network, steps) : await openCar(typed)
   const { skipUnsupported } = options
+  // A source that the user names may be a private node.
+  const isPublic = isRemote && !namesSources(options)
   return importDag(
     context.stack.use(source),
-    { include: isRemote ? 'all' : options.include, skipUnsupported },
+    { include: isPublic ? 'all' : options.include, skipUnsupported },
     steps,
   )
+}
+
+function namesSources({ gateway, router }: ImportOptions): boolean {
+  return gateway.length + router.length > 0
 }
 
 async function fetchSite(
@@ -47,10 +53,15 @@ async function fetchSite(
   network: Network,
   steps: Steps,
 ): Promise<DagSource> {
+  const link = splitGatewayUrl(typed)
+  if (link !== undefined)
+    throw new Fault('input/invalid', 'this is the address of a page at a gateway', {
+      hint: `Run: inxt publish ${link.content} NAME. To fetch only from that gateway, add --gateway ${link.gateway}`,
+    })
   const path = parseContentPath(/^(Qm|baf)/.test(typed) ? `/ipfs/${typed}` : typed)
   const { gateway, router, providerNetwork } = options
   // Whoever names a source does not want the public ones to learn the CID.
-  const named = gateway.length + router.length > 0
+  const named = namesSources(options)
   const settings = settingsFrom([
     { source: '--gateway', values: named ? { 'ipfs.gateways': gateway.join() } : {} },
     { source: '--router', values: named ? { 'ipfs.routers': router.join() } : {} },

@@ -52,7 +52,8 @@ interface PublishOptions extends PublishingOptions, ImportOptions {
 
 /** Whether the argument names a CAR file or content on IPFS. A folder is a folder, whatever its name. */
 function isImport(typed = ''): boolean {
-  const pattern = /^(ip[fn]s:\/\/|\/ip[fn]s\/|(Qm\w{44}|baf\w{50,})(\/|$))|\.car$/i
+  const pattern =
+    /^(ip[fn]s:\/\/|(https?:\/\/[^/]+)?\/ip[fn]s\/|https?:\/\/[^/.]+\.ip[fn]s\.|(Qm\w{44}|baf\w{50,})(\/|$))|\.car$/i
   return pattern.test(typed) && !(existsSync(typed) && statSync(typed).isDirectory())
 }
 

@@ -127,7 +127,7 @@ function refuseSecrets(paths: readonly string[], include: DagImportOptions['incl
   if (secrets.length === 0) return
   throw new Fault('publish/discloses', `the site contains ${secrets.slice(0, shownMax).join(', ')}`, {
     meaning: 'Such files usually hold secrets, and an import cannot leave them out. Nothing was sent.',
-    hint: `Make the CAR file without them. If everybody may read them, add --include ${secrets[0]}.`,
+    hint: `Add the site to IPFS again without them. If everybody may read them, add --include ${secrets[0]}.`,
   })
 }
 

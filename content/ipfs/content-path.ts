@@ -26,7 +26,7 @@ const domainPattern = /^(?=.{1,244}$)([a-z0-9_-]{1,63}\.)+[a-z0-9-]{1,63}$/
 
 /** Reads `ipfs://…`, `ipns://…`, `/ipfs/…` and `/ipns/…`. Faults: bytes/malformed, content/unsupported. */
 export function parseContentPath(text: string): ContentPath {
-  const match = /^(?:(ip[fn]s):\/\/|\/(ip[fn]s)\/)([^/]+)(.*)$/s.exec(text)
+  const match = /^(?:(ip[fn]s):\/\/|\/(ip[fn]s)\/)((?<=:\/\/)[^/?#]+|[^/]+)(.*)$/s.exec(text)
   if (match === null || text.length > textMax) throw malformed(`"${text.slice(0, 80)}" is not an IPFS path`)
   const [, scheme, namespace, first = '', rest = ''] = match
   // Only URLs are percent-encoded.
@@ -34,6 +34,19 @@ export function parseContentPath(text: string): ContentPath {
   const path = segments.split('/').filter(Boolean).join('/')
   if ((scheme ?? namespace) === 'ipfs') return { kind: 'ipfs', cid: parseCid(first), path }
   return { kind: 'ipns', name: canonicalName(first), path }
+}
+
+/** Reads a link to a path gateway or a subdomain gateway. Returns undefined for all other texts. */
+export function splitGatewayUrl(text: string): { content: string; gateway: string } | undefined {
+  const url = /^https?:/i.test(text) ? URL.parse(text) : null
+  if (url === null) return undefined
+  const [, label, space, domain] = /^([^.]+)\.(ip[fn]s)\.(.+)$/.exec(url.host) ?? []
+  const [, namespace, path] = /^\/(ip[fn]s)\/(.+)$/.exec(url.pathname) ?? []
+  if (namespace !== undefined) return { content: `${namespace}://${path}`, gateway: url.origin }
+  if (label === undefined) return undefined
+  // A subdomain gateway writes the dots of a domain as hyphens, and doubles its hyphens.
+  const name = label.replace(/--?/g, hyphens => (hyphens === '-' ? '.' : '-'))
+  return { content: `${space}://${name}${url.pathname}`, gateway: `${url.protocol}//${domain}` }
 }
 
 export function formatContentPath(content: ContentPath): string {

@@ -6,7 +6,7 @@ import { base36 } from 'multiformats/bases/base36'
 import { createGuard } from '../../../base/io/public-address.ts'
 import { formatCid } from '../../dag/cid.ts'
 import { buildFixture, noise } from '../../dag/testing-dags.ts'
-import { contenthashPath, formatContentPath, parseContentPath } from '../content-path.ts'
+import { contenthashPath, formatContentPath, parseContentPath, splitGatewayUrl } from '../content-path.ts'
 import { IpfsClient, type IpfsOptions } from './ipfs-client.ts'
 import { startSource, type TestSource } from './testing-sources.ts'
 
@@ -115,6 +115,20 @@ test('names lead through ENS and DNSLink to a path, and loops end', async () => 
   await assert.rejects(resolve('ipns://loop.test'), /more than 8 names/)
   await assert.rejects(resolve('ipns://other.test'), /no DNSLink record/)
   await assert.rejects(resolve('ipns://a.test/absent'), /does not exist/)
+})
+
+test('links that IPFS programs and gateways show are understood', () => {
+  for (const end of ['?filename=site', '#/route', '/?a=b'])
+    assert.equal(formatContentPath(parseContentPath(`ipfs://${root}${end}`)), site)
+  const links = {
+    [`http://127.0.0.1:8080${site}/a?filename=b`]: [`ipfs://${root}/a`, 'http://127.0.0.1:8080'],
+    [`https://${root}.ipfs.gw.test/a`]: [`ipfs://${root}/a`, 'https://gw.test'],
+    'https://my--site-org.ipns.gw.test': ['ipns://my-site.org/', 'https://gw.test'],
+  }
+  for (const [link, [content, gateway]] of Object.entries(links))
+    assert.deepEqual(splitGatewayUrl(link), { content, gateway })
+  for (const text of ['https://a.test/b', site, `ipfs://${root}`])
+    assert.equal(splitGatewayUrl(text), undefined)
 })
 
 test('a contenthash names a CID, an IPNS key or a domain', async () => {
