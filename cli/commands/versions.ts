@@ -219,7 +219,7 @@ export async function history(
         isRollback ? `rollback ${texts[i]}`.trim() : texts[i]!,
       ]),
     )
-    if (versions.length > 1)
+    if (versions.slice(1).some(({ cid }) => cid))
       terminal.line(`\n  inxt rollback ${name} goes back one version, or to a number or a CID`)
   }
   if (previews.length > 0) {
