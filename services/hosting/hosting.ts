@@ -3,7 +3,7 @@
 //   site: /api/* app:myapp ─► origin of myapp ─┬─► container on this machine
 //                                              └─► another edge ─► its container
 
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createGuard, lookupBy } from '../../base/io/public-address.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
@@ -31,7 +31,8 @@ export async function openHosting(
   acceptCacheClient: Links['acceptCacheClient'],
 ): Promise<Service> {
   const { settings, log, usage, sites, peers } = host
-  const folder = join(host.folder, 'hosting')
+  // Podman and the other tools run in other working folders.
+  const folder = resolve(host.folder, 'hosting')
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
   const states = createInstanceStates(host, name => runner?.answer(name) ?? notHere)
