@@ -106,6 +106,7 @@ services:
     ['services: { a: { image: x, ports: ["53:53/udp"] } }', /no port of TCP/],
     ['services: { a: { image: x, ports: ["5432:5432"] } }', /none publishes a port for visitors/],
     ['services: { a: { image: x, ports: [80], env_file: a.env } }', /there is no file a.env/],
+    ['services: { a: { image: x, ports: [80], dns: [192.0.2.1] } }', /dns: .*remove this key/],
     ['services: { a: { image: x, ports: [80], scale: 2 } }', /runs each service once/],
     ['services: { a: { image: x, ports: [80], secrets: [key] } }', /key needs "file"/],
     ['services: { a: { image: x, ports: [80], depends_on: [b] } }', /b does not exist/],
@@ -125,6 +126,28 @@ services:
     ['{ services: { a: { image: x, ports: [80] } }, x-inxt: { count: 99, hope: 1 } }', /hope[\s\S]*1 to 16/],
   ] as const)
     test(`error: ${text}`, () => assert.match(problemsOf(text).join('\n'), problem))
+})
+
+test('a number without quotes keeps all its digits, and has the value that Compose gives it', () => {
+  const address = `0x${'ab'.repeat(20)}`
+  for (const [written, value] of [
+    ['123456789012345678', '123456789012345678'],
+    ['-1001234567890123456', '-1001234567890123456'],
+    ['123456789012345678901234', '123456789012345678901234'],
+    [address, address],
+    ['1234e567', '1234e567'],
+    ['010', '8'],
+    ['"010"', '010'],
+    ['089', '89'],
+    ['00', '0'],
+    ['1_000', '1000'],
+    ['0X1f', '31'],
+    ['0b11', '3'],
+    ['1.10', '1.1'],
+  ]) {
+    const text = `services: { a: { image: x, ports: [80], environment: { N: ${written} } } }`
+    assert.deepEqual(readCompose(text, {}).services[0]!.environment, { N: value }, written)
+  }
 })
 
 test('named volumes are kept, and belong to one machine at a time', () => {

@@ -66,6 +66,9 @@ const refused = new Map([
   ['userns_mode', 'users belong to the machine'],
   ['sysctls', 'kernel parameters belong to the machine'],
   ['network_mode', 'the network of the machine cannot be used'],
+  ...['dns', 'dns_opt', 'dns_search', 'extra_hosts'].map(
+    key => [key, 'the machine decides how names are resolved; remove this key'] as const,
+  ),
   ['volumes_from', 'name the volumes of each service'],
   ['extends', 'deploy the output of "docker compose config"'],
 ])

@@ -1,6 +1,17 @@
 // Parses the YAML of a Compose file within fixed limits. Time and memory grow linearly with the size of the file.
 
-import { isAlias, isCollection, isMap, isPair, isScalar, Lexer, LineCounter, parseDocument } from 'yaml'
+import {
+  isAlias,
+  isCollection,
+  isMap,
+  isPair,
+  isScalar,
+  Lexer,
+  LineCounter,
+  parseDocument,
+  type Scalar,
+  visit,
+} from 'yaml'
 import { Fault } from '../../../base/fault.ts'
 
 export const composeBytesMax = 256 * 1024
@@ -35,10 +46,33 @@ export function parseComposeYaml(text: string): unknown {
       throw invalid(`${what} at line ${line}, column ${col}`)
     }
     new SizeCheck(lines).sizeOf(document.contents, 0)
+    visit(document, { Scalar: (_, scalar) => correctNumber(scalar) })
     return document.toJS({ maxAliasCount: -1 })
   } catch (cause) {
     if (cause instanceof Fault) throw cause
     throw new Fault('config/invalid', (cause as Error).message.split('\n')[0]!, { cause })
+  }
+}
+
+/**
+ * Compose reads whole numbers as Go does: with 64 bits, with `_` between digits, and as octal after a zero. A number
+ * that JavaScript would round, such as the ID of a chat, becomes a text.
+ */
+function correctNumber(scalar: Scalar): void {
+  const { type, tag, source = '', value } = scalar
+  if (type !== 'PLAIN' || tag !== undefined || !/^[-+]?\d/.test(source)) return
+  const [, sign, digits] =
+    /^([-+]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|\d+)$/i.exec(source.replaceAll('_', '')) ?? []
+  if (digits === undefined) {
+    if (typeof value === 'number' && !Number.isFinite(value)) scalar.value = source
+    return
+  }
+  // A longer one is a key or an address, and Compose has no whole number for it.
+  const size = digits.length > 66 ? undefined : BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o'))
+  if (size === undefined || size >= 2n ** 64n) scalar.value = source
+  else {
+    const whole = sign === '-' ? -size : size
+    scalar.value = Number.isSafeInteger(Number(whole)) ? Number(whole) : `${whole}`
   }
 }
 
