@@ -116,3 +116,11 @@ for (const [fields, expected] of [
       exported(t, `services: { my_db: { image: db }, web: { image: web, ports: [80], ${fields} } }`),
       expected,
     ))
+
+test('a mounted file that is missing is named, with what to do', async t => {
+  const compose = 'services: { web: { image: web, ports: [80], volumes: ["./logs.xml:/logs.xml:ro"] } }'
+  await assert.rejects(exported(t, compose), {
+    message: 'services.web: ./logs.xml cannot be packed: it does not exist',
+    hint: /remove the mount/,
+  })
+})

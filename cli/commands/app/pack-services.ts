@@ -140,8 +140,13 @@ class Packer {
       // A mount needs its folder, which cannot be made later in a read-only copy.
       for (const rest of covered) await mkdir(join(to, rest), { recursive: true }).catch(() => {})
     } catch (cause) {
-      const what = `services.${service}: ${from.path} cannot be packed: ${(cause as Error).message}`
-      throw new Fault('input/invalid', what, { cause })
+      const { code, syscall, message } = cause as NodeJS.ErrnoException
+      const reason = code === 'ENOENT' && syscall === 'realpath' ? 'it does not exist' : message
+      throw new Fault('input/invalid', `services.${service}: ${from.path} cannot be packed: ${reason}`, {
+        meaning: 'The machine gets a copy of each file or folder that a service mounts.',
+        hint: 'Provide it, or remove the mount. A relative path begins at the folder of the Compose file.',
+        cause,
+      })
     }
     if (!isReadOnly)
       printWarning(
