@@ -50,14 +50,15 @@ export class TrafficDetails {
 
   /** `path` has no query. */
   add(site: string, response: IngressResponse, path: string): void {
-    const { statuses, results, ...lists } = this.#countsOf(site)
+    const counts = this.#countsOf(site)
+    const { statuses, results } = counts
     // This fixes the owner for whom the requests count, in case the name is sold before the next report.
     if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
     const { status } = response
     const result = cacheResultOf(response)
     statuses.set(status, (statuses.get(status) ?? 0) + 1)
     results.set(result, (results.get(result) ?? 0) + 1)
-    this.#countPath(status === 404 ? lists.missing : lists.path, path.slice(0, pathLengthMax))
+    this.#countPath(status === 404 ? counts.missing : counts.path, path.slice(0, pathLengthMax))
   }
 
   #countsOf(site: string): SiteCounts {
