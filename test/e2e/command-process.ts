@@ -18,7 +18,11 @@ export interface CommandProcess {
 }
 
 export function startCommandProcess(): CommandProcess {
-  const child = fork(join(import.meta.dirname, 'command-child.ts'), { execArgv: [] })
+  // The standard input of a test process never ends, and some commands read theirs.
+  const child = fork(join(import.meta.dirname, 'command-child.ts'), {
+    execArgv: [],
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  })
   const ended = once(child, 'exit').then(([code]) => {
     throw new Error(`the process for commands ended with ${code}`)
   })

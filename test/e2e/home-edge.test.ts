@@ -93,15 +93,19 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const name = 'mysite'
     const page = randomBytes(600_000)
     await writeFile(join(folder, 'page.bin'), page)
-    const root = await writeSiteFor(peer, peers)
-    await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
-    const [reader] = await until(`the home edge and ${replicas} others hold it`, 120_000, async () => {
-      const missing = (await Promise.all(others.map(edgeView))).filter(({ holds }) => !holds.includes(root))
-      const isHeldAtHome = (await homeStatus()).holds.includes(root)
-      if (isHeldAtHome && missing.length <= others.length - replicas) return missing
-      throw new Error(`held at home: ${isHeldAtHome}, by ${others.length - missing.length} others`)
+    // On a busy machine, a version sometimes reaches all edges. None of them can be the reader then.
+    const reader = await until('one edge does not hold the site', 400_000, async () => {
+      const root = await writeSiteFor(peer, peers)
+      await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
+      const [lacking] = await until(`the home edge and ${replicas} others hold it`, 120_000, async () => {
+        const views = await Promise.all(others.map(edgeView))
+        const missing = views.filter(({ holds }) => !holds.includes(root))
+        const isHeldAtHome = (await homeStatus()).holds.includes(root)
+        if (isHeldAtHome && missing.length <= others.length - replicas) return missing
+        throw new Error(`held at home: ${isHeldAtHome}, by ${others.length - missing.length} others`)
+      })
+      return lacking
     })
-    assert.ok(reader !== undefined, 'one edge does not hold the site')
     const { address, dnsPort } = others[0]!
     const named = await digShort(address, dnsPort, `${name}.${network.suffix}`, 'A')
     assert.ok(named.length > 0 && !named.includes(home.address), named.join(', '))
