@@ -320,7 +320,7 @@ async function failureOf(
   const hint =
     state === 'refused'
       ? 'Correct the cause, and deploy again.'
-      : `The machines go on with the previous version until their edges restart. To keep it: inxt rollback ${name}`
+      : `The machines return to the previous version until their edges restart. To keep it: inxt rollback ${name}`
   return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
 }
 

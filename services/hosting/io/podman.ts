@@ -5,7 +5,7 @@
 
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { access, mkdir, statfs, writeFile } from 'node:fs/promises'
+import { access, mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
@@ -158,11 +158,20 @@ export function runningFolder(folder: string): string {
   return `/run/inxt-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`
 }
 
+/** Podman refuses a store that was made at another path. It has only images, which are imported again. */
+async function dropMovedStore(folder: string): Promise<void> {
+  const file = join(folder, 'store-path')
+  const before = await readFile(file, 'utf8').catch(() => folder)
+  if (before !== folder) await rm(join(folder, 'store'), { recursive: true, force: true })
+  await writeFile(file, folder)
+}
+
 /** Faults tool/missing, and `app/failed` with what Podman says. */
 export async function openPodman(folder: string): Promise<Podman> {
   const problem = await containerProblem()
   if (problem !== undefined) throw new Fault('tool/missing', problem)
   await mkdir(folder, { recursive: true })
+  await dropMovedStore(folder)
   const file = join(folder, 'containers.conf')
   await writeFile(file, settings)
   const running = runningFolder(folder)
