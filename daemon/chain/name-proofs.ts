@@ -11,6 +11,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
+import { nameKey } from '../../overlay/records/key-spaces.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { ProofResult } from '../../overlay/records/validate-record.ts'
 import { isPrivateNetwork, knownChain } from '../../registry-contract/deployment/known-chains.ts'
@@ -203,8 +204,4 @@ export function publishNames(
     for (const label of labels) if (waiting.size < waitingMax) waiting.set(label, height)
     if (!isPublishing && waiting.size > 0) void turn()
   }
-}
-
-function nameKey(suffix: string, label: string): string {
-  return `name/${suffix}/${label}`
 }

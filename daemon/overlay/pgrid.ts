@@ -36,6 +36,7 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import {
   acceptRecords,
+  isMisbehaviour,
   type RecordGate,
   RecordValidator,
   type ValidationOptions,
@@ -135,7 +136,11 @@ export async function openGrid(
     gridRangeOf,
     run: queryDriver.run,
     isLive: peer => contacts.of(peer) !== undefined,
-    validate: async record => void (await gate.validator.validate(record, clock.now())),
+    async validate(record) {
+      const isWithheld = isMisbehaviour(await gate.validator.validate(record, clock.now()))
+      if (isWithheld) meter.count('records.withheld')
+      return !isWithheld
+    },
   })
   stack.defer(async () => {
     records.close()

@@ -11,6 +11,7 @@ import type { Clock } from '../../base/io/clock.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { decodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
+import { nameKey } from '../../overlay/records/key-spaces.ts'
 import { childNode, isLabel } from '../../registry-contract/names/label.ts'
 import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { type ProofTarget, type ProvenName, verifyProof } from '../../registry-contract/proofs/name-proof.ts'
@@ -215,7 +216,7 @@ async function fromEdges(
     .filter(edge => !liars.has(edge.label))
     .slice(0, edgesAsked)
   const ask = async (edge: RecordSource): Promise<Proven[]> => {
-    const values = (await edge.records(`name/${suffix}/${label}`).catch(withoutFault)) ?? []
+    const values = (await edge.records(nameKey(suffix, label)).catch(withoutFault)) ?? []
     const records = values.slice(0, 1).map(value =>
       checked(value, target, headers, wallNow()).catch(error => {
         if (!isFault(error)) throw error

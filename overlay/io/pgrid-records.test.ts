@@ -31,6 +31,7 @@ function village(peers: number, depth: number, dateOf: (peer: number) => DateOf 
       run: effects => trie.do(peer, effects),
       isLive: other => trie.peerOf(other).isUp,
       dateOf: dateOf(index),
+      validate: async ({ key }) => key !== 'holder/invalid',
     })
   })
   trie.onEvent = (peer: TriePeer, event) => nodes[peer.index]!.onEvent(event)
@@ -60,6 +61,13 @@ describe('records in the P-Grid', () => {
     await advance(wideQueries.forwardedTtlMs)
     for (const node of nodes) assert.deepEqual(valuesOf(await after(node.get('holder/x'))), ['one'])
     assert.deepEqual(await after(nodes[5]!.get('holder/y')), [])
+  })
+
+  test('a peer does not send a record for which others would ban it', async () => {
+    const { nodes, after, advance } = village(12, 1)
+    assert.equal(await after(nodes[0]!.publish('holder/invalid', utf8('one'), 60_000)), 0)
+    await advance(5000)
+    assert.deepEqual(await after(nodes[7]!.get('holder/invalid')), [])
   })
 
   test('a record is renewed as long as its publisher is alive', async () => {

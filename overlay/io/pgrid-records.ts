@@ -27,9 +27,9 @@ export type PgridRecordsOptions = {
   gridRangeOf: (prefix: string) => { from: GridKey; to: GridKey | undefined }
   /**
    * Resolves when the record has been validated. Checking a proof takes time, and a partition store rejects a
-   * record that has not been validated.
+   * record that has not been validated. The result is false if others would ban this peer for sending the record.
    */
-  validate?: (record: SignedRecord) => Promise<void>
+  validate?: (record: SignedRecord) => Promise<boolean>
   /** Whether membership considers this peer live. A record is stored again when a responsible node is not. */
   isLive: (peer: PeerId) => boolean
   /** The peer checks at this interval whether it must store records again. */
@@ -66,7 +66,7 @@ export function createPgridRecords(
   let isSettling = false
 
   const store = async (record: SignedRecord): Promise<readonly PeerId[]> => {
-    await options.validate?.(record)
+    if ((await options.validate?.(record)) === false) return []
     const stored = await request('stored', (id, now) => queries.put(id, record, now))
     return stored?.storedBy ?? []
   }

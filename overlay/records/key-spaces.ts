@@ -96,9 +96,12 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     violation: (_rest, { value, publisher }) =>
       decodeProvider(value).provider === publisher ? undefined : 'not-its-own',
   },
-  /** `name/<labels from the top>` holds the registry entry of a name with its proof. */
+  /**
+   * `name/<labels from the top>` holds the registry entry of a name with its proof. Earlier versions write a suffix of
+   * several labels with its dots. Such a record is not stored, but it is no reason to ban its sender.
+   */
   name: {
-    keyPattern: /^[a-z0-9-]{1,63}(\/[a-z0-9-]{1,63}){0,7}$/,
+    keyPattern: /^[a-z0-9.-]{1,180}(\/[a-z0-9-]{1,63}){0,90}$/,
     valueBytesMax,
     ttlMsMax: 2 * dayMs,
     perKeyMax: 1, // the registry has one state; the newest block counts
@@ -164,6 +167,11 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
       return rest === publisher ? 'not-its-own' : undefined // a peer cannot vouch for itself
     },
   },
+}
+
+/** The site `blog` below `cdn.example.org` has the key `name/org/example/cdn/blog`. */
+export function nameKey(suffix: string, label: string): string {
+  return ['name', ...suffix.split('.').reverse(), label].join('/')
 }
 
 /** Returns undefined for keys outside all spaces. */

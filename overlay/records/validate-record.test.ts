@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createMeter } from '../../base/meter.ts'
 import { createVerify, type Verify } from '../signature.ts'
 import { testKey } from '../testing-peers.ts'
-import { spaces } from './key-spaces.ts'
+import { nameKey, spaces } from './key-spaces.ts'
 import { MisbehaviourScores } from './misbehaviour-scores.ts'
 import { type SignedRecord, signRecord } from './record.ts'
 import { acceptRecords, type ProofResult, RecordValidator } from './validate-record.ts'
@@ -70,6 +70,9 @@ const rows: [what: string, record: SignedRecord, outcome: string][] = [
   ['a client map entry outside its prefix', createSigned('client/4/00001011', client), 'out-of-prefix'],
   ['an entry wider than its prefix', createSigned('client/4/00001010111', client), 'out-of-prefix'],
   ['a name with its proof', createSigned('name/inxt/mysite', text('proof 12')), '12'],
+  ['a name below a domain', createSigned(nameKey('cdn.example.org', 'mysite'), text('proof 12')), '12'],
+  ['a name below 90 labels', createSigned(nameKey(`${'a.'.repeat(89)}org`, 'b'), text('proof 12')), '12'],
+  ['a name as earlier versions write it', createSigned('name/cdn.example.org/a', text('later')), 'unjudged'],
   ['a name with a slow proof', createSigned('name/inxt/mysite', text('wait 13')), '13'],
   ['a name without a proof', createSigned('name/inxt/mysite', text('no')), 'unproved'],
   ['a name with an unknown block', createSigned('name/inxt/mysite', text('later')), 'unjudged'],

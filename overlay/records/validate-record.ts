@@ -140,6 +140,7 @@ export function acceptRecords(
     : select(results as ValidationResult[])
 }
 
-function isMisbehaviour(result: ValidationResult): boolean {
+/** Whether a peer is penalised for sending a record with this result. */
+export function isMisbehaviour(result: ValidationResult): boolean {
   return result.kind === 'bad' && !blameless.has(result.reason)
 }
