@@ -5,12 +5,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
+import type { Network } from '../../client/network-profile.ts'
 import { RuleFiles } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { liveVersion } from '../../client/publish/follow-source.ts'
-import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
+import { requestStartPage } from '../../client/publish/start-page.ts'
 import { liveEdges } from '../../client/status.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readInput } from '../command-caller.ts'
@@ -52,6 +55,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
   terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
   printAddresses(terminal, published.urls, network)
+  await warnOfFailure(network, published)
   terminal.line(
     options.folder === undefined
       ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
@@ -90,6 +94,16 @@ export async function originSettings(typed: string | undefined, options: OriginO
   for (const note of published.ruleNotes) printWarning(note)
   if (options.json) return printJson(published)
   terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
+  await warnOfFailure(network, published)
+}
+
+/** Only a request shows whether the edges may contact the origin, and whether it answers. */
+async function warnOfFailure({ edges }: Network, { urls: [url], holders }: Publication): Promise<void> {
+  const edge = edges.find(({ address }) => address === holders[0])
+  if (edge === undefined || url === undefined) return
+  const { status, about } = await requestStartPage(edge, new URL(url).hostname)
+  if (status === null || status >= 500)
+    printWarning(printableLines(`The start page answers ${status ?? 'nothing:'} ${about}`))
 }
 
 async function withFiles<T>(

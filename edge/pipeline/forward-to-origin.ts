@@ -178,8 +178,11 @@ function originRefused(what: string): IngressResponse {
     title: 'This edge may not contact the origin server',
     what: `The origin server of this site was not contacted: ${what}.`,
     meaning:
-      'An origin server needs a public address that is no edge, and all secrets that its settings name.',
-    hint: 'The owner of the site must correct the settings of the origin server.',
+      'An origin server needs a public address that is no edge, the port 80 or 443, ' +
+      'and all secrets that its settings name.',
+    hint:
+      'The owner of the site must correct the settings of the origin server. ' +
+      'Operators of edges can allow more with origin.ports and origin.privateNetworks.',
   })
 }
 
