@@ -173,7 +173,7 @@ function RecordTable({ domain, records, onChange }: ZoneProps & { readonly recor
           ]
           return (
             <tr key={`${name} ${type} ${data}`}>
-              <td class="breaks">
+              <td class="record-name">
                 <b>{name}</b>
               </td>
               <td>
