@@ -95,8 +95,10 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
       transaction: spent.transaction,
     })
   }
-  if (records === undefined) printServers(terminal, claim, servers)
-  else printHostRecords(terminal, records)
+  if (records === undefined) {
+    terminal.line(`\n  If ${domain} has mail or other records, copy them first: inxt domain import ${domain}`)
+    printServers(terminal, claim, servers)
+  } else printHostRecords(terminal, records)
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(spent)}\n`)
   await watch()
 }

@@ -82,6 +82,7 @@ export function printDelegation({ line, paint }: Terminal, suffix: string, check
   }
   if (unclear !== undefined) line(`\n  The zone above ${suffix} could not be read: ${unclear}.`)
   else if (missing.length + outdated.length === 0) line(`\n  The zone above ${suffix} lacks no record.`)
-  print(`Add these records to the zone above ${suffix}:`, missing)
+  const condition = unclear === undefined ? '' : ', unless it has them'
+  print(`Add these records to the zone above ${suffix}${condition}:`, missing)
   print(`Remove these records from the zone above ${suffix}:`, outdated)
 }
