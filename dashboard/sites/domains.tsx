@@ -56,6 +56,8 @@ function Domain({ domain, site, onChange }: SiteProps & { readonly domain: strin
     30_000,
   )
   const isActive = answer?.isServed || answer?.isConfirmedByText
+  // The name servers may still be those of another provider.
+  const activeText = answer?.isConfirmedByText ? 'Confirmed' : 'Active'
   const tools = (
     <>
       <a class="button" href={`#sites/${site.name}/dns/${domain}`}>
@@ -87,7 +89,7 @@ function Domain({ domain, site, onChange }: SiteProps & { readonly domain: strin
   )
   const note = answer && (
     <>
-      <Badge tone={isActive ? 'good' : 'warning'}>{isActive ? 'Active' : 'Not connected yet'}</Badge>{' '}
+      <Badge tone={isActive ? 'good' : 'warning'}>{isActive ? activeText : 'Not connected yet'}</Badge>{' '}
       {answer.isConfirmedByText ? 'A TXT record at your DNS provider confirms it.' : `It ${answer.state}`}
     </>
   )

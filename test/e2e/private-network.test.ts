@@ -165,6 +165,13 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     await run(laptop, `echo two >site/index.html; ${builder} publish site mysite ${options}`)
   })
 
+  test('no edge has banned another one for its records', async () => {
+    for (const { address } of [first, second, third]) {
+      const { stdout } = await laptop.run(`curl http://${address}/inxt/status`)
+      assert.equal(JSON.parse(stdout).grid.shunned, 0, address)
+    }
+  })
+
   test('without the first server no page fails, and after a take-over the next publication works', async t => {
     const [, publish, read] = await guide('Publish')
     const reading = new AbortController()
