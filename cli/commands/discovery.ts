@@ -8,6 +8,7 @@ import type { Network } from '../../client/network-profile.ts'
 import { liveEdges } from '../../client/status.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { domainPrefix } from '../../overlay/records/dns-sd-registration.ts'
+import { domainBelow, siteOf } from '../../services/discovery/instance.ts'
 import {
   type ProxyDomain,
   proxyFileName,
@@ -18,7 +19,7 @@ import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'
 import { openMachineKey } from './service/machine-key.ts'
 import { admitKey } from './service/owner-permission.ts'
-import { domainBelow, networkOf } from './service/register.ts'
+import { networkOf } from './service/register.ts'
 import { serviceFolder } from './service/settings-folder.ts'
 
 interface DiscoveryOptions extends PublishingOptions {
@@ -70,8 +71,7 @@ export async function discoveryEnable(typed: string, options: DiscoveryOptions):
   const terminal = options.json ? quiet : createTerminal()
   const session = sessionOptions(options, network, terminal)
   const allow = options.allow.map(networkOf)
-  const site = domain.slice(domain.lastIndexOf('.') + 1)
-  const admission = await admitKey(site, proxy.key, session, await liveEdges(network))
+  const admission = await admitKey(siteOf(domain), proxy.key, session, await liveEdges(network))
   await change(proxy, domains => [
     ...domains.filter(other => other.domain !== domain),
     { domain, admission, allow },

@@ -4,9 +4,8 @@
 // the query counts, not the subnet that a resolver reports, which anybody can invent.
 
 import { isFault } from '../../base/fault.ts'
-import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
-import { type ClientPrefix, networkOf } from '../../resolver/selection/client-subnet.ts'
 import { rcodes } from '../../resolver/wire/codes.ts'
 import { flagBits } from '../../resolver/wire/header.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
@@ -14,22 +13,13 @@ import { foldCase, isWithin, type Name } from '../../resolver/wire/name.ts'
 
 /** Whether `address` is in one of the networks, such as `192.0.2.0/24`. An empty list allows all. */
 export function isAllowed(networks: readonly string[], address: string): boolean {
-  const client = octetsOf(address)
-  return networks.length === 0 || (client !== undefined && networks.some(text => contains(text, client)))
-}
-
-function contains(network: string, client: Uint8Array): boolean {
-  const [address = '', bits = ''] = network.split('/')
-  const octets = octetsOf(address)
-  if (octets?.length !== client.length) return false
-  const [one, other] = [octets, client].map((each): ClientPrefix => networkOf(each, Number(bits)))
-  return Buffer.compare(one!.octets, other!.octets) === 0
-}
-
-/** An IPv4 client may arrive at an IPv6 socket. */
-function octetsOf(address: string): Uint8Array | undefined {
-  const text = address.replace(/^::ffff:(?=\d+\.)/i, '')
-  return parseIpv4(text) ?? parseIpv6(text)
+  return (
+    networks.length === 0 ||
+    isInNetworks(
+      address,
+      networks.flatMap(text => parseIpNetwork(text) ?? []),
+    )
+  )
 }
 
 export interface ClosedDomain {

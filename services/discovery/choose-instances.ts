@@ -1,12 +1,13 @@
 // Which services an edge answers, and in which order: healthy ones, the nearest to the client first.
 
 import { targetOf } from '../../base/api/route.ts'
-import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import { type ClientPrefix, networkOf } from '../../resolver/selection/client-subnet.ts'
+import { isInNetworks } from '../../base/ip-address.ts'
+import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
-import { createObservers, type FailureReports, withoutFailing } from './health-reports.ts'
+import { checkIdOf, createObservers, type FailureReports, withoutFailing } from './health-reports.ts'
+import { siteOf } from './instance.ts'
 import type { ServiceTable } from './instance-table.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { withoutRemoved } from './removals.ts'
@@ -56,7 +57,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   const available = (site: string): readonly RegisteredInstance[] =>
     withoutFailing(
       uniqueInstances(registered(site).filter(one => one.state === 'passing' && isReachable(one))),
-      ({ id }) => reports.count(id, observersOf(id)),
+      instance => reports.count(instance.id, observersOf(instance.id), checkIdOf(instance)),
       ({ id }) => observersOf(id).length,
     )
   const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>
@@ -69,7 +70,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     available,
     observersOf,
     tunnelled: host =>
-      registered(host.slice(host.lastIndexOf('.') + 1)).filter(
+      registered(siteOf(host)).filter(
         ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
       ),
     bands: instances => bandsOf(instances, distance(undefined)),
@@ -100,12 +101,8 @@ export function uniqueInstances(instances: readonly RegisteredInstance[]): Regis
 
 /** Whether a machine is on the client's own network: the same /24, or /64 of IPv6. */
 function isNeighbour(host: string, { octets, bits }: ClientPrefix): boolean {
-  const address = parseIpv4(host) ?? parseIpv6(host)
   const networkBits = octets.length === 4 ? 24 : 64
-  if (address?.length !== octets.length || bits < networkBits) return false
-  return (
-    addressText(networkOf(address, networkBits).octets) === addressText(networkOf(octets, networkBits).octets)
-  )
+  return bits >= networkBits && isInNetworks(host, [{ octets, bits: networkBits }])
 }
 
 export function serviceEntry(

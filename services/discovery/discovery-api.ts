@@ -6,11 +6,13 @@ import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { CheckedRequest } from '../../edge/serve-route.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { decodeRecord, encodeRecord, type SignedRecord } from '../../overlay/records/record.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { isAllowed } from './access-lists.ts'
 import { discoveryApi, type ServicesResponse } from './api.ts'
 import { type Catalogue, serviceEntry, uniqueInstances } from './choose-instances.ts'
+import { domainBelow, siteOf } from './instance.ts'
+import { parseRecordText, recordText } from './record-text.ts'
 import type { Changes } from './wait-for-changes.ts'
 
 export interface DiscoveryRoutesOptions {
@@ -50,7 +52,7 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
       for (const text of records) {
         if (!limiter.take(networkOf(client, 32), options.now()))
           throw new Fault('net/limited', 'this client sent too many registrations')
-        const record = decodeRecord(Buffer.from(text, 'base64url'))
+        const record = parseRecordText(text)
         if (isForwarded ? acceptForwarded(options, record) : options.accept(record, false)) accepted++
         if (!isForwarded) storedBy = Math.min(storedBy ?? 100, await options.store(record))
       }
@@ -77,11 +79,11 @@ async function listServices(
   type: string | undefined,
 ): Promise<ServicesResponse> {
   const { catalogue, changes, suffix } = options
-  const domain = domainOf(params.domain, suffix)
-  const site = domain.slice(domain.lastIndexOf('.') + 1)
+  const domain = domainBelow(params.domain, suffix)
+  const site = siteOf(domain)
   const { index, wait, subtype, tag } = query
   if (index === `${changes.index(site)}`) await waitForChange(options, site, wait, signal)
-  const reader = query.reader && decodeRecord(Buffer.from(query.reader, 'base64url'))
+  const reader = query.reader && parseRecordText(query.reader)
   const seesAll = reader && options.isReader?.(site, reader)
   const all = catalogue.entries(site).filter(({ instance }) => isWithin(instance.domain, domain))
   const states = new Map(all.map(({ instance, state }) => [instance, state]))
@@ -106,15 +108,9 @@ async function listServices(
     keepsPrivate: true,
     services: services.filter(({ tags }) => tag === undefined || tags.includes(tag)),
     ...(query.records === 'all' && {
-      records: nearest.map(instance => Buffer.from(encodeRecord(instance.record)).toString('base64url')),
+      records: nearest.map(instance => recordText(instance.record)),
     }),
   }
-}
-
-/** Accepts a domain such as `lab.mysite`, with or without the suffix. */
-function domainOf(text: string, suffix: string): string {
-  const name = text.toLowerCase().replace(/\.$/, '')
-  return name.endsWith(`.${suffix}`) ? name.slice(0, -1 - suffix.length) : name
 }
 
 function isWithin(domain: string, parent: string): boolean {

@@ -15,7 +15,7 @@ async function setUp() {
   network.owners.set('mysite', owner.address)
   const edges = new Map<number, Discovery>()
   const grid: SignedRecord[] = []
-  /** Each entry is an edge and an address that it cannot reach. */
+  /** Each entry is an edge and an address that it cannot reach, or a check that fails everywhere. */
   const blocked = new Set<string>()
   const open = (number: number): void => {
     const records = { range: async () => grid } as Partial<Records> as Records
@@ -23,7 +23,14 @@ async function setUp() {
       for (const [other, { acceptance }] of edges) if (other !== number) acceptance.accept(record, true)
     }
     const host = network.start(number, { peers: { records } })
-    edges.set(number, new Discovery(host, { send }, async ({ host }) => !blocked.has(`${number} ${host}`)))
+    edges.set(
+      number,
+      new Discovery(
+        host,
+        { send },
+        async ({ host, check }) => !blocked.has(`${number} ${host}`) && !blocked.has(check),
+      ),
+    )
   }
   for (const number of [1, 2, 3]) open(number)
   const expiresAt = network.clock.now() + 300_000
@@ -92,11 +99,18 @@ test('a check that neither edges nor the machine run does not show as passing', 
 test('only a fresh record of an admitted key lists private services', async () => {
   const { network, first, expiresAt } = await setUp()
   const valid = { type: readerType, sequence: network.clock.now(), expiresAt }
-  const changes = [{}, { by: stranger }, { sequence: 1 }, { type: '_http._tcp' }, { domain: 'other' }]
+  const changes = [
+    {},
+    { by: stranger },
+    { sequence: 1 },
+    { type: '_http._tcp' },
+    { domain: 'other' },
+    { expiresAt: 1 },
+  ]
   const records = await Promise.all(changes.map(change => signedRegistration({}, { ...valid, ...change })))
   assert.deepEqual(
     records.map(record => first.isReader('mysite', record)),
-    [true, false, false, false, false],
+    [true, false, false, false, false, false],
   )
 })
 
@@ -104,4 +118,32 @@ test('instances end with the owner who admitted them', async () => {
   const { network, namesAt } = await setUp()
   network.owners.set('mysite', bob)
   assert.deepEqual(namesAt(1), [])
+})
+
+test('services of two sites with the same name, address and port have a health of their own', async () => {
+  const { network, blocked, namesAt, first, expiresAt } = await setUp()
+  network.owners.set('other', stranger.address)
+  const twin = { name: 'web0', hosts: ['9.9.9.1'], check: 'http:/gone' }
+  first.acceptance.accept(await signedRegistration(twin, { by: stranger, domain: 'other', expiresAt }), false)
+  blocked.add('http:/gone')
+  await network.pass(10_000)
+  assert.deepEqual([namesAt(2), first.catalogue.available('other')], [['web0', 'web1'], []])
+})
+
+test('the access list of a removed service, or of a former owner, closes no domain', async () => {
+  const { network, first, expiresAt } = await setUp()
+  const register = async (name: string, allow: string): Promise<SignedRecord> => {
+    const record = await signedRegistration({ name, allow: [allow] }, { expiresAt })
+    first.acceptance.accept(record, false)
+    return record
+  }
+  const allowed = () => first.closedDomains().flatMap(({ networks }) => networks)
+  await register('kept', '192.0.2.0/24')
+  const removal = placeholder(removalName(parseRegistrationKey((await register('lost', '0.0.0.0/0')).key)!))
+  const about = { type: removalType, domain: 'mysite', expiresAt }
+  first.acceptance.accept(await signedRegistration(removal, about), false)
+  assert.deepEqual(allowed(), ['192.0.2.0/24'])
+  network.owners.set('mysite', bob)
+  first.changes.allChanged()
+  assert.deepEqual(allowed(), [])
 })

@@ -24,7 +24,7 @@ import { type ClosedDomain, withAccessLists } from './access-lists.ts'
 import { type Catalogue, createCatalogue } from './choose-instances.ts'
 import { discoveryRoutes } from './discovery-api.ts'
 import { createServiceAnswers } from './dns-records.ts'
-import { FailureReports } from './health-reports.ts'
+import { checkIdOf, FailureReports, reportedIds } from './health-reports.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
 import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
 import { probe } from './io/health-check.ts'
@@ -166,7 +166,7 @@ export class Discovery {
   }
 
   privateRecords(): SignedRecord[] {
-    return [...this.#table.all()].flatMap(({ allow, record }) => (allow.length > 0 ? record : []))
+    return this.#table.all().flatMap(({ allow, record }) => (allow.length > 0 ? record : []))
   }
 
   isReader(site: string, record: SignedRecord): boolean {
@@ -174,7 +174,8 @@ export class Discovery {
     const entry = registrationEntry(record)
     if (entry === undefined || !('signer' in entry) || entry.type !== readerType || entry.site !== site)
       return false
-    const isFresh = Math.abs(date() - entry.sequence) < readerMs
+    // The admission of the key lasts at least until the record expires.
+    const isFresh = Math.abs(date() - entry.sequence) < readerMs && entry.expiresAt >= entry.sequence
     return (
       isFresh && sites.publishersOf(site)?.includes(entry.signer) === true && hasGoodSignature(record, verify)
     )
@@ -186,7 +187,18 @@ export class Discovery {
     if (this.#closed?.version === version) return this.#closed.domains
     const suffix = this.#host.settings['edge.suffix']
     const isName = (domain: string): boolean => domain.length + suffix.length + 2 <= nameBytesMax
-    const limited = [...this.#table.all()].filter(({ allow, domain }) => allow.length > 0 && isName(domain))
+    const isLimited = ({ allow, domain }: RegisteredInstance): boolean => allow.length > 0 && isName(domain)
+    const sites = new Set(
+      this.#table
+        .all()
+        .filter(isLimited)
+        .map(({ site }) => site),
+    )
+    // The table also has removed services and those of former owners, whose lists no longer count.
+    const limited = [...sites]
+      .flatMap(site => this.catalogue.entries(site))
+      .map(({ instance }) => instance)
+      .filter(isLimited)
     const domains = [...Map.groupBy(limited, ({ domain }) => domain)].map(([domain, own]) => ({
       name: foldCase(parseName(`${domain}.${suffix}`)),
       networks: [...new Set(own.flatMap(({ allow }) => allow))],
@@ -231,23 +243,24 @@ export class Discovery {
   #createChecks(exchange: Exchange, check: typeof probe): Checks {
     const { peers, clock, date } = this.#host
     let sequence = 0
+    const observed = (): RegisteredInstance[] =>
+      this.#table.all().filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self))
     // The tunnel of a TCP service is checked at the HTTP port of its edge.
-    const atCheckedPort = (instance: RegisteredInstance): RegisteredInstance => {
-      const edge = instance.isTied ? peers.members().find(({ peer }) => peer === instance.edge) : undefined
-      return edge === undefined ? instance : { ...instance, port: edge.httpPort }
-    }
+    const checkedPort = ({ isTied, edge, port }: RegisteredInstance): number =>
+      (isTied ? peers.members().find(({ peer }) => peer === edge)?.httpPort : undefined) ?? port
     return createChecks({
-      observed: () =>
-        [...this.#table.all()]
-          .filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self))
-          .map(atCheckedPort),
+      observed: () => observed().map(one => ({ ...one, id: checkIdOf(one), port: checkedPort(one) })),
       permits: address => this.#permits(address),
       probe: check,
       now: clock.now,
       onReport: failing => {
         // Two checks may end in the same millisecond, and a report counts only if its sequence is higher.
         sequence = Math.max(sequence + 1, date())
-        const record = failureRecord(failing, { peer: peers.self, sign: peers.sign }, sequence)
+        const record = failureRecord(
+          reportedIds(observed(), failing),
+          { peer: peers.self, sign: peers.sign },
+          sequence,
+        )
         this.#reports.apply(reportOf(record))
         this.changes.allChanged()
         exchange.send(record)

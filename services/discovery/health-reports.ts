@@ -4,26 +4,58 @@
 // while another instance of the same name remains; the last one goes when two observers agree. In a network with one
 // edge, that edge decides alone.
 
+import { createHash } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type Instance, serviceOf } from './instance.ts'
 
 export const observersMax = 3
+/** This is twice the number of instances that an edge holds. */
+const rememberedMax = 40_000
 
 export interface FailureReport {
   readonly observer: string
   readonly sequence: number
   /** The time is in ms since the epoch. A report without failures ends all earlier ones. */
   readonly expiresAt: number
-  /** It holds the ids of instances. */
+  /** It holds the ids of instances or of their checks. */
   readonly failing: ReadonlySet<string>
+}
+
+const checkIds = new WeakMap<Instance, string>()
+
+/**
+ * The id of an instance omits its domain, type and check. So the tunnels of two sites share it if they have the same
+ * name and edge. This id tells their checks apart.
+ */
+export function checkIdOf(instance: Instance): string {
+  const { id, domain, type, check } = instance
+  const checkId =
+    checkIds.get(instance) ??
+    createHash('sha256').update(`${domain} ${type} ${id} ${check}`).digest('hex').slice(0, id.length)
+  checkIds.set(instance, checkId)
+  return checkId
+}
+
+/** Edges of release 42b76520 know only the ids of instances. A report uses one if all instances with it fail. */
+export function reportedIds(observed: readonly Instance[], failing: ReadonlySet<string>): Set<string> {
+  return new Set(
+    [...Map.groupBy(observed, ({ id }) => id)].flatMap(([id, same]) => {
+      const failed = same.map(checkIdOf).filter(checkId => failing.has(checkId))
+      return failed.length === same.length ? id : failed
+    }),
+  )
 }
 
 /** The returned function names the edges that check an instance. All edges agree on them. */
 export function createObservers(): (id: string, edges: readonly string[]) => readonly string[] {
   let known: readonly string[] = []
-  let observers = new Map<string, readonly string[]>()
+  const observers = new LRUCache<string, readonly string[]>({
+    maxSize: rememberedMax,
+    sizeCalculation: () => 1,
+  })
   return (id, edges) => {
-    if (edges !== known) observers = new Map()
+    if (edges !== known) observers.clear()
     known = edges
     const found = observers.get(id) ?? rendezvous(id, edges, observersMax)
     observers.set(id, found)
@@ -56,8 +88,9 @@ export class FailureReports {
   }
 
   /** Counts the `observers` for which the instance fails. */
-  count(id: string, observers: readonly string[]): number {
-    return observers.filter(observer => this.#reports.get(observer)?.failing.has(id)).length
+  count(id: string, observers: readonly string[], checkId = id): number {
+    const failing = observers.map(observer => this.#reports.get(observer)?.failing)
+    return failing.filter(ids => ids?.has(id) || ids?.has(checkId)).length
   }
 }
 

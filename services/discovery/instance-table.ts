@@ -59,9 +59,8 @@ export class ServiceTable<Kept extends Instance = Instance> {
     return entries.filter(isInstance).sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  *all(): Generator<Kept> {
-    for (const site of this.#sites.values())
-      for (const entry of site.values()) if (isInstance(entry)) yield entry
+  all(): Kept[] {
+    return [...this.#sites.values()].flatMap(site => [...site.values()].filter(isInstance))
   }
 
   get size(): number {

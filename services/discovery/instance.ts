@@ -38,3 +38,12 @@ export interface Instance {
 export function serviceOf({ domain, type, name }: Pick<Instance, 'domain' | 'type' | 'name'>): string {
   return `${domain}\0${type}\0${name.replace(/[A-Z]/g, letter => letter.toLowerCase())}`
 }
+
+/** The site is the last label of a domain such as `lab.mysite`. */
+export const siteOf = (domain: string): string => domain.slice(domain.lastIndexOf('.') + 1)
+
+/** Accepts a domain such as `lab.mysite` with or without the suffix, and returns it without. */
+export function domainBelow(text: string, suffix: string): string {
+  const name = text.toLowerCase().replace(/\.$/, '')
+  return name.endsWith(`.${suffix}`) ? name.slice(0, -1 - suffix.length) : name
+}

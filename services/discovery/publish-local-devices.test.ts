@@ -70,3 +70,9 @@ test('without an edge it tries again later, and says so once', async () => {
   await publisher.close()
   assert.deepEqual(log, ['-Büro 2'])
 })
+
+test('a device that leaves while it is being registered is withdrawn', async () => {
+  const { publisher, update } = await setUp()
+  publisher.update([printer])
+  assert.deepEqual(await update(), ['+Büro 2', '-Büro 2'])
+})

@@ -1,7 +1,7 @@
 // Registers the services of the local network below a domain, and keeps them registered while devices announce them: a
 // discovery proxy (RFC 8766) that asks in advance, so that no client waits for the network.
 
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { encodeText, type Registration } from '../../overlay/records/dns-sd-registration.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { LinkService } from '../../resolver/multicast/find-local-services.ts'
@@ -27,6 +27,8 @@ export interface LinkPublisherOptions {
 interface Published {
   /** It is undefined while the first attempt runs, and after a failed one. */
   record?: SignedRecord
+  /** A withdrawal waits for this attempt, which would otherwise leave the device registered. */
+  publishing?: Promise<void>
   renewAt: number
   isRefused: boolean
   /** It is the JSON of what was registered last. */
@@ -64,8 +66,11 @@ export function createLinkPublisher(options: LinkPublisherOptions): LinkPublishe
       entry.renewAt = now() + retryMs
     }
   }
-  const remove = async ({ record }: Published): Promise<void> => {
-    if (record !== undefined) await withdraw(record).catch(ignoreFault)
+  const remove = async (key: string, entry: Published): Promise<void> => {
+    published.delete(key)
+    await entry.publishing
+    // A device that has returned meanwhile has a record with the same key.
+    if (entry.record !== undefined && !published.has(key)) await withdraw(entry.record).catch(withoutFault)
   }
   return {
     update(services) {
@@ -79,18 +84,14 @@ export function createLinkPublisher(options: LinkPublisherOptions): LinkPublishe
         const entry = published.get(key) ?? { renewAt: 0, isRefused: false, offer: '' }
         published.set(key, entry)
         const text = JSON.stringify(offer)
-        if (entry.renewAt <= now() || entry.offer !== text) void publish(service.type, offer, entry)
+        if (entry.renewAt <= now() || entry.offer !== text)
+          entry.publishing = publish(service.type, offer, entry)
         entry.offer = text
       }
-      for (const [key, entry] of published) {
-        if (present.has(key)) continue
-        published.delete(key)
-        void remove(entry)
-      }
+      for (const [key, entry] of published) if (!present.has(key)) void remove(key, entry)
     },
     async close() {
-      await Promise.all([...published.values()].map(remove))
-      published.clear()
+      await Promise.all([...published].map(([key, entry]) => remove(key, entry)))
     },
   }
 }
@@ -119,8 +120,4 @@ function textOf(strings: readonly Uint8Array[]): string {
   let size = 0
   const fitting = strings.filter(({ length }) => (size += 1 + length) <= textBytesMax)
   return encodeText(fitting)
-}
-
-function ignoreFault(error: unknown): void {
-  if (!isFault(error)) throw error
 }

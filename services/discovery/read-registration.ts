@@ -10,7 +10,7 @@ import {
 } from '../../overlay/records/dns-sd-registration.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { type Admission, admittedBy } from './discovery-admission.ts'
-import type { Instance } from './instance.ts'
+import { type Instance, siteOf } from './instance.ts'
 import type { Withdrawal } from './instance-table.ts'
 
 export interface RegisteredInstance extends Instance {
@@ -34,8 +34,7 @@ export function registrationPlace(record: SignedRecord): (Withdrawal & Registrat
   const place = parseRegistrationKey(record.key)
   if (place === undefined) return undefined
   const { publisher, sequence, expiresAt } = record
-  const site = place.domain.slice(place.domain.lastIndexOf('.') + 1)
-  return { ...place, key: `${record.key} ${publisher}`, site, sequence, expiresAt }
+  return { ...place, key: `${record.key} ${publisher}`, site: siteOf(place.domain), sequence, expiresAt }
 }
 
 /** Whether a record is a registration with an access list. */

@@ -43,3 +43,19 @@ test('reports a service after two failures, repeats that, and reports its return
   state.isThere = false
   assert.deepEqual(await rounds(1), [''], 'the service was removed')
 })
+
+test('with more services than checks at a time, all of them have a turn', async () => {
+  const services = Array.from({ length: 700 }, (_, port) => testInstance({ id: `${port}`, port }))
+  const probed = new Set<number>()
+  const checks = createChecks({
+    observed: () => services,
+    permits: () => true,
+    probe: async ({ port }) => probed.add(port).size > 0,
+    onReport: () => {},
+    now: () => 0,
+  })
+  checks.round()
+  await new Promise(setImmediate)
+  checks.round()
+  assert.equal(probed.size, services.length)
+})

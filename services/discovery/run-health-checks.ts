@@ -39,6 +39,8 @@ export function createChecks(options: ChecksOptions): Checks {
   const running = new Set<string>()
   let reported: ReadonlySet<string> = new Set()
   let reportedAt = 0
+  /** A round continues where the last one reached its limit. */
+  let next = 0
   const report = (): void => {
     const failing = new Set([...results].flatMap(([id, result]) => (result.isFailing ? [id] : [])))
     const isSame = failing.size === reported.size && failing.isSubsetOf(reported)
@@ -56,16 +58,17 @@ export function createChecks(options: ChecksOptions): Checks {
     running.delete(id)
     const result = results.get(id) ?? new CheckResults()
     results.set(id, result)
+    const wasFailing = result.isFailing
     result.add(hasPassed)
-    report()
+    if (result.isFailing !== wasFailing) report()
   }
   return {
     round() {
       const due = observed().filter(instance => instance.check !== 'none')
       const ids = new Set(due.map(({ id }) => id))
       for (const id of results.keys()) if (!ids.has(id)) results.delete(id)
-      for (const instance of due) {
-        if (running.size >= runningMax) break
+      for (let left = due.length; left > 0 && running.size < runningMax; left--) {
+        const instance = due[next++ % due.length]!
         if (!running.has(instance.id)) void check(instance)
       }
       report()

@@ -1,8 +1,10 @@
 // The names that devices took by SRP, each with the key that took it. They are kept in a file, so that a restart of the
 // edge gives no name to another device, and forgets no record that a device may still withdraw.
 
-import { isFault } from '../../base/fault.ts'
-import { decodeRecord, encodeRecord, type SignedRecord } from '../../overlay/records/record.ts'
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
+import { parseRecordText, recordText } from './record-text.ts'
 
 export interface SrpName {
   /** It consists of the domain and the name of a host or an instance. */
@@ -55,27 +57,26 @@ export class SrpNames {
 
   /** Returns the text that `parseSrpNames` reads. */
   text(): string {
-    const names = [...this.#names.values()].map(({ record, ...name }) => ({
-      ...name,
-      ...(record && { record: Buffer.from(encodeRecord(record)).toString('base64url') }),
+    const names = [...this.#names.values()].map(one => ({
+      ...one,
+      record: one.record && recordText(one.record),
     }))
     return JSON.stringify({ version: 1, names })
   }
 }
 
+const record = v.optional(v.pipe(v.string(), v.transform(parseRecordText)))
+const namesFile = v.object({
+  version: v.literal(1),
+  names: v.array(v.object({ name: v.string(), key: v.string(), untilAt: v.number(), record })),
+})
+
 /** Returns undefined for an unknown format. */
 export function parseSrpNames(json: unknown): readonly SrpName[] | undefined {
-  const { version, names } = (json ?? {}) as { version?: unknown; names?: unknown }
-  if (version !== 1 || !Array.isArray(names)) return undefined
   try {
-    return names.map(({ name, key, untilAt, record }) => {
-      const texts = { name: `${name}`, key: `${key}`, untilAt: Number(untilAt) }
-      return record === undefined
-        ? texts
-        : { ...texts, record: decodeRecord(Buffer.from(record, 'base64url')) }
-    })
+    const result = v.safeParse(namesFile, json)
+    return result.success ? result.output.names : undefined
   } catch (error) {
-    if (isFault(error) || error instanceof TypeError) return undefined
-    throw error
+    return withoutFault(error)
   }
 }

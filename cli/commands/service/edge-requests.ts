@@ -6,8 +6,9 @@ import { Fault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { whenRegistered } from '../../../client/publish/upload-missing-blocks.ts'
-import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { SignedRecord } from '../../../overlay/records/record.ts'
 import { discoveryApi, type ServicesResponse } from '../../../services/discovery/api.ts'
+import { recordText } from '../../../services/discovery/record-text.ts'
 
 const timeoutMs = 3000
 
@@ -49,8 +50,7 @@ export async function sendRecord(
   record: SignedRecord,
   isNewName = false,
 ): Promise<number> {
-  const text = Buffer.from(encodeRecord(record)).toString('base64url')
-  const body = { records: [text] }
+  const body = { records: [recordText(record)] }
   let failure: unknown = new Fault('net/unreachable', 'the network has no edges')
   for (const edge of edges) {
     try {

@@ -16,6 +16,8 @@ export interface Keeping {
   readonly check: (() => Promise<boolean>) | undefined
   /** It is called when the service leaves the answers because of its check, and when it returns. */
   readonly onFailing: (isFailing: boolean) => void
+  /** It is called with each state that an edge reports. */
+  readonly onState?: (state: Offer['state']) => void
 }
 
 export const scriptPrefix = 'script:'
@@ -55,7 +57,7 @@ export async function keepRegistered(
   registrar: Registrar,
   kind: ServiceKind,
   offer: Offer,
-  { leaseMs, check, record, onFailing }: Keeping,
+  { leaseMs, check, record, onFailing, onState }: Keeping,
   ended: AbortSignal,
 ): Promise<void> {
   const results = new CheckResults()
@@ -72,7 +74,8 @@ export async function keepRegistered(
     const isDue = performance.now() - renewedAt >= leaseMs / 2
     if (!isDue && health === 'passing' && state !== 'critical') continue
     // Another command may have begun or ended a maintenance.
-    const known = (await registrar.stateOf(record)) ?? state
+    const known = (await registrar.stateOf(record.key)) ?? state
+    onState?.(known)
     state = known === 'maintenance' ? known : health
     if (!isDue && state === known) continue
     const renewed = await registrar.register(kind, { ...offer, state }, leaseMs).catch(withoutFault)

@@ -5,7 +5,6 @@ import { targetOf } from '../../../base/api/route.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { encodeText } from '../../../overlay/records/dns-sd-registration.ts'
 import { hostLabelOf } from '../../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, tcpTunnelName } from '../../../services/discovery/api.ts'
 import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
@@ -19,11 +18,10 @@ import {
   addressOf,
   awaitEdges,
   checkOf,
-  networkOf,
+  describedBy,
   type Opened,
   openFor,
   type RegisterOptions,
-  typeLabel,
   typeOf,
   untilShutdown,
 } from './register.ts'
@@ -63,6 +61,8 @@ class Tunnel {
   readonly #carrying = new Map<string, Promise<void>>()
   readonly #lostAt = new Map<string, number>()
   readonly #onFailing: Keeping['onFailing']
+  #isInMaintenance: boolean
+  #hasRegistered = false
   #isShown = false
   #failure: string | undefined
 
@@ -71,6 +71,7 @@ class Tunnel {
     this.#host = host
     this.#options = options
     this.#opened = opened
+    this.#isInMaintenance = options.maintenance
     this.#onFailing = warnOfHealth(name)
     this.#kind = { domain: opened.domain, type: typeOf(options.type) }
     const usual = ports.first + (createHash('sha256').update(host).digest().readUInt32BE() % ports.count)
@@ -117,20 +118,21 @@ class Tunnel {
     const target = { host: options.host[0] ?? 'localhost', port: options.port }
     const check = localCheck(checkOf(options.check ?? 'tcp'), target.host, target.port)
     const works = (await check?.()) ?? true
+    // The registration at another edge has another key, and must not end a maintenance.
+    if (this.#hasRegistered || !options.maintenance)
+      this.#isInMaintenance =
+        (await registrar.isInMaintenance(this.#kind, this.#name)) ?? this.#isInMaintenance
     const offer: Offer = {
-      name: this.#name,
+      ...describedBy(this.#name, options),
       hosts: [edge.address],
       port: this.#tcpPort ?? edge.httpPort,
-      weight: options.weight,
-      subtypes: options.subtype.map(typeLabel),
-      allow: options.allow.map(networkOf),
-      text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
       check: `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
-      state: options.maintenance ? 'maintenance' : works ? 'passing' : 'critical',
+      state: this.#isInMaintenance ? 'maintenance' : works ? 'passing' : 'critical',
       edge: answer.edge,
       isTied: true,
     }
     const record = await registrar.register(this.#kind, offer, leaseMs)
+    this.#hasRegistered = true
     const lost = new AbortController()
     const carried = {
       identity: await openMachineKey(),
@@ -139,13 +141,16 @@ class Tunnel {
       isTcp,
       edge: { ...edge, peer: answer.edge },
     }
+    const onState = (state: Offer['state']): void => {
+      this.#isInMaintenance = state === 'maintenance'
+    }
     const carry = async (): Promise<void> => {
       const until = AbortSignal.any([this.#ended, lost.signal])
       const keeping = keepRegistered(
         registrar,
         this.#kind,
         offer,
-        { leaseMs, check, record, onFailing: this.#onFailing },
+        { leaseMs, check, record, onFailing: this.#onFailing, onState },
         until,
       )
       let loss = 'does not forward the service'

@@ -16,6 +16,7 @@ import {
 import type { SignedRecord } from '../../../overlay/records/record.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { heartbeatMs } from '../../../services/discovery/choose-instances.ts'
+import { domainBelow } from '../../../services/discovery/instance.ts'
 import { probe } from '../../../services/discovery/io/health-check.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import {
@@ -30,14 +31,8 @@ import { counted, type PublishingOptions, sessionOptions, timeText } from '../pu
 import type { NearestEdge, ServicesQuery } from './edge-requests.ts'
 import { nearestEdge, readServices } from './edge-requests.ts'
 import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
-import {
-  type Offer,
-  openRegistrar,
-  type Registrar,
-  readerQuery,
-  recordsIn,
-  type ServiceKind,
-} from './registrar.ts'
+import { openServiceKey } from './owner-permission.ts'
+import { type Offer, Registrar, readerQuery, recordsIn, type ServiceKind } from './registrar.ts'
 
 export interface RegisterOptions extends PublishingOptions {
   type: string
@@ -71,28 +66,25 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
   const { check, note } = await checkFor(options, hosts[0]!, kind)
   const isScript = check.startsWith(scriptPrefix)
   const keeps = options.keep || isScript
-  // Edges cannot check a private address. A short lease shows them that this machine does.
-  const isHidden = check !== 'none' && hosts.every(isPrivateAddress)
+  // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
+  // Where they check, a machine that cannot reach its own public address must not remove the service.
+  const ownCheck =
+    isScript || hosts.every(isPrivateAddress) ? localCheck(check, hosts[0]!, options.port) : undefined
   const leaseMs = Math.min(
     options.lease ?? leaseMsDefault,
-    keeps && isHidden ? heartbeatMs : Number.POSITIVE_INFINITY,
+    keeps && ownCheck ? heartbeatMs : Number.POSITIVE_INFINITY,
   )
-  const runCheck = localCheck(check, hosts[0]!, options.port)
-  const works = (isHidden && leaseMs <= heartbeatMs ? await runCheck?.() : undefined) ?? true
+  const works = (leaseMs <= heartbeatMs ? await ownCheck?.() : undefined) ?? true
   const fresh: Offer = {
-    name,
+    ...describedBy(name, options),
     hosts,
     port: options.port,
-    weight: options.weight,
-    subtypes: options.subtype.map(typeLabel),
-    text: encodeText(options.tag.map(tag => Buffer.from(tag, 'utf8'))),
     check: isScript ? 'none' : check,
-    allow: options.allow.map(networkOf),
     state: works ? 'passing' : 'critical',
     edge: nearest.answer.edge,
     isTied: false,
   }
-  const before = await registrar.stateOf({ key: registrationKey(domain, kind.type, fresh) })
+  const before = await registrar.stateOf(registrationKey(domain, kind.type, fresh))
   const offer: Offer =
     options.maintenance || before === 'maintenance' ? { ...fresh, state: 'maintenance' } : fresh
   const startedAt = performance.now()
@@ -109,8 +101,6 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
     if (entry) terminal.line(`  ${terminal.paint('cyan', addressOf(entry, network))}`)
     terminal.line()
   }
-  // Where edges check, a machine that cannot reach its own public address must not remove the service.
-  const ownCheck = isHidden || isScript ? runCheck : undefined
   const keeping = { leaseMs, record, check: ownCheck, onFailing: warnOfHealth(name) }
   if (keeps) await keepRegistered(registrar, kind, offer, keeping, untilShutdown())
 }
@@ -158,7 +148,7 @@ export async function openFor(
     domain,
     nearest,
     query: () => readerQuery(network.suffix, domain),
-    registrar: await openRegistrar({ network, edges, session }),
+    registrar: new Registrar(await openServiceKey(network.suffix), network.suffix, edges, session),
   }
 }
 
@@ -170,12 +160,6 @@ async function warnOfEarlierEdges(edges: readonly NetworkEdge[], domain: string)
 
 export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)
 
-/** `lab.mysite.inxt` and `lab.mysite` are the same. */
-export function domainBelow(text: string, suffix: string): string {
-  const name = text.toLowerCase().replace(/\.$/, '')
-  return name.endsWith(`.${suffix}`) ? name.slice(0, -1 - suffix.length) : name
-}
-
 /** `http` and `_http._tcp` are the same. */
 export function typeOf(text: string): string {
   return /^[a-z0-9-]+$/i.test(text) ? `_${text.toLowerCase()}._tcp` : text.toLowerCase()
@@ -186,8 +170,15 @@ export function networkOf(text: string): string {
   return text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`
 }
 
-export function typeLabel(text: string): string {
-  return text.startsWith('_') ? text : `_${text}`
+/** Returns the fields of a registration that do not depend on its address. */
+export function describedBy(name: string, { weight, subtype, tag, allow }: RegisterOptions) {
+  return {
+    name,
+    weight,
+    subtypes: subtype.map(text => (text.startsWith('_') ? text : `_${text}`)),
+    text: encodeText(tag.map(text => Buffer.from(text, 'utf8'))),
+    allow: allow.map(networkOf),
+  }
 }
 
 async function hostsFor(given: readonly string[], edge: NetworkEdge, seen: string): Promise<string[]> {
@@ -196,7 +187,7 @@ async function hostsFor(given: readonly string[], edge: NetworkEdge, seen: strin
   return given.length > 0 ? [...given] : [(await addressTowards(edge.address)) ?? seen]
 }
 
-function addressNotes(hosts: readonly string[], seen: string): (string | undefined)[] {
+function addressNotes(hosts: readonly string[], seen: string): string[] {
   const [host] = hosts
   if (host === undefined || !hosts.every(isPrivateAddress) || hosts.includes(seen)) return []
   return [
@@ -373,7 +364,7 @@ export async function serviceRemove(name: string, options: ChangeOptions): Promi
     await registrar.admit(domain)
     named = await recordsNamed(name, options, opened)
   }
-  const own = named.filter(({ publisher }) => publisher === registrar.publisher)
+  const own = named.filter(record => registrar.isOwn(record))
   const records = own.length > 0 && options.host === undefined ? own : named
   if (records.length === 0) throw noService(`there is no service ${JSON.stringify(name)}`, domain)
   if (options.host === undefined && new Set(records.map(({ publisher }) => publisher)).size > 1)
@@ -388,7 +379,7 @@ export async function serviceMaintenance(name: string, options: ChangeOptions): 
   const opened = await openFor(options.under, options)
   const state = options.end ? 'passing' : 'maintenance'
   const named = await recordsNamed(name, options, opened)
-  const own = named.filter(({ publisher }) => publisher === opened.registrar.publisher)
+  const own = named.filter(record => opened.registrar.isOwn(record))
   if (own.length === 0)
     throw noService(`this machine has registered no service ${JSON.stringify(name)}`, opened.domain)
   for (const { key, value, expiresAt } of own) {

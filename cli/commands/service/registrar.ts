@@ -1,17 +1,21 @@
 // Signs the registrations of this machine and sends them to the edges.
 
 import { isFault, withoutFault } from '../../../base/fault.ts'
-import type { Network, NetworkEdge } from '../../../client/network-profile.ts'
+import type { NetworkEdge } from '../../../client/network-profile.ts'
 import type { SessionOptions } from '../../../client/publish/publication-session.ts'
+import type { Identity } from '../../../overlay/io/identity.ts'
 import {
   decodeRegistration,
+  domainPrefix,
   encodeRegistration,
   parseRegistrationKey,
   type Registration,
   registrationKey,
 } from '../../../overlay/records/dns-sd-registration.ts'
-import { decodeRecord, encodeRecord, type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
+import { type SignedRecord, signRecord } from '../../../overlay/records/record.ts'
 import type { ServicesResponse } from '../../../services/discovery/api.ts'
+import { siteOf } from '../../../services/discovery/instance.ts'
+import { parseRecordText, recordText } from '../../../services/discovery/record-text.ts'
 import { placeholder, readerType, removalName, removalType } from '../../../services/discovery/removals.ts'
 import { nearestEdge, sendRecord } from './edge-requests.ts'
 import { hasServiceKey } from './machine-key.ts'
@@ -26,35 +30,12 @@ export interface ServiceKind {
   readonly type: string
 }
 
-export interface Registrar {
-  readonly publisher: string
-  /** Registers, renews or changes a service. Faults: service/refused, net/*, those of the wallet. */
-  register(kind: ServiceKind, offer: Offer, leaseMs: number): Promise<SignedRecord>
-  /** Withdraws a registration of this machine. */
-  withdraw(record: SignedRecord): Promise<void>
-  /** Has the owner admit this machine's key, unless that has been done. Faults of the wallet. */
-  admit(domain: string): Promise<void>
-  /** Takes a registration of another machine out of the catalogue. */
-  remove(record: SignedRecord): Promise<void>
-  /** Returns the state of this machine's registration with that key, if an edge answers and has it. */
-  stateOf(record: Pick<SignedRecord, 'key'>): Promise<Offer['state'] | undefined>
-}
-
-export interface RegistrarOptions {
-  readonly network: Network
-  /** The nearest edge is first. */
-  readonly edges: readonly NetworkEdge[]
-  readonly session: SessionOptions
-}
-
 const askedMax = 3
 /** A removal must outlast the differences between clocks. */
 const removalMsMin = 60_000
 
-export const siteOf = (domain: string): string => domain.slice(domain.lastIndexOf('.') + 1)
-
 export function recordsIn(answer: ServicesResponse | undefined): SignedRecord[] {
-  return (answer?.records ?? []).map(text => decodeRecord(Buffer.from(text, 'base64url')))
+  return (answer?.records ?? []).map(parseRecordText)
 }
 
 /** Returns the proof with which this machine sees private services too, if the owner has admitted its key. */
@@ -65,93 +46,111 @@ export async function readerQuery(suffix: string, domain: string): Promise<{ rea
   const admission = await kept(site, sequence)
   if (admission === undefined) return {}
   const registration = { ...placeholder('reader'), admission }
-  const fields = {
-    key: registrationKey(site, readerType, registration),
-    value: encodeRegistration(registration),
-  }
-  const record = signRecord(
-    { ...fields, sequence, expiresAt: sequence, publisher: identity.id },
-    identity.sign,
-  )
-  return { reader: Buffer.from(encodeRecord(record)).toString('base64url') }
+  const kind = { domain: site, type: readerType }
+  return { reader: recordText(signRegistration(identity, kind, registration, sequence, sequence)) }
 }
 
-/** Faults: state/broken, config/unreadable. */
-export async function openRegistrar(options: RegistrarOptions): Promise<Registrar> {
-  const key = await openServiceKey(options.network.suffix)
-  return {
-    publisher: key.identity.id,
-    register: (kind, offer, leaseMs) => register(options, key, kind, offer, leaseMs),
-    async admit(domain) {
-      const site = siteOf(domain)
-      if ((await key.kept(site, Date.now())) === undefined)
-        await key.admit(site, options.session, options.edges)
-    },
-    async remove({ key: recordKey, sequence, expiresAt }) {
-      const place = parseRegistrationKey(recordKey)!
-      const at = Math.max(Date.now(), sequence)
-      const kind = { domain: siteOf(place.domain), type: removalType }
-      await register(
-        options,
-        key,
-        kind,
-        placeholder(removalName(place)),
-        Math.max(expiresAt - at, removalMsMin),
-        at,
-      )
-    },
-    async stateOf({ key: recordKey }) {
-      const { domain } = parseRegistrationKey(recordKey)!
-      const query = { state: 'any', records: 'all', ...(await readerQuery(options.network.suffix, domain)) }
-      const nearest = await nearestEdge(options.edges.slice(0, askedMax), domain, query).catch(withoutFault)
-      const own = recordsIn(nearest?.answer).find(
-        one => one.key === recordKey && one.publisher === key.identity.id,
-      )
-      return own && decodeRegistration(own.value, own.key).state
-    },
-    async withdraw({ key: recordKey, sequence: before, expiresAt }) {
-      const sequence = Math.max(Date.now(), before + 1)
-      const fields = { key: recordKey, value: new Uint8Array(0), sequence, expiresAt }
-      await sendRecord(
-        options.edges,
-        signRecord({ ...fields, publisher: key.identity.id }, key.identity.sign),
-      )
-    },
-  }
-}
-
-async function register(
-  { session, edges }: RegistrarOptions,
-  key: ServiceKey,
+function signRegistration(
+  { id: publisher, sign }: Identity,
   { domain, type }: ServiceKind,
-  offer: Offer,
-  leaseMs: number,
-  sequence = Date.now(),
-): Promise<SignedRecord> {
-  const site = siteOf(domain)
-  const expiresAt = sequence + leaseMs
-  const signed = (admission: Registration['admission']): SignedRecord => {
-    const registration = { ...offer, admission }
-    const fields = { sequence, expiresAt, publisher: key.identity.id }
-    const value = encodeRegistration(registration)
-    return signRecord(
-      { key: registrationKey(domain, type, registration), value, ...fields },
-      key.identity.sign,
-    )
+  registration: Registration,
+  sequence: number,
+  expiresAt: number,
+): SignedRecord {
+  const value = encodeRegistration(registration)
+  const key = registrationKey(domain, type, registration)
+  return signRecord({ key, value, sequence, expiresAt, publisher }, sign)
+}
+
+export class Registrar {
+  readonly #key: ServiceKey
+  readonly #suffix: string
+  readonly #edges: readonly NetworkEdge[]
+  readonly #session: SessionOptions
+
+  /** The nearest of the `edges` is first. */
+  constructor(key: ServiceKey, suffix: string, edges: readonly NetworkEdge[], session: SessionOptions) {
+    this.#key = key
+    this.#suffix = suffix
+    this.#edges = edges
+    this.#session = session
   }
-  signed({ untilAt: expiresAt, signature: `0x${'0'.repeat(130)}` }) // finds errors before the wallet is opened
-  const kept = await key.kept(site, expiresAt)
-  if (kept !== undefined) {
-    try {
-      const record = signed(kept)
-      await sendRecord(edges, record)
-      return record
-    } catch (error) {
-      // The name has another owner than when the permission was given, or has expired.
-      if (!isFault(error, 'service/refused') && !isFault(error, 'name/invalid')) throw error
+
+  isOwn({ publisher }: SignedRecord): boolean {
+    return publisher === this.#key.identity.id
+  }
+
+  /** Registers, renews or changes a service. Faults: service/refused, net/*, those of the wallet. */
+  async register(
+    kind: ServiceKind,
+    offer: Offer,
+    leaseMs: number,
+    sequence = Date.now(),
+  ): Promise<SignedRecord> {
+    const site = siteOf(kind.domain)
+    const expiresAt = sequence + leaseMs
+    const signed = (admission: Registration['admission']): SignedRecord =>
+      signRegistration(this.#key.identity, kind, { ...offer, admission }, sequence, expiresAt)
+    signed({ untilAt: expiresAt, signature: `0x${'0'.repeat(130)}` }) // finds errors before the wallet is opened
+    const kept = await this.#key.kept(site, expiresAt)
+    if (kept !== undefined) {
+      try {
+        const record = signed(kept)
+        await sendRecord(this.#edges, record)
+        return record
+      } catch (error) {
+        // The name has another owner than when the permission was given, or has expired.
+        if (!isFault(error, 'service/refused') && !isFault(error, 'name/invalid')) throw error
+      }
     }
+    const record = signed(await this.#key.admit(site, this.#session, this.#edges))
+    await sendRecord(this.#edges, record, true)
+    return record
   }
-  const record = signed(await key.admit(site, session, edges))
-  await sendRecord(edges, record, true)
-  return record
+
+  /** Has the owner admit this machine's key, unless that has been done. Faults of the wallet. */
+  async admit(domain: string): Promise<void> {
+    const site = siteOf(domain)
+    if ((await this.#key.kept(site, Date.now())) === undefined)
+      await this.#key.admit(site, this.#session, this.#edges)
+  }
+
+  /** Withdraws a registration of this machine. */
+  async withdraw({ key, sequence: before, expiresAt }: SignedRecord): Promise<void> {
+    const { id: publisher, sign } = this.#key.identity
+    const sequence = Math.max(Date.now(), before + 1)
+    const withdrawal = { key, value: new Uint8Array(0), sequence, expiresAt, publisher }
+    await sendRecord(this.#edges, signRecord(withdrawal, sign))
+  }
+
+  /** Takes a registration of another machine out of the catalogue. */
+  async remove({ key, sequence, expiresAt }: SignedRecord): Promise<void> {
+    const place = parseRegistrationKey(key)!
+    const at = Math.max(Date.now(), sequence)
+    const kind = { domain: siteOf(place.domain), type: removalType }
+    await this.register(kind, placeholder(removalName(place)), Math.max(expiresAt - at, removalMsMin), at)
+  }
+
+  /** Returns the state of this machine's registration with that key, if an edge answers and has it. */
+  async stateOf(key: string): Promise<Offer['state'] | undefined> {
+    const own = (await this.#ownRecords(parseRegistrationKey(key)!.domain)).find(one => one.key === key)
+    return own && decodeRegistration(own.value, key).state
+  }
+
+  /** Whether this machine has a service in maintenance at any address. It is undefined if none is registered. */
+  async isInMaintenance({ domain, type }: ServiceKind, name: string): Promise<boolean | undefined> {
+    const named = (await this.#ownRecords(domain))
+      .filter(({ key }) => key.startsWith(`${domainPrefix(domain)}${type}/`))
+      .map(({ key, value }) => decodeRegistration(value, key))
+      .filter(one => one.name === name)
+    return named.length === 0 ? undefined : named.some(({ state }) => state === 'maintenance')
+  }
+
+  /** A renewal reaches any edge that lives, so this asks all of them if the nearest have failed. */
+  async #ownRecords(domain: string): Promise<SignedRecord[]> {
+    const query = { state: 'any', records: 'all', ...(await readerQuery(this.#suffix, domain)) }
+    const ask = (edges: readonly NetworkEdge[]) => nearestEdge(edges, domain, query).catch(withoutFault)
+    const nearest = (await ask(this.#edges.slice(0, askedMax))) ?? (await ask(this.#edges.slice(askedMax)))
+    return recordsIn(nearest?.answer).filter(record => this.isOwn(record))
+  }
 }

@@ -3,11 +3,13 @@
 // `inxt discovery enable` writes the domains to a file, with the permission of the owner of the site. So only who can
 // write to the folder of an edge or a resolver can make it show its network. The file is read again every five seconds.
 
+import * as v from 'valibot'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { dateOf, realClock } from '../../../base/io/clock.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
+import type { Infer } from '../../../base/schema.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import {
   domainPrefix,
@@ -18,16 +20,18 @@ import { type SignedRecord, signRecord } from '../../../overlay/records/record.t
 import type { Sign } from '../../../overlay/signature.ts'
 import { browseLinks } from '../../../resolver/io/link-browser.ts'
 import type { LinkService } from '../../../resolver/multicast/find-local-services.ts'
-import type { Admission } from '../discovery-admission.ts'
 import { createLinkPublisher, type LinkPublisher, type Offer } from '../publish-local-devices.ts'
 
-export interface ProxyDomain {
+const proxyDomain = v.object({
   /** It has no suffix, as in `lab.mysite`. */
-  readonly domain: string
-  readonly admission: Admission
+  domain: v.string(),
+  admission: v.object({ untilAt: v.pipe(v.number(), v.safeInteger()), signature: v.string() }),
   /** Only clients in these networks find the services. Without it, everybody does. */
-  readonly allow?: readonly string[]
-}
+  allow: v.optional(v.array(v.string())),
+})
+const proxyFile = v.object({ version: v.literal(1), domains: v.array(proxyDomain) })
+
+export type ProxyDomain = Infer<typeof proxyDomain>
 
 export interface ProxyIdentity {
   readonly id: PeerId
@@ -48,9 +52,6 @@ export interface ProxyOptions {
   /** These services of the process itself are registered too. */
   readonly own?: readonly LinkService[]
   readonly log: Log
-  /** It is passed on to `browseLinks`. */
-  readonly addresses?: readonly string[]
-  readonly port?: number
 }
 
 export const proxyFileName = 'discovery.json'
@@ -59,21 +60,10 @@ const domainsMax = 20
 
 /** Faults: state/broken, config/unreadable. */
 export async function readProxyDomains(file: string): Promise<readonly ProxyDomain[]> {
-  const json = (await readJson(file)) as { version?: unknown; domains?: unknown } | undefined
+  const json = await readJson(file)
   if (json === undefined) return []
-  const domains = Array.isArray(json?.domains) ? json.domains.slice(0, domainsMax) : undefined
-  if (json?.version === 1 && domains?.every(isProxyDomain)) return domains
+  if (v.is(proxyFile, json)) return json.domains.slice(0, domainsMax)
   throw new Fault('state/broken', `${file} is not a list of domains`)
-}
-
-function isProxyDomain(value: unknown): value is ProxyDomain {
-  const { domain, admission, allow = [] } = (value ?? {}) as Partial<ProxyDomain>
-  return (
-    typeof domain === 'string' &&
-    Array.isArray(allow) &&
-    typeof admission?.signature === 'string' &&
-    Number.isSafeInteger(admission.untilAt)
-  )
 }
 
 /** Registers services below one domain with the key of this process. */
@@ -104,12 +94,13 @@ export function startProxy(options: ProxyOptions): Proxy {
   const follow = async (): Promise<void> => {
     const domains = await readProxyDomains(file)
     const wanted = new Map(domains.map(domain => [JSON.stringify(domain), domain]))
-    for (const [key, domain] of wanted) if (!publishers.has(key)) publishers.set(key, await open(domain))
+    // A changed domain has the same record keys, so its withdrawals must come first.
     for (const [key, publisher] of publishers) {
       if (wanted.has(key)) continue
       publishers.delete(key)
       await publisher.close()
     }
+    for (const [key, domain] of wanted) if (!publishers.has(key)) publishers.set(key, await open(domain))
     const isWanted = ({ domain }: DomainRegistrar): boolean => domains.some(one => one.domain === domain)
     if (!registrars.every(isWanted)) registrars = registrars.filter(isWanted)
     if (publishers.size > 0) endBrowsing ??= browse()
@@ -118,8 +109,6 @@ export function startProxy(options: ProxyOptions): Proxy {
   }
   const browse = (): (() => void) =>
     browseLinks({
-      ...(options.addresses && { addresses: options.addresses }),
-      ...(options.port !== undefined && { port: options.port }),
       onServices(services) {
         for (const publisher of publishers.values()) publisher.update([...(options.own ?? []), ...services])
       },

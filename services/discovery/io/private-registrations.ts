@@ -7,8 +7,9 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
 import { parseJson } from '../../../base/schema.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
-import { decodeRecord, encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { SignedRecord } from '../../../overlay/records/record.ts'
 import type { Host } from '../../host.ts'
+import { parseRecordText, recordText } from '../record-text.ts'
 
 export interface PrivateRegistrations {
   /** Returns those of the file at the first call, and each time those of another edge. */
@@ -25,12 +26,13 @@ export async function openPrivateRegistrations(
   known: () => readonly SignedRecord[],
 ): Promise<PrivateRegistrations> {
   const { peers, log } = host
-  const text = (): string => {
-    const records = known().map(record => Buffer.from(encodeRecord(record)).toString('base64url'))
-    return JSON.stringify({ version: 1, records })
-  }
+  /** These stay in the file until they have been read, also if the edge stops before. */
+  let restored: readonly string[] = []
+  const text = (): string =>
+    JSON.stringify({ version: 1, records: [...restored, ...known().map(recordText)] })
   const parse = (json: unknown) => (v.is(list, json) ? json.records : undefined)
   const file = await host.openStateFile('private-services.json', { parse, text })
+  restored = file.restored
   const requests = new PeerRequests(peers.channel, {
     name: 'private-services',
     bytesMax,
@@ -42,7 +44,6 @@ export async function openPrivateRegistrations(
     const reply = Buffer.from(await requests.ask(peer, new Uint8Array())).toString()
     return parseJson(list, reply, 'bytes/malformed', 'the private services of an edge').records
   }
-  let restored = file.restored
   return {
     async read() {
       const [other] = sample(
@@ -54,14 +55,12 @@ export async function openPrivateRegistrations(
       restored = []
       return texts.flatMap(one => {
         try {
-          return decodeRecord(Buffer.from(one, 'base64url'))
+          return parseRecordText(one)
         } catch (error) {
           return withoutFault(error) ?? []
         }
       })
     },
-    save() {
-      if (restored.length === 0) file.write()
-    },
+    save: file.write,
   }
 }

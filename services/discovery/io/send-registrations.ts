@@ -5,10 +5,11 @@ import { isFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
-import { encodeRecord, type SignedRecord } from '../../../overlay/records/record.ts'
+import type { SignedRecord } from '../../../overlay/records/record.ts'
 import type { Host, Peer } from '../../host.ts'
 import { discoveryApi, recordsPerRequestMax } from '../api.ts'
 import { GossipQueue, spreading } from '../gossip-queue.ts'
+import { recordText } from '../record-text.ts'
 
 const timeoutMs = 2000
 
@@ -50,7 +51,7 @@ export function createExchange({ meter, stack, peers, clock }: Host): Exchange {
   stack.defer(async () => cancel?.())
   return {
     send(record) {
-      queue.add(Buffer.from(encodeRecord(record)).toString('base64url'))
+      queue.add(recordText(record))
       schedule()
     },
   }
