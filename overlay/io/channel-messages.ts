@@ -22,7 +22,7 @@ export function writeMessage(stream: Duplex, id: number, content: Uint8Array | F
   const payload = isError
     ? Buffer.from(JSON.stringify({ code: content.code, what: content.message.slice(0, errorTextMax) }))
     : content
-  const head = Buffer.alloc(headBytes)
+  const head = Buffer.allocUnsafe(headBytes)
   head.writeUInt32BE(payload.length)
   head.writeUInt32BE(id, 4)
   head[8] = Number(isError)

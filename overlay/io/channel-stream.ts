@@ -5,6 +5,24 @@ import type { Libp2p } from 'libp2p'
 
 export type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
 
+/** The package does not export these members of its streams. */
+interface YamuxStream {
+  readonly recvWindow: number
+  readonly recvWindowCapacity: number
+  sendWindowUpdate(): void
+}
+
+/** It is an eighth of the smallest window. */
+const windowUpdateBytes = 32 * 1024
+
+/** Yamux answers each frame with a window update, which doubles the packets of a dialogue of small messages. */
+function gatherWindowUpdates(stream: YamuxStream): void {
+  const send = stream.sendWindowUpdate.bind(stream)
+  stream.sendWindowUpdate = () => {
+    if (stream.recvWindow - stream.recvWindowCapacity >= windowUpdateBytes) send()
+  }
+}
+
 export class ChannelStream extends Duplex {
   readonly #stream: Libp2pStream
   /** The peer has ended its side. Without this, the end of the data means that the connection broke. */
@@ -16,6 +34,7 @@ export class ChannelStream extends Duplex {
   constructor(stream: Libp2pStream) {
     super()
     this.#stream = stream
+    gatherWindowUpdates(stream as unknown as YamuxStream)
     stream.addEventListener('message', ({ data }) => {
       this.#idleTimer?.refresh()
       this.#isFull = !this.push(data.subarray())

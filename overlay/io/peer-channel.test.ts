@@ -86,7 +86,7 @@ test('only the edge itself can say that it is of an earlier version', async () =
   assert.equal(await isEarlier(current.peer), false, 'its port is closed')
 })
 
-test('nothing is readable on the way', async () => {
+test('nothing is readable on the way, and a small request takes one packet in each direction', async () => {
   await using edges = new TestEdges()
   const [a, b] = [await edges.add(), await edges.add()]
   const seen: Buffer[] = []
@@ -99,8 +99,13 @@ test('nothing is readable on the way', async () => {
   edges.addresses.set(b.peer, { ...b.host.address, port: (relay.address() as AddressInfo).port })
   requestsOf(b, request => request)
   const secret = 'password=private'
-  assert.equal(fromUtf8(await requestsOf(a, request => request).ask(b.peer, utf8(secret))), secret)
+  const requests = requestsOf(a, request => request)
+  assert.equal(fromUtf8(await requests.ask(b.peer, utf8(secret))), secret)
   assert.ok(seen.length > 0 && !Buffer.concat(seen).includes(secret))
+  seen.length = 0
+  for (let i = 0; i < 200; i++) await requests.ask(b.peer, Uint8Array.of(i))
+  // Noise, Yamux and the message add 39 bytes. A window update has 30.
+  assert.ok(Buffer.concat(seen).length < 400 * (40 + 15), `${Buffer.concat(seen).length} bytes`)
 })
 
 test('a slow reader slows the writer and gets every byte', async () => {
