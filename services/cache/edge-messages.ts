@@ -1,6 +1,7 @@
 // The requests and responses between edges about the values of a site, as JSON.
 
-import { Fault } from '../../base/fault.ts'
+import * as v from 'valibot'
+import { parseJson, wholeNumber } from '../../base/schema.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export type Question = {
@@ -52,66 +53,38 @@ function withBase64(this: Record<string, unknown>, key: string, value: unknown):
   return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : value
 }
 
-/** Fault bytes/malformed. */
-export function decodeQuestion(bytes: Uint8Array): Question {
-  const { kind, site, key, values, range, expected, value, owner } = decode(bytes)
-  const isText = (value: unknown): value is string => typeof value === 'string' && value.length <= 4096
-  if (isText(site)) {
-    const about = { site, ...(isText(owner) && { owner }) }
-    if (kind === 'get' && isText(key)) return { kind, ...about, key }
-    if (kind === 'list' && isRange(range)) return { kind, ...about, range }
-    const isKeyed = (one: unknown): one is KeyedValue =>
-      Array.isArray(one) && isText(one[0]) && isValue(one[1])
-    if (kind === 'put' && Array.isArray(values) && values.every(isKeyed)) return { kind, ...about, values }
-    if (kind === 'swap' && Number.isSafeInteger(expected) && isKeyed(value))
-      return { kind, ...about, expected: expected as number, value }
-  }
-  throw malformed()
-}
+const text = v.pipe(v.string(), v.maxLength(4096))
+const version = v.pipe(v.number(), v.safeInteger())
+const bytes = v.pipe(
+  v.object({ base64: v.string() }),
+  v.transform(({ base64 }) => Uint8Array.from(Buffer.from(base64, 'base64'))),
+)
+const facts = { version, metadata: v.optional(v.string()), expiresAt: v.optional(v.number()) }
+const value = v.object({ ...facts, value: v.optional(bytes) })
+const keyed = v.tuple([text, value])
+const countMax = v.pipe(wholeNumber, v.minValue(1), v.maxValue(1000))
+const about = { site: text, owner: v.optional(text) }
+const question = v.variant('kind', [
+  v.object({ kind: v.literal('get'), ...about, key: text }),
+  v.object({ kind: v.literal('put'), ...about, values: v.array(keyed) }),
+  v.object({ kind: v.literal('swap'), ...about, expected: version, value: keyed }),
+  v.object({
+    kind: v.literal('list'),
+    ...about,
+    range: v.object({ prefix: v.string(), after: v.string(), countMax }),
+  }),
+])
+const answer = v.object({
+  value: v.optional(value),
+  isSwapped: v.optional(v.boolean()),
+  keys: v.optional(v.array(v.object({ ...facts, key: v.string(), isDeleted: v.boolean() }))),
+})
+const malformed = ['bytes/malformed', 'the message about stored values'] as const
 
 /** Fault bytes/malformed. */
-export function decodeAnswer(bytes: Uint8Array): Answer {
-  const { value, keys, isSwapped } = decode(bytes)
-  const isListed = (one: Record<string, unknown>): boolean =>
-    typeof one?.['key'] === 'string' && typeof one['isDeleted'] === 'boolean' && isValue(one)
-  if (value !== undefined && !isValue(value)) throw malformed()
-  if (keys !== undefined && !(Array.isArray(keys) && keys.every(isListed))) throw malformed()
-  return {
-    value: value as StoredValue | undefined,
-    ...(isSwapped !== undefined && { isSwapped: isSwapped === true }),
-    ...(keys !== undefined && { keys: keys as ListedKey[] }),
-  }
-}
+export const decodeQuestion = (message: Uint8Array): Question =>
+  parseJson(question, Buffer.from(message).toString(), ...malformed) as Question
 
-function decode(bytes: Uint8Array): Record<string, unknown> {
-  try {
-    const message = JSON.parse(Buffer.from(bytes).toString(), (_, value) =>
-      typeof value?.base64 === 'string' ? Uint8Array.from(Buffer.from(value.base64, 'base64')) : value,
-    )
-    if (typeof message === 'object' && message !== null) return message
-  } catch {
-    // reported below
-  }
-  throw malformed()
-}
-
-function isRange(range: unknown): range is KeyRange {
-  const { prefix, after, countMax } = (range ?? {}) as Record<string, unknown>
-  const isCount = Number.isInteger(countMax) && (countMax as number) > 0 && (countMax as number) <= 1000
-  return typeof prefix === 'string' && typeof after === 'string' && isCount
-}
-
-function isValue(value: unknown): boolean {
-  const one = (value ?? {}) as Record<string, unknown>
-  const isOptional = (part: unknown, type: string): boolean => part === undefined || typeof part === type
-  return (
-    Number.isSafeInteger(one['version']) &&
-    (one['value'] === undefined || one['value'] instanceof Uint8Array) &&
-    isOptional(one['metadata'], 'string') &&
-    isOptional(one['expiresAt'], 'number')
-  )
-}
-
-function malformed(): Fault {
-  return new Fault('bytes/malformed', 'the message about stored values does not follow its format')
-}
+/** Fault bytes/malformed. */
+export const decodeAnswer = (message: Uint8Array): Answer =>
+  parseJson(answer, Buffer.from(message).toString(), ...malformed) as Answer

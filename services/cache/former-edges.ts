@@ -3,17 +3,22 @@
 // Those edges refuse changes, but answer the edges that replace them: each new home copies all values from there, and
 // asks for one that it still lacks when somebody wants to read or change it. This continues after a restart.
 
-import { isFault } from '../../base/fault.ts'
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import type { Infer } from '../../base/schema.ts'
 import type { Answer, Question } from './edge-messages.ts'
 import type { ValueStore } from './value-store.ts'
 
-/** This edge lacks values of the site that its former homes may have. */
-export interface IncompleteSite {
-  readonly site: string
+const incompleteSite = v.object({
+  site: v.string(),
   /** The homes were replaced at this time, in ms since the epoch. */
-  readonly since: number
-  readonly homes: readonly string[]
-}
+  since: v.pipe(v.number(), v.finite()),
+  homes: v.array(v.string()),
+})
+const stateFile = v.object({ version: v.literal(1), sites: v.array(incompleteSite) })
+
+/** This edge lacks values of the site that its former homes may have. */
+export type IncompleteSite = Infer<typeof incompleteSite>
 
 export interface FormerHomesOptions {
   /** An earlier run left these sites incomplete. */
@@ -74,7 +79,7 @@ export class FormerHomes {
     const key = kind === 'get' ? question.key : question.value[0]
     if ((await this.#options.store.get(site, key)) !== undefined) return
     for (const home of handover.missing)
-      if (!this.#options.isSilent(home)) await withoutFault(this.#take(home, site, key, handover))
+      if (!this.#options.isSilent(home)) await this.#take(home, site, key, handover).catch(withoutFault)
   }
 
   /** Copies all values. Returns whether none is missing. */
@@ -90,8 +95,7 @@ export class FormerHomes {
   }
 
   async #copySite(site: string, handover: Handover): Promise<void> {
-    for (const home of handover.missing)
-      if (await withoutFault(this.#copyFrom(home, site, handover))) handover.missing.delete(home)
+    for (const home of handover.missing) await this.#copyFrom(home, site, handover).catch(withoutFault)
   }
 
   async #copyFrom(home: string, site: string, handover: Handover): Promise<void> {
@@ -104,6 +108,7 @@ export class FormerHomes {
       }
       after = keys.length < pageKeys ? undefined : keys.at(-1)!.key
     }
+    handover.missing.delete(home)
   }
 
   async #take(home: string, site: string, key: string, { since }: Handover): Promise<void> {
@@ -114,30 +119,9 @@ export class FormerHomes {
   }
 }
 
-const formatVersion = 1
-
-export function formatIncomplete(sites: readonly IncompleteSite[]): string {
-  return JSON.stringify({ version: formatVersion, sites })
-}
+export const formatIncomplete = (sites: readonly IncompleteSite[]): string =>
+  JSON.stringify({ version: 1, sites })
 
 /** Returns undefined for another format. */
-export function parseIncomplete(json: unknown): IncompleteSite[] | undefined {
-  const { version, sites } = (json ?? {}) as { version?: unknown; sites?: unknown }
-  const isValid = (one: Partial<IncompleteSite> | null): one is IncompleteSite =>
-    typeof one?.site === 'string' &&
-    Number.isFinite(one.since) &&
-    Array.isArray(one.homes) &&
-    one.homes.every(home => typeof home === 'string')
-  return version === formatVersion && Array.isArray(sites) && sites.every(isValid) ? sites : undefined
-}
-
-/** Whether it succeeded. */
-async function withoutFault(attempt: Promise<void>): Promise<boolean> {
-  try {
-    await attempt
-    return true
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
-  }
-}
+export const parseIncomplete = (json: unknown): IncompleteSite[] | undefined =>
+  v.is(stateFile, json) ? json.sites : undefined

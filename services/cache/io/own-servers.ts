@@ -6,13 +6,13 @@ import { connect as connectTls } from 'node:tls'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
-import { parse } from '../../../base/schema.ts'
+import { parse, recordOf } from '../../../base/schema.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { bytesOf } from '../redis-protocol.ts'
 import type { EngineClient } from './engine-keys.ts'
 
 const isAddress = (text: string): boolean => /^rediss?:\/\/[^/?#]+\/?$/.test(text) && URL.canParse(text)
-const serversFile = v.record(
+const serversFile = recordOf(
   v.string(),
   v.pipe(
     v.string(),
