@@ -9,13 +9,14 @@ import { delay } from '../../../base/io/clock.ts'
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { connectEngine, type EngineClient, runInEngine } from './engine-keys.ts'
+import { EngineOffsets } from './engine-offsets.ts'
 import { type EngineProcess, type EngineProgram, type EngineSettings, startEngine } from './engine-process.ts'
 import { ReplicationStream } from './replication-stream.ts'
 
 interface Parts {
   readonly socket: string
   readonly process: EngineProcess
-  readonly control: EngineClient
+  readonly offsets: EngineOffsets
   readonly keys: EngineClient
   readonly stream: ReplicationStream
   /** It is the version of the RDB files that the engine writes. */
@@ -79,8 +80,7 @@ export class RedisEngine implements Engine {
 
   /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
-    const [, offset] = await this.#parts.control.send<[unknown, number]>(['ROLE'])
-    return this.#parts.stream.upTo(offset)
+    return this.#parts.stream.upTo(await this.#parts.offsets.next())
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
@@ -121,7 +121,6 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   await until(async () => (control = await connectEngine(socket)))
   await control.send(['AUTH', '_edge', process.password])
   await until(() => control.send(['DBSIZE']))
-  await control.send(['CLIENT', 'NO-EVICT', 'on'])
   await control.send(['CONFIG', 'SET', 'appendonly', 'no'])
   // A pause also stops expiry and eviction.
   await control.send(['CLIENT', 'PAUSE', `${startMsMax}`, 'WRITE'])
@@ -132,7 +131,9 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true })
   const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
   if (!(format > 0)) throw new Error('its snapshot has an unknown format')
-  return { socket, process, control, stream, format, keys: await connectEngine(socket) }
+  control.close()
+  const offsets = new EngineOffsets(socket, process.password)
+  return { socket, process, offsets, stream, format, keys: await connectEngine(socket) }
 }
 
 function isPassing(error: NodeJS.ErrnoException): boolean {

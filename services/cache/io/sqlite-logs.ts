@@ -46,7 +46,7 @@ const statements = {
 interface File {
   readonly sql: Readonly<Record<keyof typeof statements, StatementSync>>
   /** Fault store/full. */
-  write(action: () => void, isSynced?: boolean): void
+  write(action: () => void, how?: 'synced' | 'one statement'): void
 }
 
 export interface SqliteLogs extends StoreLogs {
@@ -95,12 +95,14 @@ function fileOf(database: DatabaseSync, hasSpace: () => boolean): File {
   )
   return {
     sql: sql as File['sql'],
-    write(action, isSynced = false) {
+    write(action, how) {
+      const isSynced = how === 'synced'
       if (!database.isOpen || !hasSpace())
         throw new Fault('store/full', 'the logs of stores cannot be written')
       try {
         if (isSynced) database.exec('PRAGMA synchronous = FULL')
-        inOneStep(database, action)
+        if (how === 'one statement') action()
+        else inOneStep(database, action)
       } catch (cause) {
         if (!isEnvironmental(cause)) throw cause
         throw new Fault('store/full', `the logs of stores cannot be written: ${(cause as Error).message}`, {
@@ -122,8 +124,8 @@ class SqliteLog implements StoreLog {
   readonly #space: string
   /** It is read when it is first needed, and again after entries were removed. */
   #known: Summary | undefined
-  /** The leader reads what it has just written, once for each follower. */
-  #recent: { readonly from: number; readonly entry: Entry } | undefined
+  /** For each follower, the leader reads what it has just written and the position before. */
+  #recent: { readonly from: number; readonly entry: Entry; readonly before: Position | undefined } | undefined
 
   constructor(file: File, space: string, pointer?: Pointer, state?: CopyState) {
     this.#file = file
@@ -153,18 +155,19 @@ class SqliteLog implements StoreLog {
   }
 
   setPointer(pointer: Pointer | undefined): void {
-    this.#file.write(() => this.#save(pointer, this.state), true)
+    this.#file.write(() => this.#save(pointer, this.state), 'synced')
     this.pointer = pointer
   }
 
   setState(state: CopyState): void {
-    this.#file.write(() => this.#save(this.pointer, state), true)
+    this.#file.write(() => this.#save(this.pointer, state), 'synced')
     this.state = state
   }
 
   epochAt(index: number): number | undefined {
     const { first, last } = this.#summary
     if (index < first || index > last.index) return undefined
+    if (index === this.#recent?.before?.index) return this.#recent.before.epoch
     return index === last.index ? last.epoch : Number(this.#file.sql.epoch.get(this.#space, index)!['epoch'])
   }
 
@@ -186,17 +189,18 @@ class SqliteLog implements StoreLog {
     const isAppended = !isStart && from === summary.last.index + 1
     // A malformed entry must not reach the file.
     const marks = Object.assign({}, ...entries.map(({ kind, bytes }, i) => markOf(kind, from + i, bytes)))
-    write(() => {
+    const insert = (): void => {
       if (!isAppended) sql.remove.run(this.#space, isStart ? 0 : from, Number.MAX_SAFE_INTEGER)
       for (const [i, { epoch, kind, bytes }] of entries.entries())
         sql.insert.run(this.#space, from + i, epoch, kind, bytes)
-    })
+    }
+    write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
     const [index, entry] = [from + entries.length - 1, entries.at(-1)!]
     const bytes = entries.reduce((sum, { bytes }) => sum + bytes.length + rowBytes, summary.bytes)
     this.#known = isAppended
       ? { ...summary, ...marks, bytes, last: { epoch: entry.epoch, index } }
       : undefined
-    this.#recent = { from: index, entry }
+    this.#recent = { from: index, entry, before: isAppended ? summary.last : undefined }
   }
 
   dropUpTo(index: number): void {
