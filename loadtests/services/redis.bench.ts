@@ -4,8 +4,9 @@
 //
 // Both sides use the valkey-server or redis-server in PATH, and write each change to three files. The bare server is
 // measured twice: as it is, and with WAIT 1 after the writes of each round trip, so that it too confirms only what a
-// majority has. All processes share the cores, so only the ratios within one run count. The last columns have the CPU
-// time of all servers for one command, which depends less on other work of the machine.
+// majority has. All processes share the cores, so only the ratios within one run count. The sides take
+// turns, and each figure is the median of five turns. The last columns have the CPU time of all servers for one
+// command, which depends less on other work of the machine.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,11 +20,21 @@ import { sendCommand } from '../../test/e2e/cache-load.ts'
 import { inxt, reservePlace, startDevnet, until } from '../../test/e2e/devnet.ts'
 
 const connections = 50
-const runMs = 1500
+const runMs = 1000
+const turns = 5
+const keys = 10_000
 const value = 'x'.repeat(100)
-const set = { words: ['SET', 'key', value], replyBytes: 5 }
-const get = { words: ['GET', 'key'], replyBytes: value.length + 8 }
-const wait = { words: ['WAIT', '1', '0'], replyBytes: 4 }
+const set = { words: (key: string) => ['SET', key, value], replyBytes: 5 }
+const get = { words: (key: string) => ['GET', key], replyBytes: value.length + 8 }
+const wait = { words: () => ['WAIT', '1', '0'], replyBytes: 4 }
+
+interface Figures {
+  readonly perS: number
+  readonly cpuUs: number
+}
+
+const medianOf = (all: readonly Figures[]): Figures =>
+  all.toSorted((a, b) => a.perS - b.perS)[all.length >> 1]!
 
 /** Returns the CPU time of a process and its descendants, in µs. */
 function cpuTimeOf(pid: number): number {
@@ -35,13 +46,20 @@ function cpuTimeOf(pid: number): number {
   return times.reduce((sum, time) => sum + time, 0)
 }
 
+/** Returns requests that together use each key once, in a scattered order. */
+function requestsOf(commands: readonly (typeof set)[]): Buffer[] {
+  let used = 0
+  return Array.from({ length: Math.ceil(keys / commands.length) }, () =>
+    Buffer.concat(commands.map(({ words }) => bytesOf(words(`key:${(used++ * 7919) % keys}`)))),
+  )
+}
+
 /** Each connection sends the commands together, and waits for all replies. The result counts these round trips. */
-async function measure(
-  url: string,
-  commands: readonly (typeof set)[],
-): Promise<{ perS: number; cpuUs: number }> {
+async function measure(url: string, commands: readonly (typeof set)[]): Promise<Figures> {
   const { hostname: host, port, username, password } = new URL(url)
-  const request = Buffer.concat(commands.map(({ words }) => bytesOf(words)))
+  const requests = requestsOf(commands)
+  let next = 0
+  const nextRequest = (): Buffer => requests[next++ % requests.length]!
   const replyBytes = commands.reduce((sum, one) => sum + one.replyBytes, 0)
   const open = async () => {
     const socket = connect({ host, port: Number(port), noDelay: true })
@@ -57,13 +75,13 @@ async function measure(
   const startedAt = performance.now()
   for (const socket of sockets) {
     let received = 0
-    socket.write(request)
+    socket.write(nextRequest())
     socket.on('data', (chunk: Buffer) => {
       if (received === 0 && chunk[0] === 0x2d) throw new Error(`${chunk}`)
       if ((received += chunk.length) < replyBytes) return
       received = 0
       rounds++
-      if (performance.now() < startedAt + runMs) socket.write(request)
+      if (performance.now() < startedAt + runMs) socket.write(nextRequest())
       else socket.destroy()
     })
   }
@@ -127,7 +145,8 @@ console.log(
     .join(''),
 )
 // Node.js compiles code after some thousand calls, and the edges replicate a few hundred times a second.
-for (const url of [atOther!, atLeader!, atLeader!, atLeader!]) await measure(url, [set])
+for (const url of [bare, bare, atOther!, atLeader!, atLeader!, atLeader!, atLeader!])
+  await measure(url, [set])
 for (const [command, pipeline] of [
   [set, 1],
   [set, 16],
@@ -135,13 +154,19 @@ for (const [command, pipeline] of [
   [get, 16],
 ] as const) {
   const commands = Array.from({ length: pipeline }, () => command)
-  const plain = await measure(bare, commands)
-  const confirmed = command === set ? await measure(bare, [...commands, wait]) : plain
-  const [own, other] = [await measure(atLeader!, commands), await measure(atOther!, commands)]
+  const results: Figures[][] = []
+  for (let turn = 0; turn < turns; turn++) {
+    const plain = await measure(bare, commands)
+    const confirmed = command === set ? await measure(bare, [...commands, wait]) : plain
+    results.push([plain, confirmed, await measure(atLeader!, commands), await measure(atOther!, commands)])
+  }
+  const [plain, confirmed, own, other] = [0, 1, 2, 3].map(side =>
+    medianOf(results.map(row => row[side]!)),
+  ) as [Figures, Figures, Figures, Figures]
   const rates = [plain, confirmed, own, other].map(({ perS }) => (perS * pipeline).toFixed(0))
   const times = [confirmed, own].map(({ cpuUs }) => (cpuUs / pipeline).toFixed(1))
   const row = [
-    `${command.words[0]} x ${pipeline}`,
+    `${command.words('')[0]} x ${pipeline}`,
     ...rates,
     (own.perS / confirmed.perS).toFixed(2),
     ...times,
