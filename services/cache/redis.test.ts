@@ -6,9 +6,9 @@ import { connect, type Socket } from 'node:net'
 import { text as readText } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { sample, seededRandom } from '../../base/random.ts'
-import { CommandCounter } from './command-counter.ts'
 import { globOf } from './embedded/redis-options.ts'
 import { openTestStores } from './io/testing-stores.ts'
+import { RedisScanner } from './redis-scanner.ts'
 
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())
@@ -241,7 +241,7 @@ test('a command that does not fit changes nothing', async () => {
 test('commands are counted in chunks of any size', () => {
   const text = Buffer.from('*2\r\n$3\r\nGET\r\n$6\r\n*1\r\n$1\r\nPING\r\n\r\n*-1\r\n*1\r\n$0\r\n\r\nGET a\n')
   for (let size = 1; size <= text.length; size++) {
-    const counter = new CommandCounter()
+    const counter = new RedisScanner('commands')
     let count = 0
     for (let at = 0; at < text.length; at += size) count += counter.count(text.subarray(at, at + size))
     assert.equal(count, 5, `${size}`)

@@ -4,9 +4,9 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { isFault } from '../../../base/fault.ts'
-import { CommandCounter } from '../command-counter.ts'
 import { type CommandLimits, CommandReader } from '../redis-command-reader.ts'
 import { bytesOf, type Reply } from '../redis-protocol.ts'
+import { RedisScanner } from '../redis-scanner.ts'
 
 type Validity = (() => boolean) | undefined
 
@@ -16,7 +16,7 @@ export interface ConnectionOptions {
   /** Returns where the values of a site are stored now. */
   readonly spaceOf: (site: string) => string
   /** Takes over a paused connection that has sent `first`. Fault net/unreachable, after which it is untouched. */
-  readonly attach: (space: string, client: Duplex, first: Uint8Array) => Promise<void>
+  readonly attach: (space: string, client: Duplex, first: Buffer) => Promise<void>
   readonly onCommands: (site: string, count: number) => void
   readonly onBug: (error: unknown) => void
 }
@@ -79,7 +79,7 @@ export class RedisConnection {
     const first = begun?.length === 0 ? await this.#nextChunk() : begun
     if (first === undefined) return
     const { name, space } = this.#site!
-    const counter = new CommandCounter()
+    const counter = new RedisScanner('commands')
     const count = (chunk: Buffer): void => {
       this.idleSince = performance.now()
       onCommands(name, counter.count(chunk))

@@ -2,16 +2,20 @@
 
 import type { Duplex } from 'node:stream'
 import { Fault, withoutFault } from '../../../base/fault.ts'
+import { FairShare } from '../../../base/limits/fair-share.ts'
 import type { EarlierKeys } from '../earlier-keys.ts'
 import { earlierValues, type SiteStores } from '../leader/site-stores.ts'
 import { pause, type StoreContext } from '../leader/store-context.ts'
 import type { Location } from '../leader/survey.ts'
+import { LeaderClients } from './leader-clients.ts'
 import { aboutOf, type ExchangeHost, spaceIn } from './store-exchange.ts'
 
 const service = 'store-clients'
 const connectMs = 1500
 /** A connection to a leader that was cut off stays open, so the leader is asked this often whether it still is one. */
 const watchMs = 500
+/** The replies from shared connections that slow clients of all sites have not read may take this much memory. */
+const unreadBytesMax = 256 * 1024 * 1024
 
 export class ClientRelay {
   readonly #host: ExchangeHost
@@ -20,6 +24,8 @@ export class ClientRelay {
   readonly #earlier: EarlierKeys
   /** Holds the connections to other edges, by store and epoch. */
   readonly #watched = new Map<string, Set<Duplex>>()
+  readonly #clients = new Map<string, LeaderClients>()
+  readonly #unread = new FairShare(unreadBytesMax)
 
   constructor(
     host: ExchangeHost,
@@ -35,21 +41,32 @@ export class ClientRelay {
   }
 
   /** Takes a paused connection over. Fault net/unreachable. */
-  async attach(space: string, client: Duplex, first: Uint8Array): Promise<void> {
+  async attach(space: string, client: Duplex, first: Buffer): Promise<void> {
     await this.#stores.atLeader(space, async leader => {
-      if (leader !== earlierValues && leader.peer === this.#context.self) {
-        const engine = await this.#stores.local.leaderOf(space)?.engine().catch(withoutFault)
-        engine?.relay(client, first)
-        return engine
-      }
-      const upstream =
-        leader === earlierValues ? this.#earlier.connect(space) : await this.#connect(space, leader)
-      if (upstream !== undefined) join(client, upstream, first)
-      return upstream
+      const own = leader === earlierValues ? this.#earlier.connect(space) : await this.#connect(space, leader)
+      if (own === undefined) return undefined
+      if (leader === earlierValues) join(client, own, first)
+      else this.#clientsOf(space, leader).add(client, own, first)
+      return own
     })
   }
 
+  #clientsOf(space: string, leader: Location): LeaderClients {
+    const key = `${space} ${leader.peer} ${leader.epoch}`
+    const clients =
+      this.#clients.get(key) ??
+      new LeaderClients({
+        connect: () => this.#connect(space, leader),
+        memory: this.#unread.shareOf(space),
+        onEmpty: () => this.#clients.delete(key),
+      })
+    this.#clients.set(key, clients)
+    return clients
+  }
+
   async #connect(space: string, leader: Location): Promise<Duplex | undefined> {
+    if (leader.peer === this.#context.self)
+      return (await this.#stores.local.leaderOf(space)?.engine().catch(withoutFault))?.connect()
     const { site, owner } = aboutOf(this.#host, space)
     const subject = `${site} ${owner} ${leader.epoch}`
     const opening = this.#host.peers.channel.connect(leader.peer, service, subject, connectMs)
@@ -89,18 +106,21 @@ export class ClientRelay {
         if (!this.#context.edgesOf(space).admitted.includes(from)) stream.destroy()
       }, 2 * watchMs).unref()
       stream.once('close', () => clearInterval(timer))
-      leader!.engine().then(
-        engine => engine.relay(stream),
-        () => stream.destroy(),
-      )
+      leader!
+        .engine()
+        .then(
+          engine => engine.connect(),
+          () => undefined,
+        )
+        .then(own => (own === undefined ? stream.destroy() : join(stream, own)))
     }
   }
 }
 
 /** Passes bytes both ways, beginning with `first` from the client. */
-export function join(client: Duplex, upstream: Duplex, first: Uint8Array): void {
+export function join(client: Duplex, upstream: Duplex, first?: Uint8Array): void {
   if (client.destroyed) upstream.destroy()
-  else upstream.write(first)
+  else if (first !== undefined) upstream.write(first)
   client.once('close', () => upstream.destroy())
   upstream.once('close', () => (upstream.readableEnded ? client.end() : client.destroy()))
   client.pipe(upstream).pipe(client)

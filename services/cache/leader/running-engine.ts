@@ -2,7 +2,7 @@
 // until all changes before it are committed and the lease is still held. That holds for reads too, because they may
 // have seen a change that is not committed yet.
 
-import type { Duplex } from 'node:stream'
+import { Duplex } from 'node:stream'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Engine } from './engine.ts'
 import type { StoreContext } from './store-context.ts'
@@ -25,7 +25,7 @@ const changesBytesMax = 16 * 1024 * 1024
 const idleChangesBytesMax = 64 * 1024
 /** Clients are not read while this much waits for its commit. */
 const uncommittedBytesMax = 8 * 1024 * 1024
-/** An engine's connection is not read while this much waits for its commit or for the client. */
+/** An engine's connection is not read while this much waits for its commit. */
 const repliesBytesMax = 1024 * 1024
 /** An entry costs far more than a command, so the next one waits for the commit of the last, but at most this long. */
 const gatherMs = 10
@@ -100,42 +100,45 @@ export class RunningEngine {
     await Promise.allSettled(this.#requests)
   }
 
-  /** Connects a client that has already sent `first`. It is closed when the engine or the epoch ends. */
-  relay(client: Duplex, first?: Uint8Array): void {
-    if (this.#hasEnded || client.destroyed) return void client.destroy()
+  /** Opens a connection whose replies wait for their commit. It is closed when the engine or the epoch ends. */
+  connect(): Duplex | undefined {
+    if (this.#hasEnded) return undefined
     const engine = this.#engine.connect()
     let heldBytes = 0
-    const close = (): void => {
-      this.#users.delete(close)
-      client.destroy()
-      engine.destroy()
-    }
-    const isCongested = (): boolean => heldBytes + client.writableLength > repliesBytesMax
-    const resumeEngine = (): void => void (isCongested() || engine.resume())
-    this.#users.add(close)
-    if (first !== undefined) engine.write(first)
-    if (client.readableEnded) engine.end()
-    client.on('data', (chunk: Buffer) => {
-      this.#isBusy = true
-      if (!engine.write(chunk)) client.pause()
-      else if (this.#uncommittedBytes > uncommittedBytesMax) {
-        client.pause()
-        this.afterCommit(() => client.resume())
-      }
+    let isRead = true
+    const regulate = (): void =>
+      void (isRead && heldBytes <= repliesBytesMax ? engine.resume() : engine.pause())
+    const close = (): void => void client.destroy()
+    const client: Duplex = new Duplex({
+      write: (chunk, _, done) => {
+        this.#isBusy = true
+        if (!engine.write(chunk)) engine.once('drain', done)
+        else if (this.#uncommittedBytes > uncommittedBytesMax) this.afterCommit(done)
+        else done()
+      },
+      final: done => done(void engine.end()),
+      read: () => {
+        isRead = true
+        regulate()
+      },
+      destroy: (_, done) => {
+        this.#users.delete(close)
+        engine.destroy()
+        done()
+      },
     })
+    this.#users.add(close)
     engine.on('data', (chunk: Buffer) => {
       heldBytes += chunk.length
-      if (isCongested()) engine.pause()
+      regulate()
       this.afterCommit(() => {
         heldBytes -= chunk.length
-        if (client.writable) client.write(chunk)
-        if (engine.isPaused()) resumeEngine()
+        isRead = client.push(chunk)
+        regulate()
       })
     })
-    engine.on('drain', () => client.resume()).on('error', () => {})
-    engine.once('close', () => this.afterCommit(() => client.end()))
-    client.on('drain', resumeEngine).once('close', close)
-    client.once('end', () => engine.end()).resume()
+    engine.on('error', () => {}).once('close', () => this.afterCommit(() => client.push(null)))
+    return client.once('end', close)
   }
 
   /** Runs the action when everything that the engine has done so far is confirmed. */

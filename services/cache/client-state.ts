@@ -1,0 +1,125 @@
+// What the commands of a Redis client have done to its connection, and so whether another connection can run its next
+// ones. A command that is not listed here may do anything, and binds the client to its connection for good.
+
+import { RedisScanner } from './redis-scanner.ts'
+
+const namesIn = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
+
+/** These return one reply at once. They depend only on the database and the protocol of their connection. */
+const shareable = namesIn(`
+  append bitcount bitfield bitop bitpos copy dbsize decr decrby del dump echo eval eval_ro evalsha evalsha_ro exists
+  expire expireat expiretime fcall fcall_ro geoadd geodist geopos geosearch get getbit getdel getex getrange getset hdel
+  hexists hexpire hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hrandfield hscan hset hsetnx hstrlen httl
+  hvals incr incrby incrbyfloat keys lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset ltrim mget
+  mset msetnx persist pexpire pexpireat pexpiretime pfadd pfcount pfmerge ping psetex pttl publish randomkey rename
+  renamenx restore rpop rpoplpush rpush rpushx sadd scan scard sdiff sdiffstore set setbit setex setnx setrange sinter
+  sintercard sinterstore sismember smembers smismember smove sort spop spublish srandmember srem sscan strlen sunion
+  sunionstore time touch ttl type unlink xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xrevrange
+  xtrim zadd zcard zcount zdiff zincrby zinter zinterstore zlexcount zmpop zmscore zpopmax zpopmin zrandmember zrange
+  zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex zremrangebyrank zremrangebyscore zrevrange
+  zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion zunionstore`)
+
+/** These need the client's own connection, return one reply, and leave nothing there that the above depend on. */
+const passing = namesIn(`
+  blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin command config flushall flushdb function info memory
+  object pubsub script unwatch wait watch xread xreadgroup`)
+const passingOfClient = namesIn('getname id info list maint_notifications setinfo setname')
+
+/** It matches the number of words, the name, and the first argument if that is a short word. */
+const commandStart = /^\*([1-9]\d*)\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(\w+)\r\n)?/
+const commandStartBytes = 64
+/** The embedded store closes a connection at 10,000 words. */
+const sharedWordsMax = 1000
+const nameBytesMax = 20
+const [lineFeed, carriageReturn, dollar, asterisk, minus, zero] = [0x0a, 0x0d, 0x24, 0x2a, 0x2d, 0x30]
+
+export class ClientState {
+  readonly #commands = new RedisScanner('commands')
+  readonly #replies = new RedisScanner('replies')
+  #sent = 0
+  #answered = 0
+  /** The state below is right only if the commands with these numbers succeed. */
+  readonly #assumed = new Set<number>()
+  #protocol = '2'
+  #database = '0'
+  #session = '2 0'
+  #isInTransaction = false
+  #isBound = false
+
+  /** Returns the protocol and the database if a connection with these can run the next commands. */
+  get session(): string | undefined {
+    const isIdle = this.#answered === this.#sent && this.#commands.isBetweenMessages
+    return isIdle && !this.#isBound && !this.#isInTransaction ? this.#session : undefined
+  }
+
+  /** Call it with everything that is sent over the client's own connection. */
+  send(chunk: Buffer): void {
+    for (let at = 0; at >= 0 && at < chunk.length && !this.#isBound; at = this.#commands.end(chunk, at)) {
+      if (!this.#commands.isBetweenMessages) continue
+      const [, words, name = '', argument = ''] =
+        commandStart.exec(chunk.toString('latin1', at, at + commandStartBytes)) ?? []
+      this.#sent++
+      this.#isBound = !this.#follow(name.toLowerCase(), argument.toLowerCase(), Number(words))
+    }
+  }
+
+  /** Call it with everything that arrives on the client's own connection. */
+  receive(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length && !this.#isBound; this.#answered++) {
+      if (this.#replies.isBetweenMessages && this.#assumed.delete(this.#answered + 1))
+        this.#isBound = chunk[at] === minus
+      if ((at = this.#replies.end(chunk, at)) < 0) return
+    }
+  }
+
+  /** Returns false if the effect of the command is unknown. */
+  #follow(name: string, argument: string, words: number): boolean {
+    if (shareable.has(name) || passing.has(name)) return true
+    if (name === 'client') return passingOfClient.has(argument)
+    if (name === 'multi') return (this.#isInTransaction = true)
+    if (name === 'exec' || name === 'discard') this.#isInTransaction = false
+    else if (this.#isInTransaction) return false
+    else if (name === 'select' && argument !== '') this.#database = argument
+    else if (name === 'hello' && (argument !== '' || words === 1)) this.#protocol = argument || this.#protocol
+    else return false
+    this.#session = `${this.#protocol} ${this.#database}`
+    // A client that sends thousands of transactions without waiting gains nothing from a shared connection.
+    return this.#assumed.add(this.#sent).size < 1000
+  }
+}
+
+/**
+ * Returns the number of commands in a chunk if all are whole and shareable, and otherwise 0. The check is strict,
+ * because an engine closes the connection after a malformed command.
+ */
+export function countShareable(chunk: Buffer): number {
+  let at = 0
+  const endsLine = (): boolean => chunk[at++] === carriageReturn && chunk[at++] === lineFeed
+  /** Reads a line such as `$12`. Returns -1 for any other line. */
+  const readNumber = (first: number): number => {
+    if (chunk[at++] !== first) return -1
+    const start = at
+    let number = 0
+    for (; chunk[at]! >= zero && chunk[at]! <= zero + 9; at++) number = 10 * number + chunk[at]! - zero
+    const isPlain = at > start && (at === start + 1 || chunk[start] !== zero)
+    return isPlain && endsLine() ? number : -1
+  }
+  let count = 0
+  for (; at < chunk.length; count++) {
+    const words = readNumber(asterisk)
+    if (words < 1 || words > sharedWordsMax) return 0
+    for (let i = 0; i < words; i++) {
+      const length = readNumber(dollar)
+      if (length < 0 || at + length > chunk.length) return 0
+      const end = at + length
+      if (
+        i === 0 &&
+        !(length <= nameBytesMax && shareable.has(chunk.toString('latin1', at, end).toLowerCase()))
+      )
+        return 0
+      at = end
+      if (!endsLine()) return 0
+    }
+  }
+  return count
+}

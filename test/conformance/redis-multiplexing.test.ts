@@ -1,0 +1,136 @@
+// Clients whose commands share connections to the engine get the bytes that a bare Redis gives them.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp } from 'node:fs/promises'
+import { connect, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { after, describe, test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { Redis } from 'ioredis'
+import { eventually } from '../../base/io/eventually.ts'
+import { integerBelow, type Random, seededRandom } from '../../base/random.ts'
+import { openTestStores, type TestStore } from '../../services/cache/io/testing-stores.ts'
+import { bytesOf } from '../../services/cache/redis-protocol.ts'
+import { RedisScanner } from '../../services/cache/redis-scanner.ts'
+import { removeFolder } from '../remove-folder.ts'
+import { toolsMissing } from '../tools.ts'
+import { linkRedisServer } from './redis-program.ts'
+
+const stack = new AsyncDisposableStack()
+after(() => stack.disposeAsync())
+const folder = await mkdtemp(join(tmpdir(), 'inxt-shared-'))
+stack.defer(() => removeFolder(folder))
+const program = process.env['INXT_TEST_ENGINE'] ?? (await linkRedisServer(folder))
+
+/** Each command has one reply. `@` stands for the client's own prefix. */
+const usual = [
+  'INCR @n',
+  'GET @n',
+  'GET @none',
+  'HINCRBY @h f 1',
+  'HGETALL @h',
+  'ZINCRBY @z 0.5 m',
+  'RPUSH @l x',
+]
+const stateful = ['SELECT 0', 'SELECT 1', 'HELLO 2', 'HELLO 3', 'MULTI;INCR @n;EXEC', 'MULTI;INCR @n;DISCARD']
+const passing = [
+  'WATCH @w',
+  'RPUSH @l y;BLPOP @l 0',
+  'CLIENT SETNAME @',
+  'CLIENT GETNAME',
+  'GET',
+  'LPOP @h',
+  'GET @big',
+]
+const odd = [
+  'SELECT 99',
+  'HELLO 9',
+  'EXEC',
+  'MULTI;DISCARD x;INCR @n;EXEC',
+  'MULTI;SELECT 2;DISCARD',
+  'RESET',
+]
+
+function commandsOf(random: Random, prefix: string): Buffer[] {
+  return Array.from({ length: 120 }, () => {
+    const share = random.next()
+    if (share < 0.02) return [bytesOf(['SET', `${prefix}big`, '\r\n'.repeat(integerBelow(random, 50_000))])]
+    const kind = share < 0.025 ? odd : share < 0.1 ? stateful : share < 0.2 ? passing : usual
+    const commands = kind[integerBelow(random, kind.length)]!.replaceAll('@', prefix).split(';')
+    return commands.map(command => bytesOf(command.split(' ')))
+  }).flat()
+}
+
+/** Sends the commands in pieces, sometimes waits for the replies, and ends its side without waiting. */
+async function converse(socket: Socket, commands: readonly Buffer[], random: Random): Promise<string> {
+  const scanner = new RedisScanner('replies')
+  let [text, answered] = ['', 0]
+  socket.setNoDelay().on('data', (chunk: Buffer) => {
+    text += chunk.toString('latin1')
+    answered += scanner.count(chunk)
+  })
+  for (const [i, command] of commands.entries()) {
+    while (answered < i && random.next() < 0.7) await once(socket, 'data')
+    const cut = random.next() < 0.03 ? command.length - 1 - integerBelow(random, 3) : command.length
+    socket.write(command.subarray(0, cut))
+    await nextTurn()
+    socket.write(command.subarray(cut))
+  }
+  await once(socket.end(), 'close')
+  return text.replaceAll(/id\r\n:\d+/g, 'id')
+}
+
+async function logIn({ port }: TestStore): Promise<Socket> {
+  const socket = connect(port, '127.0.0.1')
+  stack.defer(() => void socket.destroy())
+  socket.write('AUTH shop any\r\n')
+  await once(socket, 'data')
+  return socket
+}
+
+describe('shared connections', { skip: toolsMissing('redis-check-rdb', 'bwrap') }, () => {
+  let opened: Promise<TestStore[]> | undefined
+  const openEdges = () =>
+    (opened ??= openTestStores(stack, { edges: 3, settings: { 'redis.engine': program } }))
+
+  test('concurrent clients at all edges get the replies of a bare server', async () => {
+    const path = join(folder, 'socket')
+    const server = spawn(program, ['--port', '0', '--unixsocket', path, '--save', '', '--dir', folder])
+    stack.defer(() => void server.kill())
+    const direct = new Redis(path).on('error', () => {})
+    await direct.ping().finally(() => direct.disconnect())
+    const edges = await openEdges()
+    const compare = async (_: unknown, seed: number): Promise<void> => {
+      const commands = commandsOf(seededRandom(seed), `${seed}:`)
+      const own = await converse(await logIn(edges[seed % 3]!), commands, seededRandom(seed))
+      assert.equal(own, await converse(connect(path), commands, seededRandom(seed)), `seed ${seed}`)
+    }
+    await Promise.all(Array.from({ length: 30 }, compare))
+  })
+
+  test('clients share a connection, and one that does not read delays nobody and loses nothing', async () => {
+    for (const edge of await openEdges()) {
+      const client = new Redis({ port: edge.port, username: 'shop', password: 'any' })
+      stack.defer(() => client.disconnect())
+      const value = 'x'.repeat(500_000)
+      await client.set('large', value)
+      const slow = await logIn(edge)
+      slow.write(bytesOf(['CLIENT', 'ID']))
+      const id = `${await once(slow, 'data')}`.slice(1).trim()
+      await eventually('a command uses another connection', async () => {
+        slow.write(bytesOf(['CLIENT', 'ID']))
+        await once(slow, 'data')
+        slow.write(bytesOf(['PING']))
+        await once(slow, 'data')
+        return /cmd=client\|id/.test(`${await client.call('CLIENT', 'LIST', 'ID', id)}`)
+      })
+      slow.pause().end(Buffer.concat(Array.from({ length: 30 }, () => bytesOf(['GET', 'large']))))
+      for (let i = 0; i < 20; i++) assert.equal(await client.strlen('large'), value.length)
+      assert.equal((await buffer(slow)).length, 30 * bytesOf(value).length)
+    }
+  })
+})
