@@ -123,7 +123,7 @@ function sourceOf(typed: string): string {
   return path.name
 }
 
-/** Edges serve whatever the source names, so only this command can tell the owner what is wrong with it. */
+/** Edges check a version only when they fetch it from IPFS, and not if somebody has published it to them before. */
 async function warningsOf(network: Network, states: readonly EdgeState[]): Promise<string[]> {
   const root = (states.find(({ isCurrent }) => isCurrent) ?? states[0])?.root
   if (!root) return []

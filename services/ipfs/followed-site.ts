@@ -13,7 +13,7 @@ import type { Host } from '../host.ts'
 export interface Sources {
   /** Returns the root that the source names, or null if it says that there is no site. */
   lookUp(label: string, source: string): Promise<string | null>
-  /** Fetches a version from IPFS, and stores it. */
+  /** Fetches a version from IPFS, checks it (check-version.ts), and stores it. */
   fetch(label: string, source: string, root: string, signal: AbortSignal): Promise<void>
   /** Whether another edge stores all of a root, and delivers its first block. */
   isHeld(root: string): Promise<boolean>
@@ -28,7 +28,14 @@ const firstPauseMs = 1000
 /** Pauses after failures grow to this many intervals. */
 const intervalsMax = 8
 /** These faults belong to the version itself, so another attempt would end in the same way. */
-const lastingCodes = ['bytes/too-large', 'bytes/malformed', 'content/unsupported', 'content/denied']
+const lastingCodes = [
+  'bytes/too-large',
+  'bytes/malformed',
+  'content/unsupported',
+  'content/denied',
+  'publish/discloses',
+  'config/invalid',
+]
 
 export class FollowedSite {
   readonly label: string

@@ -5,12 +5,14 @@ import { followingApi, type PinNote } from '../../../base/api/following.ts'
 import { createKeyedSemaphore } from '../../../base/concurrency/keyed-semaphore.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import type { Block } from '../../../content/dag/block.ts'
 import { formatCid, parseCid } from '../../../content/dag/cid.ts'
 import { agreedVersion, votersMax } from '../../../content/ipfs/io/agreed-version.ts'
 import type { IpfsClient, IpfsOptions } from '../../../content/ipfs/io/ipfs-client.ts'
 import { requireShortRoot, requireSiteRoot } from '../../../content/ipfs/site-root.ts'
 import { isPinSource } from '../../../registry-contract/signed/pinning-key.ts'
 import type { Host, Peer } from '../../host.ts'
+import { refuseSecrets, requireValidRules } from '../check-version.ts'
 import type { Sources } from '../followed-site.ts'
 import type { PinNotes } from '../pin-notes.ts'
 
@@ -54,14 +56,19 @@ export class IpfsSources implements Sources {
       late.abort(new Fault('net/unreachable', `${root} is arriving slowly; the next attempt continues`)),
     )
     const signal = AbortSignal.any([left, late.signal])
+    // The live version is fetched only if all of its copies were lost. Its publisher may have confirmed it as it is.
+    const isNew = this.#host.content.followedRoot(label, source) !== root
     try {
       client.addProviders(cid, this.#notes.get(label, source)?.pin?.origins ?? [])
       await this.#host.content.store(label, cid, async options => {
-        await requireSiteRoot(
-          async block => (await options.find(block)) ?? client.getBlock(block, cid, signal),
-          cid,
-        )
-        await client.getDag(cid, { ...options, signal })
+        const get = async (block: CID) => (await options.find(block)) ?? client.getBlock(block, cid, signal)
+        const put = (block: Block) => {
+          if (isNew) refuseSecrets(block)
+          return options.put(block)
+        }
+        await requireSiteRoot(get, cid)
+        await client.getDag(cid, { ...options, put, signal })
+        if (isNew) await requireValidRules(get, cid)
       })
     } finally {
       cancel()
