@@ -52,12 +52,16 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     return { peer, holds: content.holds, supplied: counts['blocks.supplied'] ?? 0 }
   }
 
-  /** Changes a file of the site until its root is new and assigned to `peer`. Returns the root. */
-  async function writeSiteFor(peer: string, peers: readonly string[]): Promise<string> {
+  /**
+   * Changes a file of the site until its root is new and assigned to `peer`, but not to the last of `others`. The first
+   * of them gets the upload, so it would store the site beside the responsible edges if it were none of them.
+   */
+  async function writeSiteFor(peer: string, others: readonly string[]): Promise<string> {
     for (;;) {
       await writeFile(join(folder, 'number.txt'), `${version++}`)
       const root = formatCid((await importSite(folder, {}, createSteps())).root)
-      if (rendezvous(root, peers, replicas).includes(peer)) return root
+      const isAtHome = rendezvous(root, [peer, ...others], replicas).includes(peer)
+      if (isAtHome && !rendezvous(root, others, replicas).includes(others.at(-1)!)) return root
     }
   }
 
@@ -89,11 +93,11 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
       return views.every(isKnown) || undefined
     })
     const { peer } = await homeStatus()
-    const peers = [peer, ...(await Promise.all(others.map(edgeView))).map(view => view.peer)]
+    const peers = (await Promise.all(others.map(edgeView))).map(view => view.peer)
     const name = 'mysite'
     const page = randomBytes(600_000)
     await writeFile(join(folder, 'page.bin'), page)
-    // On a busy machine, a version sometimes reaches all edges. None of them can be the reader then.
+    // If an edge takes two seconds to accept a copy, a spare one is asked too (replicate-upload.ts). No reader is left then.
     const reader = await until('one edge does not hold the site', 400_000, async () => {
       const root = await writeSiteFor(peer, peers)
       await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
