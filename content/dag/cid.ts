@@ -32,7 +32,7 @@ const binaryMax = identityBytesMax + 5
 /** Prefix of a contenthash (EIP-1577): the multicodec `ipfs-ns` (0xe3) as a varint. */
 const ipfsNamespace = [0xe3, 0x01] as const
 
-/** "b" and base32 of version, codec, hash code (1 byte each), length (2 bytes), 128 bytes: 1 + 213 characters. */
+/** Returns the CID in version 1. Throws `bytes/malformed`, `content/unsupported`. */
 export function parseCid(text: string): CID {
   const canonical = parseCanonical(text)
   if (canonical !== undefined) return canonical

@@ -1,6 +1,7 @@
 // Encodes dag-pb nodes (https://ipld.io/specs/codecs/dag-pb/spec/). The library gives the same bytes and takes five
 // times as long, which publishers of thousands of files notice.
 
+import { varint as varints } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 
 export type EncodedLink = { readonly name: string; readonly cid: CID; readonly totalBytes: number }
@@ -8,6 +9,7 @@ export type EncodedLink = { readonly name: string; readonly cid: CID; readonly t
 /** A protobuf tag is `field << 3 | wire type`; these are fields with a length, unless another type is named. */
 const [linkTag, dataTag, hashTag, nameTag, sizeVarintTag] = [0x12, 0x0a, 0x0a, 0x12, 0x18]
 const varintBytesMax = 10
+const varintBytes = varints.encodingLength
 
 /** `links` must have the order of dag-pb. They precede the data, as the specification requires. */
 export function encodeDagPb(data: Uint8Array, links: readonly EncodedLink[]): Uint8Array {
@@ -47,10 +49,4 @@ function linkBytes({ name, cid, totalBytes }: EncodedLink): number {
   return (
     tags + varintBytes(hashBytes) + hashBytes + varintBytes(nameBytes) + nameBytes + varintBytes(totalBytes)
   )
-}
-
-function varintBytes(value: number): number {
-  let count = 1
-  for (; value >= 0x80; value = Math.floor(value / 0x80)) count++
-  return count
 }

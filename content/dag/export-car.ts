@@ -56,13 +56,14 @@ const blocksMaxDefault = 2 ** 18
 const linksMax = 2 ** 18
 /** As in walk-blocks.ts: 100 folders with a HAMT and a file of 174³ chunks stay far below. */
 const depthMax = 256
+
 /**
  * The walk. Returns the end of the path after all blocks were requested, or undefined if the blocks prove that the path
  * does not exist. Throws `content/unsupported`, `bytes/malformed` for invalid nodes, `bytes/too-large` at a limit.
  */
 export function* select(selection: Selection): Walk<PathEnd | undefined> {
   const { scope, bytes, duplicates } = selection
-  const budget = budgetOf(selection)
+  const budget = { blocks: selection.blocksMax ?? blocksMaxDefault, links: linksMax }
   const terminus = yield* along(selection, budget)
   if (terminus === undefined || (scope === 'block' && bytes === undefined)) return terminus
   const span = bytes && spanOf(terminus.node, bytes)
@@ -199,10 +200,6 @@ type Below = {
 type Part = Pick<Link, 'cid' | 'totalBytes'> & {
   readonly span: Span | undefined
   readonly sizeBytes: number | undefined
-}
-
-function budgetOf({ blocksMax = blocksMaxDefault }: Pick<Selection, 'blocksMax'>): Budget {
-  return { blocks: blocksMax, links: linksMax }
 }
 
 function count(budget: Budget): void {

@@ -7,8 +7,6 @@ import { decodeNode, deeperShard, type Link, type Node } from './decode-node.ts'
 import type { GetBlock } from './resolve-path.ts'
 import { labelLength, levelsOf } from './sharded-directory.ts'
 
-export type Entry = Link
-
 /**
  * Entries of a basic directory in the order of their names, of a sharded one in the order of its slots. Throws
  * `content/unsupported` unless `cid` is a directory, `bytes/too-large` after `entriesMax`, and what `get` throws.
@@ -17,7 +15,7 @@ export async function* listDirectory(
   get: GetBlock,
   cid: CID,
   options: { entriesMax: number },
-): AsyncGenerator<Entry> {
+): AsyncGenerator<Link> {
   const node = decodeNode(cid, await get(cid))
   if (node.kind !== 'directory' && node.kind !== 'shard') {
     throw new Fault('content/unsupported', `${formatCid(cid)} is not a directory`)
@@ -35,7 +33,7 @@ async function* shardEntries(
   get: GetBlock,
   { links, fanout }: Extract<Node, { kind: 'shard' }>,
   depth: number,
-): AsyncGenerator<Entry> {
+): AsyncGenerator<Link> {
   // Empty shards that link to each other many times would keep a listing busy without an entry to count.
   if (depth >= levelsOf(fanout) || (depth > 0 && links.length === 0))
     throw new Fault('bytes/malformed', 'a shard that is empty, or deeper than its hash is long')

@@ -7,6 +7,7 @@
 // library accepts messages that must be rejected. Mode and mtime are skipped when read and never written, as `ipfs
 // add` does by default.
 
+import { varint as varints } from 'multiformats'
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 
@@ -151,13 +152,7 @@ function varintField(field: number, value: number): Uint8Array {
 }
 
 function varint(value: number): Uint8Array {
-  const out: number[] = []
-  while (value >= 0x80) {
-    out.push((value % 0x80) | 0x80)
-    value = Math.floor(value / 0x80)
-  }
-  out.push(value)
-  return Uint8Array.from(out)
+  return varints.encodeTo(value, new Uint8Array(varints.encodingLength(value)))
 }
 
 function malformed(what: string): Fault {

@@ -14,13 +14,14 @@ import type { CID } from 'multiformats/cid'
 import { toHex } from '../../base/bytes.ts'
 import { createKeyedSemaphore, type KeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { Clock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
 import { formatCid } from '../dag/cid.ts'
 import { sha256 } from '../dag/hash-functions.ts'
-import { type CarStreams, createCarStreams, type Delivery, type OnOutcome } from './car-streams.ts'
-import type { BlockRequest, Clock, Gateway } from './gateway-interface.ts'
-import { createLocalFaultDetector, type LocalFaultDetector } from './local-fault-detector.ts'
+import { CarStreams, type Delivery, type OnOutcome } from './car-streams.ts'
+import type { BlockRequest, Gateway } from './gateway-interface.ts'
+import { LocalFaultDetector } from './local-fault-detector.ts'
 import {
   createProviderFailover,
   type FailoverEffect,
@@ -28,8 +29,8 @@ import {
   type ProviderFailover,
   type ProviderFailoverOptions,
 } from './provider-failover.ts'
-import { createProviderCache, type Provider, type Providers } from './provider-lookup.ts'
-import { createProviderStats, type ProviderStats } from './provider-stats.ts'
+import { createProviderCache, type Provider, type ProviderCache, type Providers } from './provider-lookup.ts'
+import { ProviderStats } from './provider-stats.ts'
 
 /** `provider` sent bytes with the hash `sentSha256` (hexadecimal) when it was asked for `cid`. */
 export type MismatchReport = { readonly provider: string; readonly cid: string; readonly sentSha256: string }
@@ -62,145 +63,120 @@ export type FetchRequest = {
   readonly queriesResponsible: boolean
 }
 
-export type BlockFetcher = CarStreams & {
-  /** Throws `content/missing` after the last provider failed, or the reason of the signal. */
-  block(request: FetchRequest, signal: AbortSignal): Promise<Delivery>
-  /** Looks up the providers of a site, so that its next reader need not wait for that. */
-  refreshProviders(root: CID): Promise<void>
-}
-
 /** At most this many requests wait for one provider. */
 const waitingMax = 256
 /** Timeouts are this many times as long while this edge's own connection is the suspect. */
 const suspectFactor = 2
+/** A request that exceeds its timeout is aborted with this reason. */
+const timedOut = new Error('another provider takes the place of this one')
 
-export function createBlockFetcher(options: FetchOptions): BlockFetcher {
-  const { clock } = options
-  const cache = createProviderCache(options.providers, { freshMs: options.cacheTtlMs })
-  const stats = createProviderStats(options)
-  const localFaults = createLocalFaultDetector()
-  const slots = createKeyedSemaphore({ takenMax: options.requestsPerProviderMax, waitingMax })
-  const context: FetchContext = { ...options, stats, localFaults, slots }
+export class BlockFetcher {
+  readonly streams: CarStreams
+  readonly #options: FetchOptions
+  readonly #cache: ProviderCache
+  readonly #stats: ProviderStats
+  readonly #slots: KeyedSemaphore
+  readonly #localFaults = new LocalFaultDetector()
 
-  const find = async (root: CID, fresh: boolean, bytes?: number) => {
-    const found = await cache.find(root, clock.now(), fresh)
-    const isCommon = found.filter(({ isComplete }) => isComplete !== false).length >= options.coldBelow
-    return { ordered: stats.order(found, clock.now(), bytes), isCommon }
+  constructor(options: FetchOptions) {
+    this.#options = options
+    this.#cache = createProviderCache(options.providers, { freshMs: options.cacheTtlMs })
+    this.#stats = new ProviderStats(options)
+    this.#slots = createKeyedSemaphore({ takenMax: options.requestsPerProviderMax, waitingMax })
+    this.streams = new CarStreams({ ...options, stats: this.#stats, find: this.#find })
   }
 
-  const block: BlockFetcher['block'] = ({ cid, root, queriesResponsible: usesResponsible }, signal) => {
-    const factor = localFaults.excused(clock.now()).length > 0 ? suspectFactor : 1
-    const hedgeMs = (id: string): number => factor * stats.hedgeMs(id)
-    const fetch = createProviderFailover({ ...options, hedgeMs, timeoutMs: factor * options.timeoutMs })
+  /** Throws `content/missing` after the last provider failed, or the reason of the signal. */
+  block({ cid, root, queriesResponsible }: FetchRequest, signal: AbortSignal): Promise<Delivery> {
+    const { clock, providers, timeoutMs } = this.#options
+    const factor = this.#localFaults.excused(clock.now()).length > 0 ? suspectFactor : 1
+    const hedgeMs = (id: string): number => factor * this.#stats.hedgeMs(id)
     let isCommon = false
-    return run(fetch, {
+    return run(createProviderFailover({ ...this.#options, hedgeMs, timeoutMs: factor * timeoutMs }), {
       clock,
       signal,
       missing: () => new Fault('content/missing', `no provider delivered ${formatCid(cid)}`),
-      async find(fresh) {
-        const found = await find(root, fresh)
+      find: async fresh => {
+        const found = await this.#find(root, fresh)
         isCommon = found.isCommon
         const responsible =
-          isCommon || !usesResponsible ? [] : (options.providers.responsible?.(formatCid(root)) ?? [])
-        const usable = responsible.filter(({ id }) => stats.isUsable(id, clock.now()))
+          isCommon || !queriesResponsible ? [] : (providers.responsible?.(formatCid(root)) ?? [])
+        const usable = responsible.filter(({ id }) => this.#stats.isUsable(id, clock.now()))
         return [...usable.map(edge => ({ ...edge, fetches: true })), ...found.ordered]
       },
-      async request(provider, stop) {
-        const result = await request(context, provider, { cid, root, bytesMax: blockBytesMax, signal: stop })
+      request: async (provider, stop) => {
+        const result = await this.#request(provider, { cid, root, bytesMax: blockBytesMax, signal: stop })
         return typeof result === 'string' ? result : { ...result, from: provider.id, isCommon }
       },
     })
   }
 
-  return {
-    block,
-    ...createCarStreams({ ...options, stats, find }),
-    refreshProviders: async root => void (await cache.find(root, clock.now(), true)),
+  /** Looks up the providers of a site, so that its next reader need not wait for that. */
+  async refreshProviders(root: CID): Promise<void> {
+    await this.#cache.find(root, this.#options.clock.now(), true)
   }
-}
 
-type FetchContext = Pick<
-  FetchOptions,
-  'clock' | 'meter' | 'gateway' | 'onFailing' | 'onMismatch' | 'onOutcome'
-> & {
-  readonly stats: ProviderStats
-  readonly localFaults: LocalFaultDetector
-  readonly slots: KeyedSemaphore
-}
-
-/** A request that exceeds its timeout is aborted with this reason. */
-const timedOut = new Error('another provider takes the place of this one')
-
-async function request(
-  context: FetchContext,
-  provider: Provider,
-  wanted: BlockRequest,
-): Promise<Block | FetchFailure> {
-  const { clock, meter, stats, localFaults } = context
-  const { id } = provider
-  const release = await context.slots.take(id, wanted.signal).catch(() => undefined)
-  if (release === undefined) return 'failed'
-  const requestedAt = clock.now()
-  meter.count('fetch.requests')
-  stats.requested(provider, requestedAt)
-  try {
-    const bytes = await context.gateway.get(provider, wanted)
-    const block = verify(context, id, wanted.cid, bytes)
-    localFaults.delivered()
-    stats.delivered(id, bytes.length, requestedAt, clock.now())
-    context.onOutcome?.(id, 'delivered')
-    return block
-  } catch (error) {
-    const { aborted, reason } = wanted.signal
-    const failure = aborted ? 'failed' : failureOf(error)
-    if (aborted && reason !== timedOut) recordCancelled(stats, id, requestedAt, clock.now())
-    else recordFailure(context, id, failure)
-    return failure
-  } finally {
-    release()
+  readonly #find = async (root: CID, fresh: boolean, bytes?: number) => {
+    const { clock, coldBelow } = this.#options
+    const found = await this.#cache.find(root, clock.now(), fresh)
+    const isCommon = found.filter(({ isComplete }) => isComplete !== false).length >= coldBelow
+    return { ordered: this.#stats.order(found, clock.now(), bytes), isCommon }
   }
-}
 
-/** The reader left, or another provider answered first: the latency of this one is unknown. */
-function recordCancelled(stats: ProviderStats, id: string, sentAt: number, now: number): void {
-  if (now - sentAt < stats.hedgeMs(id)) stats.ended(id, now)
-  else stats.overtaken(id, sentAt, now)
-}
-
-function recordFailure(
-  { clock, meter, stats, localFaults, onFailing, onOutcome }: FetchContext,
-  id: string,
-  failure: FetchFailure,
-): void {
-  const now = clock.now()
-  meter.count(`fetch.${failure}`)
-  if (failure === 'missing') stats.ended(id, now)
-  if (failure === 'mismatched') stats.mismatched(id, now)
-  if (failure !== 'failed') {
-    onOutcome?.(id, failure)
-    return
-  }
-  stats.failed(id, now)
-  localFaults.failed(id, now)
-  const excused = localFaults.excused(now)
-  if (excused.length === 0) {
-    onFailing?.(id)
-    onOutcome?.(id, failure)
-    return
-  }
-  meter.count('fetch.localFaults')
-  stats.forgive(excused)
-}
-
-/** Throws as `verifiedBlock`, after reporting a mismatch. */
-function verify({ onMismatch }: FetchContext, id: string, cid: CID, bytes: Uint8Array): Block {
-  try {
-    return verifiedBlock(cid, bytes)
-  } catch (error) {
-    if (isFault(error, 'content/mismatch')) {
-      onMismatch?.({ provider: id, cid: formatCid(cid), sentSha256: toHex(sha256(bytes)) })
+  async #request(provider: Provider, wanted: BlockRequest): Promise<Block | FetchFailure> {
+    const { clock, meter, gateway, onOutcome } = this.#options
+    const { id } = provider
+    const release = await this.#slots.take(id, wanted.signal).catch(() => undefined)
+    if (release === undefined) return 'failed'
+    const requestedAt = clock.now()
+    meter.count('fetch.requests')
+    this.#stats.requested(provider, requestedAt)
+    try {
+      const block = this.#verify(id, wanted.cid, await gateway.get(provider, wanted))
+      this.#localFaults.delivered()
+      this.#stats.delivered(id, block.bytes.length, requestedAt, clock.now())
+      onOutcome?.(id, 'delivered')
+      return block
+    } catch (error) {
+      const { aborted, reason } = wanted.signal
+      const failure = aborted ? 'failed' : failureOf(error)
+      if (aborted && reason !== timedOut) this.#stats.cancelled(id, requestedAt, clock.now())
+      else this.#recordFailure(id, failure)
+      return failure
+    } finally {
+      release()
     }
-    throw error
+  }
+
+  #recordFailure(id: string, failure: FetchFailure): void {
+    const { clock, meter, onFailing, onOutcome } = this.#options
+    const now = clock.now()
+    meter.count(`fetch.${failure}`)
+    if (failure === 'missing') this.#stats.ended(id, now)
+    else if (failure === 'mismatched') this.#stats.mismatched(id, now)
+    else {
+      this.#stats.failed(id, now)
+      this.#localFaults.failed(id, now)
+      const excused = this.#localFaults.excused(now)
+      if (excused.length > 0) {
+        meter.count('fetch.localFaults')
+        this.#stats.forgive(excused)
+        return
+      }
+      onFailing?.(id)
+    }
+    onOutcome?.(id, failure)
+  }
+
+  /** Throws as `verifiedBlock`, after reporting a mismatch. */
+  #verify(provider: string, cid: CID, bytes: Uint8Array): Block {
+    try {
+      return verifiedBlock(cid, bytes)
+    } catch (error) {
+      if (isFault(error, 'content/mismatch'))
+        this.#options.onMismatch?.({ provider, cid: formatCid(cid), sentSha256: toHex(sha256(bytes)) })
+      throw error
+    }
   }
 }
 

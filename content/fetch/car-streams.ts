@@ -5,13 +5,14 @@
 import type { CID } from 'multiformats/cid'
 import { peerApi } from '../../base/api/peers.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import type { Clock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax } from '../dag/block.ts'
 import { listBytesMax } from '../dag/block-batch-car.ts'
 import { readCar } from '../dag/car.ts'
 import { formatCid } from '../dag/cid.ts'
 import { carTarget, carType, verifyCarStream } from '../dag/export-car.ts'
-import type { Clock, Gateway } from './gateway-interface.ts'
+import type { Gateway } from './gateway-interface.ts'
 import type { FetchFailure } from './provider-failover.ts'
 import type { Provider } from './provider-lookup.ts'
 import type { ProviderStats } from './provider-stats.ts'
@@ -29,20 +30,6 @@ export type Delivery = Block & { readonly from: string; readonly isCommon: boole
  * request, because the provider is dishonest or of another version.
  */
 export type OnOutcome = (provider: string, outcome: FetchFailure | 'delivered' | 'doubtful') => void
-
-export interface CarStreams {
-  /**
-   * All blocks from one of a site to the first bytes of the file at the end of a path, in one round trip, from one
-   * provider of a site that many edges have. They are verified as they arrive. Ends early if the provider does. Throws
-   * only the reason of the signal, because every block can also be requested alone.
-   */
-  prefetch(start: PrefetchStart, signal: AbortSignal): AsyncGenerator<Delivery>
-  /**
-   * The listed blocks of a site from one complete provider, verified, in this order, without those that it lacks. Ends
-   * early as `prefetch` does.
-   */
-  batch(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Delivery>
-}
 
 interface CarStreamsOptions {
   readonly clock: Clock
@@ -72,22 +59,22 @@ const batchBytesMax = listBytesMax + blockBytesMax + 64 * 1024
 /** A batch that takes longer ends early: its provider may be slower than others. */
 const batchMsMax = 30_000
 
-export function createCarStreams(options: CarStreamsOptions): CarStreams {
-  const { clock, stats, find } = options
-  /** Reports wrong bytes. Throws what is not the fault of the provider. */
-  const faultOf = (error: unknown, { id }: Provider, signal: AbortSignal): Fault => {
-    signal.throwIfAborted()
-    if (!isFault(error)) throw error
-    if (error.code === 'content/mismatch') options.onOutcome?.(id, 'doubtful')
-    return error
+export class CarStreams {
+  readonly #options: CarStreamsOptions
+
+  constructor(options: CarStreamsOptions) {
+    this.#options = options
   }
-  async function* prefetch(
-    { root, from, rest }: PrefetchStart,
-    signal: AbortSignal,
-  ): AsyncGenerator<Delivery> {
+
+  /**
+   * Yields all blocks from one of a site to the first bytes of the file at the end of a path, in one round trip, from
+   * one provider of a site that many edges have. Throws no Fault, because every block can also be requested alone.
+   */
+  async *prefetch({ root, from, rest }: PrefetchStart): AsyncGenerator<Delivery> {
+    const { clock, meter, gateway, stats, find, onOutcome } = this.#options
     const { ordered, isCommon } = await find(root, false, flightBytes)
     const provider = ordered[0]
-    if (provider === undefined || !isCommon || options.gateway.car === undefined) return
+    if (provider === undefined || !isCommon || gateway.car === undefined) return
     const selection = {
       root: from,
       path: rest,
@@ -95,31 +82,28 @@ export function createCarStreams(options: CarStreamsOptions): CarStreams {
       bytes: { first: 0, last: headBytes - 1 },
       duplicates: false,
     } as const
-    const request = {
-      target: carTarget(selection),
-      accept: carType(false),
-      bytesMax: prefetchBytesMax,
-      signal,
-    }
-    options.meter.count('fetch.prefetches')
+    const request = { target: carTarget(selection), accept: carType(false), bytesMax: prefetchBytesMax }
+    meter.count('fetch.prefetches')
     try {
-      const car = options.gateway.car(provider, request)
-      for await (const block of verifyCarStream(selection, car, prefetchBytesMax)) {
+      for await (const block of verifyCarStream(selection, gateway.car(provider, request), prefetchBytesMax))
         yield { ...block, from: provider.id, isCommon }
-      }
-      options.onOutcome?.(provider.id, 'delivered')
+      onOutcome?.(provider.id, 'delivered')
     } catch (error) {
-      const fault = faultOf(error, provider, signal)
-      options.meter.count('fetch.prefetches.failed')
-      if (fault.code !== 'content/missing') stats.interrupted(provider.id, clock.now())
+      this.#failed(error, provider, 'fetch.prefetches.failed')
+      if (!isFault(error, 'content/missing')) stats.interrupted(provider.id, clock.now())
     }
   }
 
-  const batch: CarStreams['batch'] = async function* (root, cids, signal) {
+  /**
+   * Yields the listed blocks of a site from one complete provider, in this order, without those that it lacks. Throws
+   * only the reason of the signal.
+   */
+  async *batch(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Delivery> {
+    const { clock, meter, gateway, stats, find, onOutcome } = this.#options
     const { ordered, isCommon } = await find(root, false)
     const usable = ordered.filter(({ id }) => stats.allowsBatches(id, clock.now()))
     const provider = usable.find(({ isComplete }) => isComplete !== false)
-    if (provider === undefined || options.gateway.car === undefined) return
+    if (provider === undefined || gateway.car === undefined) return
     const late = new AbortController()
     const cancel = clock.after(batchMsMax, () => late.abort(new Error('the batch takes too long')))
     const request = {
@@ -129,24 +113,30 @@ export function createCarStreams(options: CarStreamsOptions): CarStreams {
       bytesMax: batchBytesMax,
       signal: AbortSignal.any([signal, late.signal]),
     }
-    options.meter.count('fetch.batches')
+    meter.count('fetch.batches')
     try {
       const expected = new Set(cids.map(formatCid))
-      const car = options.gateway.car(provider, request)
+      const car = gateway.car(provider, request)
       const { blocks } = await readCar(car, { blocksMax: cids.length, bytesMax: batchBytesMax })
       for await (const block of blocks) {
         if (!expected.delete(formatCid(block.cid)))
           throw new Fault('content/mismatch', `${formatCid(block.cid)} was not requested`)
         yield { ...block, from: provider.id, isCommon }
       }
-      options.onOutcome?.(provider.id, 'delivered')
+      onOutcome?.(provider.id, 'delivered')
     } catch (error) {
-      faultOf(error, provider, signal)
-      options.meter.count('fetch.batches.failed')
+      signal.throwIfAborted()
+      this.#failed(error, provider, 'fetch.batches.failed')
       stats.batchFailed(provider.id, clock.now())
     } finally {
       cancel()
     }
   }
-  return { prefetch, batch }
+
+  /** Reports wrong bytes. Throws what is not the fault of the provider. */
+  #failed(error: unknown, { id }: Provider, counter: string): void {
+    if (!isFault(error)) throw error
+    this.#options.meter.count(counter)
+    if (error.code === 'content/mismatch') this.#options.onOutcome?.(id, 'doubtful')
+  }
 }

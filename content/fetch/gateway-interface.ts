@@ -1,4 +1,4 @@
-// What fetching needs from outside: requests to providers, and a clock.
+// What fetching needs from outside: requests to providers.
 
 import type { CID } from 'multiformats/cid'
 import type { Provider } from './provider-lookup.ts'
@@ -30,11 +30,5 @@ export type CarRequest = {
   readonly body?: string
   readonly accept: string
   readonly bytesMax: number
-  readonly signal: AbortSignal
-}
-
-/** The part of `base/io/clock.ts` that this folder needs. */
-export type Clock = {
-  now(): number
-  after(delayMs: number, action: () => void): () => void
+  readonly signal?: AbortSignal
 }

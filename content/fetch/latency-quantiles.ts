@@ -4,12 +4,6 @@
 // %), adding a value takes one logarithm, and a provider takes 80 numbers. All counts are halved at 128, so that old
 // values lose weight. P² (Jain and Chlamtac 1985) needs less memory, but tracks one quantile only and never forgets.
 
-export interface LatencyQuantiles {
-  add(ms: number): void
-  /** Returns the latency that `share` of the answers did not exceed, or undefined below `samplesMin` answers. */
-  quantile(share: number): number | undefined
-}
-
 /** With fewer samples, the 95th percentile depends on one answer. */
 export const samplesMin = 20
 const samplesMax = 128
@@ -17,25 +11,26 @@ const samplesMax = 128
 const perOctave = 4
 const buckets = 20 * perOctave
 
-export function createLatencyQuantiles(): LatencyQuantiles {
-  const counts = new Float32Array(buckets)
-  let total = 0
-  return {
-    add(ms) {
-      const bucket = Math.ceil(perOctave * Math.log2(Math.max(1, ms)))
-      counts[Math.min(buckets - 1, bucket)]! += 1
-      if (++total < samplesMax) return
-      total /= 2
-      for (let i = 0; i < buckets; i++) counts[i]! /= 2
-    },
-    quantile(share) {
-      if (total < samplesMin) return undefined
-      let remaining = share * total
-      for (let i = 0; i < buckets; i++) {
-        remaining -= counts[i]!
-        if (remaining <= 0) return 2 ** (i / perOctave)
-      }
-      return 2 ** (buckets / perOctave)
-    },
+export class LatencyQuantiles {
+  readonly #counts = new Float32Array(buckets)
+  #total = 0
+
+  add(ms: number): void {
+    const bucket = Math.ceil(perOctave * Math.log2(Math.max(1, ms)))
+    this.#counts[Math.min(buckets - 1, bucket)]! += 1
+    if (++this.#total < samplesMax) return
+    this.#total /= 2
+    for (let i = 0; i < buckets; i++) this.#counts[i]! /= 2
+  }
+
+  /** Returns the latency that `share` of the answers did not exceed, or undefined below `samplesMin` answers. */
+  quantile(share: number): number | undefined {
+    if (this.#total < samplesMin) return undefined
+    let remaining = share * this.#total
+    for (let i = 0; i < buckets; i++) {
+      remaining -= this.#counts[i]!
+      if (remaining <= 0) return 2 ** (i / perOctave)
+    }
+    return 2 ** (buckets / perOctave)
   }
 }

@@ -5,34 +5,31 @@
 // suspect. While several providers have failed and none has delivered since the first failure, no provider is blamed
 // and all timeouts are longer. One delivery ends that.
 
-export interface LocalFaultDetector {
-  failed(id: string, now: number): void
-  delivered(): void
-  /** Returns the providers that failed recently, if they are so many that this edge is the likely cause. */
-  excused(now: number): readonly string[]
-}
-
 /** Two providers may fail together by chance, or because they share a machine. */
 const peersMin = 3
 const windowMs = 10_000
 const peersMax = 1000
 
-export function createLocalFaultDetector(): LocalFaultDetector {
-  /** The map holds the time of each provider's last failure. */
-  const failures = new Map<string, number>()
-  return {
-    failed(id, now) {
-      failures.delete(id)
-      failures.set(id, now)
-      if (failures.size > peersMax) failures.delete(failures.keys().next().value!)
-    },
-    delivered: () => failures.clear(),
-    excused(now) {
-      for (const [id, at] of failures) {
-        if (now - at <= windowMs) break
-        failures.delete(id)
-      }
-      return failures.size >= peersMin ? [...failures.keys()] : []
-    },
+export class LocalFaultDetector {
+  /** The map holds the time of each provider's last failure, the earliest first. */
+  readonly #failures = new Map<string, number>()
+
+  failed(id: string, now: number): void {
+    this.#failures.delete(id)
+    this.#failures.set(id, now)
+    if (this.#failures.size > peersMax) this.#failures.delete(this.#failures.keys().next().value!)
+  }
+
+  delivered(): void {
+    this.#failures.clear()
+  }
+
+  /** Returns the providers that failed recently, if they are so many that this edge is the likely cause. */
+  excused(now: number): readonly string[] {
+    for (const [id, at] of this.#failures) {
+      if (now - at <= windowMs) break
+      this.#failures.delete(id)
+    }
+    return this.#failures.size >= peersMin ? [...this.#failures.keys()] : []
   }
 }

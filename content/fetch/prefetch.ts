@@ -2,17 +2,18 @@
 // one.
 //
 // Without it, a reader on an edge that lacks the site waits one round trip for the directory, one for the node of the
-// file and one for its first block. Instead all of them are requested at once (`BlockFetcher.prefetch`), and a reader
+// file and one for its first block. Instead all of them are requested at once (`CarStreams.prefetch`), and a reader
 // that requests a block which the stream will bring waits for the stream: while the path is resolved, every reader of
 // the same path; after that, readers of blocks that the node of the file names. Nobody waits for a stream that was
 // silent for longer than `silenceMs`.
 
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import type { Clock } from '../../base/io/clock.ts'
 import type { Block } from '../dag/block.ts'
 import { formatCid, rawCodec } from '../dag/cid.ts'
 import { decodeNode } from '../dag/decode-node.ts'
 import type { PrefetchStart } from './car-streams.ts'
-import type { Clock } from './gateway-interface.ts'
 
 /** The position of a reader on `path` from the root of a site. `rest` is the remaining part. */
 export type PathPosition = { readonly path: string; readonly rest: string }
@@ -31,8 +32,8 @@ export interface Prefetcher<Prefetched extends Block> {
 }
 
 export type PrefetcherOptions<Prefetched extends Block> = {
-  /** May end early. Throws only the reason of the signal. */
-  readonly open: (start: PrefetchStart, signal: AbortSignal) => AsyncIterable<Prefetched>
+  /** The stream may end early. It outlasts its readers, because later ones need its blocks too. */
+  readonly open: (start: PrefetchStart) => AsyncIterable<Prefetched>
   readonly clock: Clock
   readonly silenceMs: number
   /** A stream brings this much of a file. Readers do not wait for later blocks. */
@@ -45,7 +46,6 @@ type PrefetchStream<Prefetched> = {
   readonly expected: Set<string>
   isOver: boolean
   lastAt: number
-  readonly abort: AbortController
   waiting: (() => void)[]
 }
 
@@ -60,7 +60,7 @@ export function createPrefetcher<Prefetched extends Block>(
 ): Prefetcher<Prefetched> {
   const { clock, silenceMs } = options
   const byPath = new Map<string, PrefetchStream<Prefetched>>()
-  const endedAt = new Map<string, number>()
+  const endedAt = new LRUCache<string, number>({ max: endedMax })
 
   const run = async (
     stream: PrefetchStream<Prefetched>,
@@ -68,7 +68,7 @@ export function createPrefetcher<Prefetched extends Block>(
     start: PrefetchStart,
   ): Promise<void> => {
     try {
-      for await (const block of options.open(start, stream.abort.signal)) {
+      for await (const block of options.open(start)) {
         stream.lastAt = clock.now()
         stream.blocks.set(formatCid(block.cid), block)
         for (const cid of firstLinks(block, options.headBytes)) stream.expected.add(formatCid(cid))
@@ -79,16 +79,14 @@ export function createPrefetcher<Prefetched extends Block>(
     }
     stream.isOver = true
     byPath.delete(key)
-    endedAt.delete(key)
     endedAt.set(key, clock.now())
-    if (endedAt.size > endedMax) endedAt.delete(endedAt.keys().next().value!)
     wakeAll(stream)
   }
 
   const begin = (key: string, start: PrefetchStart): PrefetchStream<Prefetched> | undefined => {
     const ended = endedAt.get(key) ?? Number.NEGATIVE_INFINITY
     if (byPath.size >= streamsMax || clock.now() - ended < pauseMs) return undefined
-    const state = { isOver: false, lastAt: clock.now(), abort: new AbortController(), waiting: [] }
+    const state = { isOver: false, lastAt: clock.now(), waiting: [] }
     const stream: PrefetchStream<Prefetched> = { blocks: new Map(), expected: new Set(), ...state }
     byPath.set(key, stream)
     void run(stream, key, start)

@@ -3,11 +3,11 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { parseCid } from '../dag/cid.ts'
-import { createLatencyQuantiles } from './latency-quantiles.ts'
-import { createLocalFaultDetector } from './local-fault-detector.ts'
+import { LatencyQuantiles } from './latency-quantiles.ts'
+import { LocalFaultDetector } from './local-fault-detector.ts'
 import { createProviderFailover, type FailoverEffect } from './provider-failover.ts'
 import { createProviderCache, type Provider } from './provider-lookup.ts'
-import { createProviderStats, type ProviderStats } from './provider-stats.ts'
+import { ProviderStats } from './provider-stats.ts'
 
 const provider = (id: string): Provider => ({ id, host: '127.0.0.1', port: 1 })
 const abcd = ['a', 'b', 'c', 'd'].map(provider)
@@ -133,7 +133,7 @@ describe('pursuit', () => {
 })
 
 describe('standing', () => {
-  const fresh = () => createProviderStats({ banMs: 1000, hedgeMs: 100 })
+  const fresh = () => new ProviderStats({ banMs: 1000, hedgeMs: 100 })
   const order = (providerStats: ProviderStats, now: number, providers = abcd): string =>
     providerStats
       .order(providers, now)
@@ -232,7 +232,7 @@ describe('standing', () => {
 })
 
 test('latency quantiles are accurate to a fifth, and old samples count less', () => {
-  const times = createLatencyQuantiles()
+  const times = new LatencyQuantiles()
   for (let ms = 1; ms <= 100; ms++) times.add(ms)
   const median = times.quantile(0.5)!
   const late = times.quantile(0.95)!
@@ -242,7 +242,7 @@ test('latency quantiles are accurate to a fifth, and old samples count less', ()
 })
 
 test('three failures in a row count as a local fault until the next delivery', () => {
-  const doubt = createLocalFaultDetector()
+  const doubt = new LocalFaultDetector()
   for (const id of ['a', 'b', 'a']) doubt.failed(id, 0)
   assert.deepEqual(doubt.excused(0), [])
   doubt.failed('c', 1000)

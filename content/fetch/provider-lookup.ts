@@ -6,6 +6,7 @@
 // caller whose providers all failed requests a fresh answer, which also includes recently listed providers: while
 // several edges are down, the record of a live provider may be unavailable.
 
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
@@ -52,16 +53,11 @@ type Known = {
 }
 
 export function createProviderCache(providers: Providers, options: { freshMs: number }): ProviderCache {
-  const answers = new Map<string, Known>()
-  const keep = (key: string, known: Known): void => {
-    answers.delete(key)
-    answers.set(key, known)
-    if (answers.size > rootsMax) answers.delete(answers.keys().next().value!)
-  }
+  const answers = new LRUCache<string, Known>({ max: rootsMax })
   const start = (key: string, now: number): Promise<readonly Provider[]> => {
     const listed = answers.get(key)?.listed ?? new Map()
     const answer = lookup(providers, key).then(found => withFormer(found, listed, now))
-    keep(key, { lookedUpAt: now, foundAt: now, answer, listed })
+    answers.set(key, { lookedUpAt: now, foundAt: now, answer, listed })
     return answer
   }
   /** An empty answer does not replace an old list, whose providers may still be alive. */
@@ -71,7 +67,7 @@ export function createProviderCache(providers: Providers, options: { freshMs: nu
     if (found.length === 0 || answers.get(key) !== known) return
     const { listed } = known
     withFormer(found, listed, now)
-    keep(key, { lookedUpAt: now, foundAt: now, answer: Promise.resolve(found), listed })
+    answers.set(key, { lookedUpAt: now, foundAt: now, answer: Promise.resolve(found), listed })
   }
   return {
     async find(root, now, fresh) {

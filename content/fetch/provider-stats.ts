@@ -8,52 +8,8 @@
 // expected queue). So the nearest provider is queried first, and a file of many blocks is spread over several providers
 // in proportion to their rates. Providers that are still fetching the site come last.
 
-import { createLatencyQuantiles, type LatencyQuantiles } from './latency-quantiles.ts'
+import { LatencyQuantiles } from './latency-quantiles.ts'
 import type { Provider } from './provider-lookup.ts'
-
-export type ProviderStats = {
-  /**
-   * The usable providers for a request of this size (by default a block), best first. Banned ones are left out; ones in
-   * back-off come last.
-   */
-  order(providers: readonly Provider[], now: number, bytes?: number): readonly Provider[]
-  /** A provider is usable while it is neither banned nor in back-off. */
-  isUsable(id: string, now: number): boolean
-  /** Returns the time after which an answer is later than 95 % of this provider's answers. */
-  hedgeMs(id: string): number
-  requested(provider: Provider, now: number): void
-  /** The request of `askedAt` was answered. */
-  delivered(id: string, bytes: number, requestedAt: number, now: number): void
-  /** Another provider answered first, although this one was queried earlier. */
-  overtaken(id: string, sentAt: number, now: number): void
-  /** The provider lacked the block, or the request was cancelled: a neutral result. */
-  ended(id: string, now: number): void
-  failed(id: string, now: number): void
-  mismatched(id: string, now: number): void
-  /** The provider interrupted a stream, which `requested` does not count. */
-  interrupted(id: string, now: number): void
-  /** Whether to request many blocks at once: false for a while after `batchFailed`. */
-  allowsBatches(id: string, now: number): boolean
-  /** The provider may have a version without batches. Single blocks are requested as before. */
-  batchFailed(id: string, now: number): void
-  /** Removes failures that were caused by this edge. */
-  forgive(ids: Iterable<string>): void
-}
-
-type ProviderEntry = {
-  failures: number
-  behindUntil: number
-  outUntil: number
-  singleUntil: number
-  /** Whether its last answer came in time. */
-  isProven: boolean
-  readonly times: LatencyQuantiles
-  openRequests: number
-  /** `busyMs` is counted up to this time. */
-  countedAt: number
-  busyMs: number
-  bytes: number
-}
 
 export type ProviderStatsOptions = {
   readonly banMs: number
@@ -80,112 +36,152 @@ const trustMin = 0.01
 const hedgeFactorMax = 4
 const hedgeMsMin = 10
 
-export function createProviderStats(options: ProviderStatsOptions): ProviderStats {
-  const entries = new Map<string, ProviderEntry>()
-  const entryOf = (id: string): ProviderEntry => {
-    const entry = entries.get(id) ?? newEntry()
-    entries.delete(id)
-    entries.set(id, entry)
-    if (entries.size > providersMax) entries.delete(entries.keys().next().value!)
-    return entry
+export class ProviderStats {
+  readonly #options: ProviderStatsOptions
+  readonly #entries = new Map<string, Entry>()
+
+  constructor(options: ProviderStatsOptions) {
+    this.#options = options
   }
-  const end = (entry: ProviderEntry, now: number): void => {
-    account(entry, now)
-    entry.openRequests = Math.max(0, entry.openRequests - 1)
+
+  /** Sorts providers for a request of this size, best first. Banned ones are left out; ones in back-off come last. */
+  order(providers: readonly Provider[], now: number, bytes = blockBytes): readonly Provider[] {
+    const usable = providers.filter(({ id }) => (this.#entries.get(id)?.outUntil ?? 0) <= now)
+    const costs = new Map(usable.map(provider => [provider, this.#costOf(provider, now, bytes)]))
+    return usable.sort((a, b) => costs.get(a)! - costs.get(b)!)
   }
-  const fail = (entry: ProviderEntry, now: number): void => {
-    end(entry, now)
+
+  /** A provider is usable while it is neither banned nor in back-off. */
+  isUsable(id: string, now: number): boolean {
+    const { outUntil, behindUntil } = this.#entries.get(id) ?? unknown
+    return Math.max(outUntil, behindUntil) <= now
+  }
+
+  /** Returns the time after which an answer is later than 95 % of this provider's answers. */
+  hedgeMs(id: string): number {
+    const own = this.#entries.get(id)?.times.quantile(0.95) ?? this.#options.hedgeMs
+    return Math.min(hedgeFactorMax * this.#options.hedgeMs, Math.max(hedgeMsMin, own))
+  }
+
+  requested({ id, rttMs = 0 }: Provider, now: number): void {
+    const entry = this.#entryOf(id)
+    entry.account(now)
+    // The round trip does not count for the rate.
+    if (entry.openRequests++ === 0) entry.countedAt += rttMs
+  }
+
+  delivered(id: string, bytes: number, requestedAt: number, now: number): void {
+    const entry = this.#entryOf(id)
+    entry.end(now)
+    entry.times.add(now - requestedAt)
+    entry.bytes += bytes
+    Object.assign(entry, { isProven: true, failures: 0, behindUntil: 0 })
+  }
+
+  /** The reader left, or another provider answered first, so the latency of this one is unknown. */
+  cancelled(id: string, requestedAt: number, now: number): void {
+    if (now - requestedAt < this.hedgeMs(id)) this.ended(id, now)
+    else this.overtaken(id, requestedAt, now)
+  }
+
+  /** Another provider answered first, although this one was queried earlier. */
+  overtaken(id: string, requestedAt: number, now: number): void {
+    const entry = this.#entryOf(id)
+    entry.times.add(now - requestedAt)
+    // One answer in twenty exceeds the 95th percentile. Two in a row, or the first of all, count as a failure.
+    if (entry.isProven) entry.end(now)
+    else this.failed(id, now)
+    entry.isProven = false
+  }
+
+  /** The provider lacked the block, or the request was cancelled: a neutral result. */
+  ended(id: string, now: number): void {
+    this.#entryOf(id).end(now)
+  }
+
+  failed(id: string, now: number): void {
+    const entry = this.#entryOf(id)
+    entry.end(now)
     entry.behindUntil = now + backOffMs * 2 ** Math.min(entry.failures, doublingsMax)
     entry.failures++
   }
+
+  mismatched(id: string, now: number): void {
+    this.ended(id, now)
+    this.#entryOf(id).outUntil = now + this.#options.banMs
+  }
+
+  /** The provider interrupted a stream, which `requested` does not count. */
+  interrupted(id: string, now: number): void {
+    this.#entryOf(id).behindUntil = now + backOffMs
+  }
+
+  /** Whether to request many blocks at once: false for a while after `batchFailed`. */
+  allowsBatches(id: string, now: number): boolean {
+    return (this.#entries.get(id) ?? unknown).singleUntil <= now
+  }
+
+  /** The provider may have a version without batches. Single blocks are requested as before. */
+  batchFailed(id: string, now: number): void {
+    this.#entryOf(id).singleUntil = now + singleMs
+  }
+
+  /** Removes failures that were caused by this edge. */
+  forgive(ids: Iterable<string>): void {
+    for (const id of ids) Object.assign(this.#entryOf(id), { failures: 0, behindUntil: 0 })
+  }
+
+  #entryOf(id: string): Entry {
+    const entry = this.#entries.get(id) ?? new Entry()
+    this.#entries.delete(id)
+    this.#entries.set(id, entry)
+    if (this.#entries.size > providersMax) this.#entries.delete(this.#entries.keys().next().value!)
+    return entry
+  }
+
   /** Returns the expected time to delivery. Penalties separate the groups. */
-  const costOf = (provider: Provider, now: number, bytes: number): number => {
-    const entry = entries.get(provider.id)
-    const ms = ((provider.rttMs ?? 0) + queueMs(entry, now, bytes)) / Math.max(trustMin, provider.trust ?? 1)
-    const isBehind = (entry?.behindUntil ?? 0) > now
-    return ms + (provider.isComplete === false ? 1e9 : 0) + (isBehind ? 1e12 : 0)
-  }
-  return {
-    order(providers, now, bytes = blockBytes) {
-      const usable = providers.filter(({ id }) => (entries.get(id)?.outUntil ?? 0) <= now)
-      const costs = new Map(usable.map(provider => [provider, costOf(provider, now, bytes)]))
-      return usable.sort((a, b) => costs.get(a)! - costs.get(b)!)
-    },
-    isUsable(id, now) {
-      const { outUntil, behindUntil } = entries.get(id) ?? newEntry()
-      return Math.max(outUntil, behindUntil) <= now
-    },
-    hedgeMs(id) {
-      const own = entries.get(id)?.times.quantile(0.95) ?? options.hedgeMs
-      return Math.min(hedgeFactorMax * options.hedgeMs, Math.max(hedgeMsMin, own))
-    },
-    requested({ id, rttMs = 0 }, now) {
-      const entry = entryOf(id)
-      account(entry, now)
-      // The round trip does not count for the rate.
-      if (entry.openRequests++ === 0) entry.countedAt += rttMs
-    },
-    delivered(id, bytes, startedAt, now) {
-      const entry = entryOf(id)
-      end(entry, now)
-      entry.times.add(now - startedAt)
-      entry.bytes += bytes
-      Object.assign(entry, { isProven: true, failures: 0, behindUntil: 0 })
-    },
-    overtaken(id, sentAt, now) {
-      const entry = entryOf(id)
-      entry.times.add(now - sentAt)
-      // One answer in twenty exceeds the 95th percentile. Two in a row, or the first of all, count as a failure.
-      if (entry.isProven) end(entry, now)
-      else fail(entry, now)
-      entry.isProven = false
-    },
-    ended: (id, now) => end(entryOf(id), now),
-    failed: (id, now) => fail(entryOf(id), now),
-    mismatched(id, now) {
-      const entry = entryOf(id)
-      end(entry, now)
-      entry.outUntil = now + options.banMs
-    },
-    interrupted(id, now) {
-      entryOf(id).behindUntil = now + backOffMs
-    },
-    allowsBatches: (id, now) => (entries.get(id)?.singleUntil ?? 0) <= now,
-    batchFailed(id, now) {
-      entryOf(id).singleUntil = now + singleMs
-    },
-    forgive(ids) {
-      for (const id of ids) Object.assign(entryOf(id), { failures: 0, behindUntil: 0 })
-    },
+  #costOf({ id, rttMs = 0, trust = 1, isComplete }: Provider, now: number, bytes: number): number {
+    const entry = this.#entries.get(id) ?? unknown
+    const ms = (rttMs + entry.queueMs(now, bytes)) / Math.max(trustMin, trust)
+    return ms + (isComplete === false ? 1e9 : 0) + (entry.behindUntil > now ? 1e12 : 0)
   }
 }
 
-function newEntry(): ProviderEntry {
-  const busy = { openRequests: 0, countedAt: 0, busyMs: 0, bytes: 0 }
-  return {
-    failures: 0,
-    behindUntil: 0,
-    outUntil: 0,
-    singleUntil: 0,
-    isProven: false,
-    times: createLatencyQuantiles(),
-    ...busy,
+class Entry {
+  failures = 0
+  behindUntil = 0
+  outUntil = 0
+  singleUntil = 0
+  /** Whether its last answer came in time. */
+  isProven = false
+  readonly times = new LatencyQuantiles()
+  openRequests = 0
+  /** `busyMs` is counted up to this time. */
+  countedAt = 0
+  busyMs = 0
+  bytes = 0
+
+  /** Returns the time until the provider would have delivered its open requests and this one. */
+  queueMs(now: number, bytesWanted: number): number {
+    const isFresh = this.openRequests > 0 || now - this.countedAt < rateLifeMs
+    const { busyMs, bytes, openRequests } = isFresh ? this : unknown
+    const bytesPerMs = (bytes + presumedBytesPerMs * presumedMs) / (busyMs + presumedMs)
+    return (openRequests * blockBytes + bytesWanted) / bytesPerMs
+  }
+
+  end(now: number): void {
+    this.account(now)
+    this.openRequests = Math.max(0, this.openRequests - 1)
+  }
+
+  /** Adds the busy time since the last call. Older times lose weight. */
+  account(now: number): void {
+    if (this.openRequests > 0) this.busyMs += Math.max(0, now - this.countedAt)
+    this.countedAt = this.openRequests > 0 ? Math.max(now, this.countedAt) : now
+    if (this.busyMs < busyMsMax) return
+    this.busyMs /= 2
+    this.bytes /= 2
   }
 }
 
-/** Returns the time until the provider would have delivered its open requests and this one. */
-function queueMs(entry: ProviderEntry | undefined, now: number, bytesWanted: number): number {
-  const isFresh = entry !== undefined && (entry.openRequests > 0 || now - entry.countedAt < rateLifeMs)
-  const { busyMs, bytes, openRequests } = isFresh ? entry : { busyMs: 0, bytes: 0, openRequests: 0 }
-  const bytesPerMs = (bytes + presumedBytesPerMs * presumedMs) / (busyMs + presumedMs)
-  return (openRequests * blockBytes + bytesWanted) / bytesPerMs
-}
-
-/** Adds the busy time since the last call. Older times lose weight. */
-function account(entry: ProviderEntry, now: number): void {
-  if (entry.openRequests > 0) entry.busyMs += Math.max(0, now - entry.countedAt)
-  entry.countedAt = entry.openRequests > 0 ? Math.max(now, entry.countedAt) : now
-  if (entry.busyMs < busyMsMax) return
-  entry.busyMs /= 2
-  entry.bytes /= 2
-}
+const unknown: Readonly<Entry> = new Entry()

@@ -3,6 +3,7 @@
 // They list the sites that they have. This edge queries them after all other providers, because anybody may connect and
 // list anything. As with other providers, the hash of each block is checked, and a slow one is requested elsewhere.
 
+import { Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { Gateway } from './gateway-interface.ts'
@@ -30,9 +31,7 @@ interface Supplier {
   roots: ReadonlySet<string>
   /** The supplier answers in the order of the requests. */
   readonly pending: ((block: Uint8Array | Fault) => void)[]
-  readonly outgoing: Buffer[]
-  isClosed: boolean
-  wake: () => void
+  readonly outgoing: Readable
 }
 
 const idPrefix = 'supplier '
@@ -53,20 +52,12 @@ export function createReverseConnections(): ReverseConnections {
       else if (kind === frameKinds.missing) supplier.pending.shift()?.(lacking)
     }
   }
-  async function* send(supplier: Supplier): AsyncGenerator<Uint8Array> {
-    while (!supplier.isClosed) {
-      const next = supplier.outgoing.shift()
-      if (next !== undefined) yield next
-      else await new Promise<void>(resolve => (supplier.wake = resolve))
-    }
-  }
   const request = (supplier: Supplier, cid: string, signal: AbortSignal): Promise<Uint8Array> =>
     new Promise((resolve, reject) => {
-      if (supplier.isClosed || supplier.pending.length >= pendingMax) return reject(gone)
+      if (supplier.pending.length >= pendingMax) return reject(gone)
       signal.addEventListener('abort', () => reject(signal.reason), { once: true })
       supplier.pending.push(block => (block instanceof Fault ? reject(block) : resolve(block)))
       supplier.outgoing.push(encodeFrame(frameKinds.want, cid))
-      supplier.wake()
     })
 
   return {
@@ -76,23 +67,16 @@ export function createReverseConnections(): ReverseConnections {
         throw new Fault('net/limited', 'too many edges supply blocks over connections of their own')
       return incoming => {
         const id = `${idPrefix}${++count}`
-        const supplier: Supplier = {
-          client,
-          roots: new Set<string>(),
-          pending: [],
-          outgoing: [],
-          isClosed: false,
-          wake() {},
-        }
+        const outgoing = new Readable({ objectMode: true, read() {} })
+        const supplier: Supplier = { client, roots: new Set(), pending: [], outgoing }
         suppliers.set(id, supplier)
         const close = (): void => {
           suppliers.delete(id)
-          supplier.isClosed = true
-          supplier.wake()
+          outgoing.push(null)
           for (const settle of supplier.pending.splice(0)) settle(gone)
         }
         receive(supplier, incoming).then(close, close)
-        return send(supplier)
+        return outgoing[Symbol.asyncIterator]()
       }
     },
     withSuppliers: providers => ({

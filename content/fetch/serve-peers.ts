@@ -6,6 +6,7 @@
 // elsewhere at once.
 
 import type { CID } from 'multiformats/cid'
+import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Blocks } from '../store/get-block.ts'
@@ -27,34 +28,23 @@ export interface PeerRequester {
 /** Returns undefined if the block is unavailable. Throws the reason of the signal after the peer disconnected. */
 export type PeerFetch = (cid: CID, root: CID, requester: PeerRequester) => Promise<Uint8Array | undefined>
 
-export function createPeerFetch({
-  blocks,
-  requestsPerPeerMax: requestsMax,
-  meter,
-}: PeerFetchOptions): PeerFetch {
-  const running = new Map<string, number>()
-  const finish = (client: string): void => {
-    const remaining = running.get(client)! - 1
-    if (remaining > 0) running.set(client, remaining)
-    else running.delete(client)
-  }
-  return async (cid, root, requester) => {
+export function createPeerFetch({ blocks, requestsPerPeerMax, meter }: PeerFetchOptions): PeerFetch {
+  const slots = createKeyedSemaphore({ takenMax: requestsPerPeerMax, waitingMax: 0 })
+  return async (cid, root, { client, signal }) => {
     const here = await blocks.local(cid)
     if (here !== undefined) return here
-    const { client, signal } = requester
-    const count = running.get(client) ?? 0
-    if (count >= requestsMax) {
+    const release = await slots.take(client, signal)
+    if (release === undefined) {
       meter.count('fetch.forPeers.refused')
       return undefined
     }
-    running.set(client, count + 1)
     try {
       return await blocks.get(cid, { root, isForPeer: true, signal })
     } catch (error) {
       if (isFault(error, 'content/missing') && !signal.aborted) return undefined
       throw error
     } finally {
-      finish(client)
+      release()
     }
   }
 }

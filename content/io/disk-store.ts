@@ -22,8 +22,8 @@ import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
-import { createEvictionPolicy, type EvictionPolicy } from '../store/eviction.ts'
-import { createBlockWriter } from './block-writer.ts'
+import { EvictionPolicy } from '../store/eviction.ts'
+import { type BlockFile, createBlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
 import { BlockFileReader } from './read-block-file.ts'
 import { openVerifiedFiles, type VerifiedFiles, versionOf } from './verified-files.ts'
@@ -53,8 +53,7 @@ export interface DiskStore extends BlockStore {
 
 /** Lists the folder before it returns. Throws `config/unreadable` if the folder cannot be created or listed. */
 export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStore> {
-  const { bytesMax } = options
-  const eviction = createEvictionPolicy({ bytesMax, grainBytes })
+  const eviction = new EvictionPolicy(options.bytesMax, grainBytes)
   const verified = await openVerifiedFiles(join(options.folder, 'verified'))
   try {
     await rm(join(options.folder, 'half'), { recursive: true, force: true })
@@ -63,7 +62,9 @@ export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStor
     await restoreBlocks(options, eviction, verified)
   } catch (cause) {
     if (isFault(cause)) throw cause
-    throw new Fault('config/unreadable', `the block folder ${options.folder}: ${reason(cause)}`, { cause })
+    throw new Fault('config/unreadable', `the block folder ${options.folder}: ${(cause as Error).message}`, {
+      cause,
+    })
   }
   return createStore(options, eviction, verified)
 }
@@ -127,7 +128,7 @@ function createStore(
       eviction.touch(key)
       return { path: pathOf(folder, key), version }
     },
-    keys: eviction.keys,
+    keys: () => eviction.keys(),
     put: (block, isCommon = false) => {
       const key = formatCid(block.cid)
       return serialise(key, () => put(block, key, isCommon))
@@ -142,7 +143,7 @@ function createStore(
     pinStored: (root, blocks) => eviction.pinStored(formatCid(root), blocks),
     unpin: root => eviction.unpin(formatCid(root)),
     pinnedBy: cid => eviction.ownersOf(formatCid(cid)).map(root => parseCid(root)),
-    usage: eviction.usage,
+    usage: () => eviction.usage(),
     saveVerified: verified.save,
   }
 }
@@ -159,17 +160,16 @@ function createPut(
   const adjustLimit = createDiskLimit(options, eviction)
   const thread = createBlockWriter()
   const write = async (key: string, bytes: Uint8Array, victims: readonly string[]): Promise<void> => {
+    const file = { draft: `${options.folder}/half/${key}`, path: pathOf(options.folder, key), bytes }
     try {
       await Promise.all(victims.map(erase))
       const isBusy = writes.size >= threadWritesMin || thread.isRunning()
-      if (options.fsync || !isBusy) await writeWhole(options, key, bytes)
-      else
-        await thread.write({ ...pathsOf(options.folder, key), bytes }).catch(throwUnwritten(options.folder))
-    } catch (error) {
+      await (options.fsync || !isBusy ? writeWhole(file, options.fsync) : thread.write(file))
+    } catch (cause) {
       eviction.cancel(key)
-      throw error
+      throw unwritten(`a block in ${options.folder}`, cause)
     }
-    verified.addWritten(key, pathOf(options.folder, key), bytes.length)
+    verified.addWritten(key, file.path, bytes.length)
     eviction.commit(key)
   }
   return async ({ cid, bytes }: Block, key: string, isCommon: boolean): Promise<void> => {
@@ -178,7 +178,11 @@ function createPut(
     await adjustLimit(bytes.length)
     let victims = eviction.reserve(key, bytes.length)
     while (victims === undefined) {
-      if (writes.size === 0) throw full(bytes.length, options.bytesMax)
+      if (writes.size === 0)
+        throw new Fault(
+          'store/full',
+          `no space for a block of ${bytes.length} bytes within ${options.bytesMax}`,
+        )
       // Blocks that are being written can be evicted afterwards.
       await Promise.race(writes)
       victims = eviction.reserve(key, bytes.length)
@@ -204,40 +208,29 @@ function createDiskLimit(options: DiskStoreOptions, eviction: EvictionPolicy) {
     uncheckedBytes -= Math.max(sizeBytes, grainBytes)
     if (uncheckedBytes >= 0) return
     const spare = await measure()
-    eviction.setLimit(Math.min(options.bytesMax, Math.max(0, eviction.usage().bytes + spare)))
+    eviction.bytesMax = Math.min(options.bytesMax, Math.max(0, eviction.usage().bytes + spare))
     // Other programs use the disk as well: measure again when half of the space is used.
     uncheckedBytes = Math.min(measuredBytesMax, spare / 2)
   }
 }
 
 /** A block is written by one task at a time, so its draft in half/ is unique. */
-async function writeWhole(options: DiskStoreOptions, key: string, bytes: Uint8Array): Promise<void> {
-  const { draft, path } = pathsOf(options.folder, key)
+async function writeWhole({ draft, path, bytes }: BlockFile, fsync: boolean): Promise<void> {
   try {
     const file = await open(draft, 'w')
     try {
       await file.writeFile(bytes)
-      if (options.fsync) await file.sync()
+      if (fsync) await file.sync()
     } finally {
       await file.close()
     }
     await mkdir(join(path, '..'), { recursive: true })
     await rename(draft, path)
-    if (options.fsync) await syncFolder(join(path, '..'))
+    if (fsync) await syncFolder(join(path, '..'))
   } catch (cause) {
     await rm(draft, { force: true }).catch(() => {})
-    throwUnwritten(options.folder)(cause)
+    throw cause
   }
-}
-
-function throwUnwritten(folder: string): (cause: unknown) => never {
-  return cause => {
-    throw unwritten(`a block in ${folder}`, cause)
-  }
-}
-
-function pathsOf(folder: string, key: string): { draft: string; path: string } {
-  return { draft: `${folder}/half/${key}`, path: pathOf(folder, key) }
 }
 
 /** Adds the blocks of earlier runs, oldest first, so that eviction begins with the oldest. */
@@ -261,7 +254,7 @@ async function restoreBlocks(
     found.push(...(await Promise.all(stats)))
   }
   found.sort((a, b) => a.writtenAt - b.writtenAt || (a.key < b.key ? -1 : 1))
-  for (const { key, sizeBytes } of found) eviction.restore(key, sizeBytes)
+  for (const { key, sizeBytes } of found) eviction.add(key, sizeBytes)
 }
 
 /** Other files are ignored. */
@@ -281,12 +274,4 @@ function pathOf(folder: string, key: string): string {
 
 function shardOf(key: string): string {
   return key.slice(-3, -1)
-}
-
-function full(sizeBytes: number, bytesMax: number): Fault {
-  return new Fault('store/full', `no space for a block of ${sizeBytes} bytes within ${bytesMax}`)
-}
-
-function reason(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause)
 }

@@ -7,6 +7,7 @@
 // edges are kept open by small requests, and their TCP window is enlarged once by the warm-up block.
 
 import { isIP } from 'node:net'
+import { Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
 import { formatCid } from '../dag/cid.ts'
@@ -26,7 +27,7 @@ export type GatewayOptions = {
 const idleConnectionMs = 15_000
 /** Gateways serve the empty identity CID as a health check. */
 const emptyPath = '/ipfs/bafkqaaa?format=raw'
-const ballastPath = `/ipfs/${warmupCid}?format=raw`
+const warmupPath = `/ipfs/${warmupCid}?format=raw`
 /** Below this round trip, a larger window does not save enough time. */
 const rttMsMin = 5
 const plain = { accept: 'application/vnd.ipld.raw' }
@@ -59,9 +60,10 @@ export function createGateway(options: GatewayOptions): WarmGateway {
     },
     async *car(provider, { target, accept, body, bytesMax, signal }) {
       const over = new AbortController()
-      const { push, end, pieces } = createPipe()
+      // The writer never waits for this queue, which `bytesMax` bounds.
+      const chunks = new Readable({ objectMode: true, read() {} })
       const url = `${originOf(provider)}${target}`
-      const both = AbortSignal.any([signal, over.signal])
+      const both = signal === undefined ? over.signal : AbortSignal.any([signal, over.signal])
       const isPost = body !== undefined
       const headers = { accept, ...onlyCached, ...(isPost && { 'content-type': 'application/json' }) }
       const question = {
@@ -71,15 +73,18 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         connectMs,
         idleMs,
         signal: both,
-        onChunk: push,
+        onChunk: (chunk: Buffer) => chunks.push(chunk),
       }
-      client.request(url, question).then(
-        ({ status, body }) =>
-          end(status === 200 && body !== undefined ? undefined : refusal(status, provider)),
-        cause => end(unreachable(provider, cause)),
+      const failing = client.request(url, question).then(
+        ({ status, body }) => (status === 200 && body !== undefined ? undefined : refusal(status, provider)),
+        cause => unreachable(provider, cause),
       )
+      void failing.then(() => chunks.push(null))
       try {
-        yield* pieces()
+        // The chunks before a failure still count, because each block is verified by itself.
+        yield* chunks
+        const fault = await failing
+        if (fault !== undefined) throw fault
       } finally {
         over.abort(new Error('the reader has left'))
       }
@@ -90,7 +95,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         const { receivedBytes } = await client.request(originOf(provider) + emptyPath, question)
         if (receivedBytes >= warmupBytes || (provider.rttMs ?? 0) < rttMsMin) return
         // The agent uses the connection of the last request first.
-        await client.request(originOf(provider) + ballastPath, { ...question, onChunk: () => {} })
+        await client.request(originOf(provider) + warmupPath, { ...question, onChunk: () => {} })
       } catch {
         // The next request opens a connection.
       }
@@ -114,31 +119,6 @@ function refusal(status: number, { id }: Provider): Fault {
 
 function unreachable({ id, host }: Provider, cause: Error): Fault {
   return new Fault('net/unreachable', `provider ${id} at ${host}: ${cause.message}`, { cause })
-}
-
-/** A queue from callbacks to an iterator. The writer never waits, so the amount must be bounded. */
-function createPipe() {
-  const waiting: Uint8Array[] = []
-  let ended: { error: unknown } | undefined
-  let wake = (): void => {}
-  return {
-    push(part: Uint8Array): void {
-      waiting.push(part)
-      wake()
-    },
-    end(error?: unknown): void {
-      ended = { error }
-      wake()
-    },
-    async *pieces(): AsyncGenerator<Uint8Array> {
-      for (;;) {
-        while (waiting.length > 0) yield waiting.shift()!
-        if (ended !== undefined) break
-        await new Promise<void>(resolve => (wake = resolve))
-      }
-      if (ended.error !== undefined) throw ended.error
-    },
-  }
 }
 
 /** Addresses of providers are untrusted: only an IP address or a plain host name may become part of the URL. */

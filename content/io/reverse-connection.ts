@@ -35,10 +35,9 @@ export async function serveOverOwnConnection(
     for await (const { kind, bytes } of decodeFrames(socket)) {
       if (kind !== frameKinds.want) continue
       const block = await options.read(`${bytes}`).catch(() => undefined)
-      const isSent = socket.write(
-        block === undefined ? encodeFrame(frameKinds.missing) : encodeFrame(frameKinds.block, block),
-      )
-      if (!isSent) await new Promise(resolve => socket.once('drain', resolve).once('close', resolve))
+      const frame =
+        block === undefined ? encodeFrame(frameKinds.missing) : encodeFrame(frameKinds.block, block)
+      await new Promise(written => socket.write(frame, written))
     }
   } catch {
     // The other edge has left, or sent something else.

@@ -1,9 +1,9 @@
 // Runs the verification of stored blocks (store/scrub.ts) with a clock, and keeps its position in a file.
 
 import { readFile, writeFile } from 'node:fs/promises'
+import type { Clock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import { parseCid } from '../dag/cid.ts'
-import type { Clock } from '../fetch/gateway-interface.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { createScrub } from '../store/scrub.ts'
 

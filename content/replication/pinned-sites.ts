@@ -14,7 +14,7 @@ import { dagPbCodec, formatCid, inlineBytes, parseCid, rawCodec } from '../dag/c
 import { type NodeLinks, walk } from '../dag/walk-blocks.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { Blocks } from '../store/get-block.ts'
-import { createStoredLinks, type StoredLinks } from './stored-links.ts'
+import { StoredLinks } from './stored-links.ts'
 
 export type PinnedSize = {
   readonly blocks: number
@@ -79,7 +79,7 @@ export interface PinnedSites {
 
 export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
   const { store } = options
-  const storedLinks = createStoredLinks()
+  const storedLinks = new StoredLinks()
   const pinned = new Map<string, CID>()
   const complete = new Map<string, PinnedSize>()
   const fetches = createSingleFlight<PinnedSize>()

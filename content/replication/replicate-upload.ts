@@ -5,7 +5,7 @@
 // site is queried first, because it lacks only what has changed. An edge that cannot be reached, or that dies before it
 // has everything, is replaced by the next one.
 
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 
 export interface InvitationOptions<Edge extends { readonly peer: string }> {
   /** This edge has the upload. */
@@ -48,8 +48,8 @@ export async function inviteEdges<Edge extends { readonly peer: string }>(
   authorization: string,
 ): Promise<void> {
   const { self, replicas, pause } = options
-  const providersOf = (cid: string | undefined): Promise<readonly Edge[]> =>
-    cid === undefined ? Promise.resolve([]) : options.providers(cid).catch(noneForFault)
+  const providersOf = async (cid: string | undefined): Promise<readonly Edge[]> =>
+    cid === undefined ? [] : ((await options.providers(cid).catch(withoutFault)) ?? [])
   const [holder] = (await providersOf(options.rootOfName(name))).filter(({ peer }) => peer !== self)
   const asked = new Set<string>([self])
   const accepted = new Set<string>()
@@ -89,9 +89,4 @@ async function accepts<Edge extends { readonly peer: string }>(
       await pause(registrationPauseMs)
     }
   }
-}
-
-function noneForFault(error: unknown): readonly never[] {
-  if (isFault(error)) return []
-  throw error
 }

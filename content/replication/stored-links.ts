@@ -3,35 +3,27 @@
 
 import type { NodeLinks } from '../dag/walk-blocks.ts'
 
-export interface StoredLinks {
-  linksOf(node: string): NodeLinks | undefined
-  /** Keeps the nodes of a root until `delete`. */
-  set(root: string, nodes: ReadonlyMap<string, NodeLinks>): void
-  delete(root: string): void
-}
-
-export function createStoredLinks(): StoredLinks {
-  const nodesOf = new Map<string, ReadonlyMap<string, NodeLinks>>()
+export class StoredLinks {
+  readonly #nodesOf = new Map<string, ReadonlyMap<string, NodeLinks>>()
   /** `roots` counts the roots that contain the node. */
-  const shared = new Map<string, { readonly links: NodeLinks; roots: number }>()
-  const remove = (root: string): void => {
-    for (const node of nodesOf.get(root)?.keys() ?? []) {
-      const entry = shared.get(node)!
-      if (--entry.roots === 0) shared.delete(node)
+  readonly #shared = new Map<string, { readonly links: NodeLinks; roots: number }>()
+
+  readonly linksOf = (node: string): NodeLinks | undefined => this.#shared.get(node)?.links
+
+  /** Keeps the nodes of a root until `delete`. */
+  set(root: string, nodes: ReadonlyMap<string, NodeLinks>): void {
+    this.delete(root)
+    this.#nodesOf.set(root, nodes)
+    for (const [node, links] of nodes) {
+      const entry = this.#shared.get(node)
+      if (entry === undefined) this.#shared.set(node, { links, roots: 1 })
+      else entry.roots++
     }
-    nodesOf.delete(root)
   }
-  return {
-    linksOf: node => shared.get(node)?.links,
-    set(root, nodes) {
-      remove(root)
-      nodesOf.set(root, nodes)
-      for (const [node, links] of nodes) {
-        const entry = shared.get(node)
-        if (entry === undefined) shared.set(node, { links, roots: 1 })
-        else entry.roots++
-      }
-    },
-    delete: remove,
+
+  delete(root: string): void {
+    for (const node of this.#nodesOf.get(root)?.keys() ?? [])
+      if (--this.#shared.get(node)!.roots === 0) this.#shared.delete(node)
+    this.#nodesOf.delete(root)
   }
 }

@@ -4,36 +4,31 @@
 // block in use costs a map entry, and none stays in memory longer. The reference is to the buffer, because readers
 // hold views of it.
 
-export interface BlocksInUse {
-  get(key: string): Uint8Array | undefined
-  set(key: string, bytes: Uint8Array): void
-  delete(key: string): void
-  size(): number
-}
-
 type Reference = {
   readonly buffer: WeakRef<ArrayBufferLike>
   readonly byteOffset: number
   readonly length: number
 }
 
-export function createBlocksInUse(): BlocksInUse {
-  const references = new Map<string, Reference>()
-  const collected = new FinalizationRegistry<string>(key => {
+export class BlocksInUse {
+  readonly #references = new Map<string, Reference>()
+  readonly #collected = new FinalizationRegistry<string>(key => {
     // The same block may have been loaded again since.
-    if (references.get(key)?.buffer.deref() === undefined) references.delete(key)
+    if (this.#references.get(key)?.buffer.deref() === undefined) this.#references.delete(key)
   })
-  return {
-    get(key) {
-      const reference = references.get(key)
-      const buffer = reference?.buffer.deref()
-      return buffer && new Uint8Array(buffer, reference!.byteOffset, reference!.length)
-    },
-    set(key, { buffer, byteOffset, length }) {
-      references.set(key, { buffer: new WeakRef(buffer), byteOffset, length })
-      collected.register(buffer, key)
-    },
-    delete: key => void references.delete(key),
-    size: () => references.size,
+
+  get(key: string): Uint8Array | undefined {
+    const reference = this.#references.get(key)
+    const buffer = reference?.buffer.deref()
+    return buffer && new Uint8Array(buffer, reference!.byteOffset, reference!.length)
+  }
+
+  set(key: string, { buffer, byteOffset, length }: Uint8Array): void {
+    this.#references.set(key, { buffer: new WeakRef(buffer), byteOffset, length })
+    this.#collected.register(buffer, key)
+  }
+
+  delete(key: string): void {
+    this.#references.delete(key)
   }
 }

@@ -11,240 +11,197 @@
 
 import type { PinnedBlocks, Usage } from './block-store.ts'
 
-export interface EvictionPolicy {
-  has(key: string): boolean
-  sizeBytes(key: string): number | undefined
-  /** Marks a block as used. */
-  touch(key: string): void
+/** A rare block is evicted before a common one if it has been idle for this many times as long. */
+const rareFactor = 4
+
+export class EvictionPolicy {
+  /** A lower limit evicts blocks at the next `reserve`. */
+  bytesMax: number
+  readonly #grainBytes: number
+  readonly #rare = new Part()
+  readonly #common = new Part()
+  readonly #pinned = new Part()
+  readonly #reserved = new Part()
+  readonly #markedCommon = new Set<string>()
+  readonly #keysOfOwner = new Map<string, Set<string>>()
+  /** A block stays pinned until its last owner unpins it. */
+  readonly #ownerCounts = new Map<string, number>()
+  /** The age of a block is the number of uses of all blocks since its last one. */
+  #uses = 0
+
+  /** `grainBytes` is the allocation unit of the medium, 4 KiB on a file system. It also bounds the number of tiny blocks. */
+  constructor(bytesMax: number, grainBytes: number) {
+    this.bytesMax = bytesMax
+    this.#grainBytes = grainBytes
+  }
+
+  has(key: string): boolean {
+    return this.sizeBytes(key) !== undefined
+  }
+
+  sizeBytes(key: string): number | undefined {
+    return (this.#pinned.entries.get(key) ?? this.#rare.entries.get(key) ?? this.#common.entries.get(key))
+      ?.sizeBytes
+  }
+
+  /** Returns all blocks, in no order. */
+  keys(): string[] {
+    return [...this.#rare.entries.keys(), ...this.#common.entries.keys(), ...this.#pinned.entries.keys()]
+  }
+
+  /** Moves a block to the part for its pins, as the most recently used one. */
+  touch(key: string): void {
+    const entry = this.#takeUnpinned(key) ?? this.#pinned.take(key)
+    if (entry !== undefined) this.add(key, entry.sizeBytes)
+  }
+
+  /** Records that other edges store this block as well. The mark is removed with the block. */
+  markCommon(key: string): void {
+    if (this.has(key) || this.#reserved.entries.has(key)) this.#markedCommon.add(key)
+    this.touch(key)
+  }
+
+  /** Adds a block of an earlier run even above the limit. The next `reserve` evicts blocks, when pins are known. */
+  add(key: string, sizeBytes: number): void {
+    if (this.#ownerCounts.has(key)) this.#pinned.add(key, this.#entryOf(sizeBytes))
+    else {
+      this.#uses++
+      const part = this.#markedCommon.has(key) ? this.#common : this.#rare
+      part.add(key, this.#entryOf(sizeBytes))
+    }
+  }
+
   /**
    * Reserves space for a new block. Returns the evicted blocks, which the caller must delete; undefined if pinned and
    * reserved blocks leave too little space.
    */
-  reserve(key: string, sizeBytes: number): readonly string[] | undefined
-  /** Other edges store this block as well. The mark is removed with the block. */
-  markCommon(key: string): void
-  /** Changes the limit. A lower one evicts blocks at the next `reserve`. */
-  setLimit(bytesMax: number): void
-  /** Adds a block of an earlier run, even above the limit: the next `reserve` evicts blocks, when pins are known. */
-  restore(key: string, sizeBytes: number): void
+  reserve(key: string, sizeBytes: number): readonly string[] | undefined {
+    const entry = this.#entryOf(sizeBytes)
+    const fixedBytes = this.#pinned.bytes + this.#reserved.bytes + entry.occupiedBytes
+    if (fixedBytes > this.bytesMax) return undefined
+    const victims: string[] = []
+    while (fixedBytes + this.#rare.bytes + this.#common.bytes > this.bytesMax) victims.push(this.#evict())
+    this.#reserved.add(key, entry)
+    return victims
+  }
+
   /** The block of a reservation is written: it can be found and evicted from now on. */
-  commit(key: string): void
-  cancel(key: string): void
+  commit(key: string): void {
+    this.add(key, this.#reserved.take(key)!.sizeBytes)
+  }
+
+  cancel(key: string): void {
+    this.#reserved.take(key)
+    this.#markedCommon.delete(key)
+  }
+
   /** Returns false if the block is absent or pinned. */
-  remove(key: string): boolean
+  remove(key: string): boolean {
+    if (this.#takeUnpinned(key) === undefined) return false
+    this.#markedCommon.delete(key)
+    return true
+  }
+
   /** Removes a block whose bytes are lost, even if it is pinned. Its pins stay. Returns their owners. */
-  lose(key: string): readonly string[]
-  ownersOf(key: string): readonly string[]
-  /** All blocks, in no order. */
-  keys(): string[]
+  lose(key: string): readonly string[] {
+    if (!this.remove(key)) this.#pinned.take(key)
+    this.#markedCommon.delete(key)
+    return this.ownersOf(key)
+  }
+
+  ownersOf(key: string): readonly string[] {
+    if (!this.#ownerCounts.has(key)) return []
+    return [...this.#keysOfOwner].filter(([, keys]) => keys.has(key)).map(([owner]) => owner)
+  }
+
   /** Returns true if the block was not pinned before. */
-  pin(owner: string, key: string): boolean
-  pinStored(owner: string, keys: readonly string[]): PinnedBlocks
-  unpin(owner: string): void
-  usage(): Usage
-}
-
-/**
- * `grainBytes` is the allocation unit of the medium, 4 KiB on a file system. It also bounds the number of tiny blocks.
- */
-export function createEvictionPolicy(options: { bytesMax: number; grainBytes: number }): EvictionPolicy {
-  const { grainBytes } = options
-  let { bytesMax } = options
-  const pins = createPins()
-  const unpinned = createUnpinned(grainBytes)
-  const pinned = createPart(grainBytes)
-  const reserved = createPart(grainBytes)
-
-  const add = (key: string, sizeBytes: number): void => {
-    if (pins.has(key)) pinned.add(key, { sizeBytes, usedAt: 0 })
-    else unpinned.add(key, sizeBytes)
-  }
-  const find = (key: string): Entry | undefined => pinned.entries.get(key) ?? unpinned.find(key)
-  const take = (key: string): Entry | undefined => unpinned.take(key) ?? pinned.take(key)
-  /** Moves a block to the part for its pins, as the most recently used one. */
-  const touch = (key: string): void => {
-    const entry = take(key)
-    if (entry !== undefined) add(key, entry.sizeBytes)
+  pin(owner: string, key: string): boolean {
+    let keys = this.#keysOfOwner.get(owner)
+    if (keys === undefined) this.#keysOfOwner.set(owner, (keys = new Set()))
+    if (keys.has(key)) return false
+    keys.add(key)
+    const count = this.#ownerCounts.get(key) ?? 0
+    this.#ownerCounts.set(key, count + 1)
+    if (count === 0) this.touch(key)
+    return count === 0
   }
 
-  const pin = (owner: string, key: string): boolean => {
-    const isNew = pins.pin(owner, key)
-    if (isNew) touch(key)
-    return isNew
-  }
-
-  return {
-    has: key => find(key) !== undefined,
-    sizeBytes: key => find(key)?.sizeBytes,
-    touch,
-    markCommon(key) {
-      if (find(key) !== undefined || reserved.entries.has(key)) unpinned.markCommon(key)
-      touch(key)
-    },
-    setLimit(limitBytes) {
-      bytesMax = limitBytes
-    },
-    restore: add,
-    reserve(key, sizeBytes) {
-      const fixed = pinned.bytes() + reserved.bytes() + charge(sizeBytes, grainBytes)
-      if (fixed > bytesMax) return undefined
-      const victims: string[] = []
-      while (fixed + unpinned.bytes() > bytesMax) victims.push(unpinned.evict())
-      reserved.add(key, { sizeBytes, usedAt: 0 })
-      return victims
-    },
-    commit: key => add(key, reserved.take(key)!.sizeBytes),
-    cancel(key) {
-      reserved.take(key)
-      unpinned.unmark(key)
-    },
-    remove(key) {
-      const wasFound = unpinned.take(key) !== undefined
-      if (wasFound) unpinned.unmark(key)
-      return wasFound
-    },
-    lose(key) {
-      take(key)
-      unpinned.unmark(key)
-      return pins.ownersOf(key)
-    },
-    ownersOf: pins.ownersOf,
-    keys: () => [...unpinned.keys(), ...pinned.entries.keys()],
-    pin,
-    pinStored: (owner, keys) => pinFound(keys, find, key => pin(owner, key)),
-    unpin: owner => pins.unpin(owner).forEach(touch),
-    usage: () => ({
-      blocks: unpinned.count() + pinned.entries.size,
-      bytes: unpinned.bytes() + pinned.bytes() + reserved.bytes(),
-      bytesMax,
-      pinnedBytes: pinned.bytes(),
-    }),
-  }
-}
-
-function pinFound(
-  keys: readonly string[],
-  find: (key: string) => Entry | undefined,
-  pin: (key: string) => boolean,
-): PinnedBlocks {
-  const absent: string[] = []
-  let [bytes, addedBytes] = [0, 0]
-  for (const key of keys) {
-    const sizeBytes = find(key)?.sizeBytes
-    if (sizeBytes === undefined) {
-      absent.push(key)
-      continue
+  pinStored(owner: string, keys: readonly string[]): PinnedBlocks {
+    const absent: string[] = []
+    let [bytes, addedBytes] = [0, 0]
+    for (const key of keys) {
+      const sizeBytes = this.sizeBytes(key)
+      if (sizeBytes === undefined) {
+        absent.push(key)
+        continue
+      }
+      bytes += sizeBytes
+      if (this.pin(owner, key)) addedBytes += sizeBytes
     }
-    bytes += sizeBytes
-    if (pin(key)) addedBytes += sizeBytes
+    return { bytes, addedBytes, absent }
   }
-  return { bytes, addedBytes, absent }
-}
 
-/** A rare block is evicted before a common one if it has been idle for this many times as long. */
-const rareFactor = 4
+  unpin(owner: string): void {
+    for (const key of this.#keysOfOwner.get(owner) ?? []) {
+      const count = this.#ownerCounts.get(key)! - 1
+      if (count > 0) this.#ownerCounts.set(key, count)
+      else {
+        this.#ownerCounts.delete(key)
+        this.touch(key)
+      }
+    }
+    this.#keysOfOwner.delete(owner)
+  }
 
-/** The unpinned blocks: common ones, and others. */
-function createUnpinned(grainBytes: number) {
-  const common = new Set<string>()
-  const parts = { rare: createPart(grainBytes), common: createPart(grainBytes) }
-  /** Number of uses so far. The age of a block is the number of uses since its last one. */
-  let uses = 0
-  return {
-    add: (key: string, sizeBytes: number): void =>
-      parts[common.has(key) ? 'common' : 'rare'].add(key, { sizeBytes, usedAt: ++uses }),
-    find: (key: string): Entry | undefined => parts.rare.entries.get(key) ?? parts.common.entries.get(key),
-    take: (key: string): Entry | undefined => parts.rare.take(key) ?? parts.common.take(key),
-    bytes: (): number => parts.rare.bytes() + parts.common.bytes(),
-    count: (): number => parts.rare.entries.size + parts.common.entries.size,
-    keys: (): string[] => [...parts.rare.entries.keys(), ...parts.common.entries.keys()],
-    markCommon: (key: string): void => void common.add(key),
-    unmark: (key: string): void => void common.delete(key),
-    /** There must be an unpinned block. */
-    evict(): string {
-      const [rare, other] = [parts.rare.oldest(), parts.common.oldest()]
-      const isRareOlder =
-        rare !== undefined && other !== undefined && uses - rare.usedAt > rareFactor * (uses - other.usedAt)
-      const part = other === undefined || isRareOlder ? parts.rare : parts.common
-      const victim = part.entries.keys().next().value!
-      part.take(victim)
-      common.delete(victim)
-      return victim
-    },
+  usage(): Usage {
+    return {
+      blocks: this.#rare.entries.size + this.#common.entries.size + this.#pinned.entries.size,
+      bytes: this.#rare.bytes + this.#common.bytes + this.#pinned.bytes + this.#reserved.bytes,
+      bytesMax: this.bytesMax,
+      pinnedBytes: this.#pinned.bytes,
+    }
+  }
+
+  #entryOf(sizeBytes: number): Entry {
+    const occupiedBytes = Math.max(1, Math.ceil(sizeBytes / this.#grainBytes)) * this.#grainBytes
+    return { sizeBytes, occupiedBytes, usedAt: this.#uses }
+  }
+
+  #takeUnpinned(key: string): Entry | undefined {
+    return this.#rare.take(key) ?? this.#common.take(key)
+  }
+
+  /** There must be an unpinned block. */
+  #evict(): string {
+    const [rare] = this.#rare.entries
+    const [common] = this.#common.entries
+    const ageOf = ([, { usedAt }]: [string, Entry]): number => this.#uses - usedAt
+    const isRareNext =
+      common === undefined || (rare !== undefined && ageOf(rare) > rareFactor * ageOf(common))
+    const [victim] = isRareNext ? rare! : common
+    this.remove(victim)
+    return victim
   }
 }
 
-function charge(sizeBytes: number, grainBytes: number): number {
-  return Math.max(1, Math.ceil(sizeBytes / grainBytes)) * grainBytes
-}
-
-type Entry = { readonly sizeBytes: number; readonly usedAt: number }
-
-type Part = {
-  readonly entries: ReadonlyMap<string, Entry>
-  oldest(): Entry | undefined
-  bytes(): number
-  add(key: string, entry: Entry): void
-  take(key: string): Entry | undefined
-}
+type Entry = { readonly sizeBytes: number; readonly occupiedBytes: number; readonly usedAt: number }
 
 /** Blocks in the order of their last use, and the space that they occupy. */
-function createPart(grainBytes: number): Part {
-  const entries = new Map<string, Entry>()
-  let bytes = 0
-  const take = (key: string): Entry | undefined => {
-    const entry = entries.get(key)
-    if (entry === undefined) return undefined
-    entries.delete(key)
-    bytes -= charge(entry.sizeBytes, grainBytes)
-    return entry
-  }
-  return {
-    entries,
-    oldest: () => entries.values().next().value,
-    bytes: () => bytes,
-    add(key, entry) {
-      take(key)
-      entries.set(key, entry)
-      bytes += charge(entry.sizeBytes, grainBytes)
-    },
-    take,
-  }
-}
+class Part {
+  readonly entries = new Map<string, Entry>()
+  bytes = 0
 
-/** Pins by owner. A block stays pinned until its last owner unpins it. */
-function createPins(): {
-  has(key: string): boolean
-  /** Returns true if the block was not pinned before. */
-  pin(owner: string, key: string): boolean
-  /** Returns the blocks that are no longer pinned. */
-  unpin(owner: string): string[]
-  ownersOf(key: string): string[]
-} {
-  const keysOf = new Map<string, Set<string>>()
-  const owners = new Map<string, number>()
-  return {
-    has: key => owners.has(key),
-    pin(owner, key) {
-      let keys = keysOf.get(owner)
-      if (keys === undefined) keysOf.set(owner, (keys = new Set()))
-      if (keys.has(key)) return false
-      keys.add(key)
-      const count = owners.get(key) ?? 0
-      owners.set(key, count + 1)
-      return count === 0
-    },
-    unpin(owner) {
-      const freed: string[] = []
-      for (const key of keysOf.get(owner) ?? []) {
-        const count = owners.get(key)! - 1
-        if (count > 0) owners.set(key, count)
-        else if (owners.delete(key)) freed.push(key)
-      }
-      keysOf.delete(owner)
-      return freed
-    },
-    ownersOf: key =>
-      owners.has(key) ? [...keysOf].filter(([, keys]) => keys.has(key)).map(([owner]) => owner) : [],
+  add(key: string, entry: Entry): void {
+    this.take(key)
+    this.entries.set(key, entry)
+    this.bytes += entry.occupiedBytes
+  }
+
+  take(key: string): Entry | undefined {
+    const entry = this.entries.get(key)
+    if (entry === undefined) return undefined
+    this.entries.delete(key)
+    this.bytes -= entry.occupiedBytes
+    return entry
   }
 }

@@ -15,17 +15,12 @@ import { createSieve } from '../../base/sieve-cache.ts'
 import { type Block, verifiedBlock } from '../dag/block.ts'
 import { formatCid, inlineBytes } from '../dag/cid.ts'
 import { createBlockBatches } from '../fetch/block-batches.ts'
-import {
-  type BlockFetcher,
-  createBlockFetcher,
-  type FetchOptions,
-  type FetchRequest,
-} from '../fetch/block-fetcher.ts'
+import { BlockFetcher, type FetchOptions, type FetchRequest } from '../fetch/block-fetcher.ts'
 import { type Delivery, headBytes, type PrefetchStart } from '../fetch/car-streams.ts'
 import { warmupBlock } from '../fetch/connection-warmup.ts'
 import { createPrefetcher, type PathPosition } from '../fetch/prefetch.ts'
 import type { BlockStore } from './block-store.ts'
-import { createBlocksInUse } from './blocks-in-use.ts'
+import { BlocksInUse } from './blocks-in-use.ts'
 
 export type BlocksOptions = FetchOptions & {
   readonly store: BlockStore
@@ -86,14 +81,14 @@ const fromDisk: Source = { from: 'disk' }
 
 export function createBlocks(options: BlocksOptions): Blocks {
   const { meter } = options
-  const fetch = createBlockFetcher(options)
+  const fetch = new BlockFetcher(options)
   const here = createLocalBlocks(options)
   const fetches = createSingleFlight<Found>()
 
   /** Stores the blocks of a prefetch stream. Its readers do not wait for the disk. */
-  async function* open(start: PrefetchStart, signal: AbortSignal): AsyncGenerator<Delivery> {
+  async function* open(start: PrefetchStart): AsyncGenerator<Delivery> {
     const writes: Promise<void>[] = []
-    for await (const block of fetch.prefetch(start, signal)) {
+    for await (const block of fetch.streams.prefetch(start)) {
       writes.push(here.keep(block, block.isCommon))
       yield block
     }
@@ -140,7 +135,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
   return {
     get,
     getOfSite: createSiteFetch({ meter, fetch, here, get }),
-    findProviders: fetch.refreshProviders,
+    findProviders: root => fetch.refreshProviders(root),
     file(cid) {
       const file = options.store.file?.(cid)
       if (file !== undefined) meter.count('blocks.disk')
@@ -167,7 +162,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
    */
   async function* open(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Delivery> {
     const writes: Promise<void>[] = []
-    for await (const block of fetch.batch(root, cids, signal)) {
+    for await (const block of fetch.streams.batch(root, cids, signal)) {
       writes.push(here.write(block, block.isCommon))
       yield block
     }
@@ -196,7 +191,7 @@ function createSiteFetch({ meter, fetch, here, get }: SiteFetchOptions): Blocks[
 /** The blocks of this edge: in memory, in use by readers, and on disk. */
 function createLocalBlocks({ store, meter, memoryBytesMax }: BlocksOptions) {
   const memory = createSieve<Uint8Array>({ bytesMax: memoryBytesMax, bytesOf: bytes => bytes.length })
-  const inUse = createBlocksInUse()
+  const inUse = new BlocksInUse()
   const remember = (cid: CID, bytes: Uint8Array): void => {
     const key = formatCid(cid)
     memory.set(key, bytes)

@@ -4,10 +4,10 @@ import { Fault } from '../../base/fault.ts'
 import { verifiedBlock } from '../dag/block.ts'
 import { formatCid } from '../dag/cid.ts'
 import type { BlockStore } from './block-store.ts'
-import { createEvictionPolicy } from './eviction.ts'
+import { EvictionPolicy } from './eviction.ts'
 
 export function createMemoryStore(options: { bytesMax: number }): BlockStore {
-  const eviction = createEvictionPolicy({ bytesMax: options.bytesMax, grainBytes: 1 })
+  const eviction = new EvictionPolicy(options.bytesMax, 1)
   const blocks = new Map<string, Uint8Array>()
   return {
     has: async cid => eviction.has(formatCid(cid)),
@@ -29,7 +29,7 @@ export function createMemoryStore(options: { bytesMax: number }): BlockStore {
       eviction.commit(key)
     },
     check: async cid => eviction.sizeBytes(formatCid(cid)),
-    keys: eviction.keys,
+    keys: () => eviction.keys(),
     delete: async cid => {
       const key = formatCid(cid)
       return eviction.remove(key) && blocks.delete(key)
@@ -37,6 +37,6 @@ export function createMemoryStore(options: { bytesMax: number }): BlockStore {
     pin: (root, cid) => eviction.pin(formatCid(root), formatCid(cid)),
     pinStored: (root, blocks) => eviction.pinStored(formatCid(root), blocks),
     unpin: root => eviction.unpin(formatCid(root)),
-    usage: eviction.usage,
+    usage: () => eviction.usage(),
   }
 }

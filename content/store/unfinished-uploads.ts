@@ -33,11 +33,7 @@ const uploadsShare = 0.5
  */
 const pinnedShare = 0.75
 
-export function createUnfinishedUploads({
-  store,
-  isPinned: isKept,
-  ttlMs: graceMs,
-}: UploadsOptions): UnfinishedUploads {
+export function createUnfinishedUploads({ store, isPinned, ttlMs }: UploadsOptions): UnfinishedUploads {
   const uploads = new Map<string, { readonly pinnedBytes: number; readonly untilAt: number }>()
   let sumBytes = 0
   const remove = (root: string): void => {
@@ -53,7 +49,7 @@ export function createUnfinishedUploads({
       const key = formatCid(root)
       const pinnedBytes = (uploads.get(key)?.pinnedBytes ?? 0) + addedBytes
       sumBytes += addedBytes
-      uploads.set(key, { pinnedBytes, untilAt: now + graceMs })
+      uploads.set(key, { pinnedBytes, untilAt: now + ttlMs })
       return true
     },
     end: root => remove(formatCid(root)),
@@ -61,7 +57,7 @@ export function createUnfinishedUploads({
       for (const [root, { untilAt }] of uploads) {
         if (untilAt > now) continue
         remove(root)
-        if (!isKept(root)) store.unpin(parseCid(root))
+        if (!isPinned(root)) store.unpin(parseCid(root))
       }
     },
   }

@@ -118,7 +118,7 @@ function gatewayOf(
   )
 
   /** Resolves when the provider has received the request and starts to answer. */
-  const connect = async (id: string, signal: AbortSignal) => {
+  const connect = async (id: string, signal?: AbortSignal) => {
     const line = lines.get(id)!
     const { rttMs } = line.provider
     count(1)
@@ -136,7 +136,7 @@ function gatewayOf(
   const transfer = async (
     { line, behaviour }: Awaited<ReturnType<typeof connect>>,
     bytes: number,
-    signal: AbortSignal,
+    signal?: AbortSignal,
   ) => {
     const rate = behaviour === 'trickling' ? trickleBytesPerMs : line.provider.bytesPerMs
     line.busyUntil = Math.max(clock.now(), line.busyUntil) + bytes / rate

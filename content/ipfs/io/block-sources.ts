@@ -6,14 +6,15 @@
 // (https://specs.ipfs.tech/http-gateways/trustless-gateway/, https://specs.ipfs.tech/routing/http-routing-v1/)
 
 import { multiaddrToUri } from '@multiformats/multiaddr-to-uri'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { createSieve } from '../../../base/sieve-cache.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { blockBytesMax, verifiedBlock } from '../../dag/block.ts'
 import { formatCid } from '../../dag/cid.ts'
-import { askAll, failureOf, pause, type SourceRequests } from './source-requests.ts'
+import { askAll, failureOf, type SourceRequests } from './source-requests.ts'
 
 /** A source stalls if it sends less than `progressBytes` in this time. */
 const stallMs = 2000
@@ -24,6 +25,7 @@ const providersKeptMs = { some: 5 * 60_000, none: 5000 }
 /** The limit applies to each router, so that a dishonest one cannot displace the providers of the others. */
 const providersMax = 6
 const routingBytesMax = 1024 * 1024
+const rememberedMax = 2500
 
 const providerList = v.object({
   Providers: v.nullish(v.array(v.object({ Addrs: v.nullish(v.array(v.string()), []) })), []),
@@ -34,9 +36,9 @@ export class BlockSources {
   private readonly gateways: readonly string[]
   private readonly routers: readonly string[]
   private readonly lookups = createSingleFlight<readonly string[]>()
-  private readonly lastSourceOfRoot = smallCache<string>()
-  private readonly demotedAt = smallCache<number>()
-  private readonly providersOfRoot = smallCache<{ urls: readonly string[]; until: number }>()
+  private readonly lastSourceOfRoot = new LRUCache<string, string>({ max: rememberedMax })
+  private readonly demoted = new LRUCache<string, true>({ max: rememberedMax, ttl: demotedMs })
+  private readonly providersOfRoot = new LRUCache<string, readonly string[]>({ max: rememberedMax })
 
   constructor(requests: SourceRequests, gateways: readonly string[], routers: readonly string[]) {
     this.requests = requests
@@ -64,12 +66,11 @@ export class BlockSources {
         // The copy does not keep Node's pool of small buffers alive in a cache.
         delivered.resolve(verifiedBlock(cid, new Uint8Array(body)).bytes)
         this.lastSourceOfRoot.set(root, source)
-        this.demotedAt.delete(source)
+        this.demoted.delete(source)
         done.abort()
       } catch (error) {
         failures.push(failureOf(source, error))
-        if (!signal.aborted && !isFault(error, 'content/missing'))
-          this.demotedAt.set(source, performance.now())
+        if (!signal.aborted && !isFault(error, 'content/missing')) this.demoted.set(source, true)
       }
     }
 
@@ -81,7 +82,7 @@ export class BlockSources {
         attempts.set(source, running)
         do {
           bytes = 0
-          await Promise.race([running.then(() => (bytes = 0)), pause(stallMs, stop)])
+          await Promise.race([running.then(() => (bytes = 0)), delay(stallMs, stop)])
           stop.throwIfAborted()
         } while (bytes >= progressBytes)
       }
@@ -96,20 +97,18 @@ export class BlockSources {
   /** Uses these multiaddresses as the providers of a root, in place of those that routers know. */
   addProviders(root: string, multiaddrs: readonly string[]): void {
     const urls = httpUrlsOf(multiaddrs).slice(0, providersMax)
-    if (urls.length > 0)
-      this.providersOfRoot.set(root, { urls, until: performance.now() + providersKeptMs.some })
+    if (urls.length > 0) this.providersOfRoot.set(root, urls, { ttl: providersKeptMs.some })
   }
 
   /** Sources repeat. The routers are asked only when the gateways did not deliver. */
   private async *sourcesOf(root: string, failures: string[], signal: AbortSignal): AsyncGenerator<string> {
-    const isTrusted = (source: string): boolean =>
-      (this.demotedAt.get(source) ?? -demotedMs) + demotedMs <= performance.now()
+    const isTrusted = (source: string): boolean => !this.demoted.has(source)
     const last = this.lastSourceOfRoot.get(root)
     const first = last === undefined ? this.gateways : [last, ...this.gateways]
     yield* first.filter(isTrusted)
     const lookup = this.lookups.join(root, stop => this.providersOf(root, failures, stop), signal)
     // Silent routers must not keep a gateway from being asked that failed once.
-    const early = (await Promise.race([lookup, pause(stallMs, signal)])) ?? []
+    const early = (await Promise.race([lookup, delay(stallMs, signal)])) ?? []
     yield* early.filter(isTrusted)
     yield* first
     yield* await lookup
@@ -121,7 +120,7 @@ export class BlockSources {
     signal: AbortSignal,
   ): Promise<readonly string[]> {
     const known = this.providersOfRoot.get(root)
-    if (known !== undefined && known.until > performance.now()) return known.urls
+    if (known !== undefined) return known
     const ask = async (router: string, signal: AbortSignal): Promise<string[]> => {
       const url = `${router}/routing/v1/providers/${root}?filter-addrs=http,https`
       const body = await this.requests.get(url, {
@@ -135,14 +134,11 @@ export class BlockSources {
       return urls
     }
     const urls = (await askAll(this.routers, ask, failures, signal)).flat()
-    const keptMs = urls.length > 0 ? providersKeptMs.some : providersKeptMs.none
-    this.providersOfRoot.set(root, { urls, until: performance.now() + keptMs })
+    this.providersOfRoot.set(root, urls, {
+      ttl: urls.length > 0 ? providersKeptMs.some : providersKeptMs.none,
+    })
     return urls
   }
-}
-
-function smallCache<Value>() {
-  return createSieve<Value>({ bytesMax: 2 * 1024 * 1024, bytesOf: () => 500 })
 }
 
 function httpUrlsOf(multiaddrs: readonly string[]): string[] {

@@ -3,8 +3,8 @@
 // The user names gateways and routers, so they may have any address. Strangers choose the addresses of providers and
 // the targets of redirects, so those must pass the guard for private addresses.
 
-import { setTimeout as delay } from 'node:timers/promises'
 import { Fault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import { createHttpClient, type HttpClient, type HttpResponse } from '../../../base/io/http-client.ts'
 import type { Guard } from '../../../base/io/public-address.ts'
 
@@ -49,7 +49,7 @@ export class SourceRequests implements Disposable {
         throw new Fault('net/unreachable', `it answers ${status}`)
       if (isRedirect) target = URL.parse(headers.location!, target.href)
       else
-        await pause(Math.min(1000 * (Number(headers['retry-after']) || 1), retryAfterMsMax), request.signal)
+        await delay(Math.min(1000 * (Number(headers['retry-after']) || 1), retryAfterMsMax), request.signal)
     }
     throw new Fault('net/unreachable', 'its address is not an HTTP URL')
   }
@@ -84,11 +84,6 @@ export class SourceRequests implements Disposable {
   }
 }
 
-/** Ends early when the signal aborts. */
-export function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return delay(ms, undefined, { signal }).catch(() => {})
-}
-
 /**
  * Asks all sources at once, and returns their answers. A silent source delays the result only briefly after the first
  * answer. `failures` receives a line for each source that failed.
@@ -104,7 +99,7 @@ export async function askAll<T>(
   const answers: T[] = []
   const askOne = async (source: string): Promise<void> => {
     try {
-      if (answers.push(await ask(source, stop)) === 1) void pause(graceMs, stop).then(() => done.abort())
+      if (answers.push(await ask(source, stop)) === 1) void delay(graceMs, stop).then(() => done.abort())
     } catch (error) {
       failures.push(failureOf(source, error))
     }
