@@ -7,6 +7,7 @@ import { listedMax } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import { createDecoder } from '../../content/dag/decode-node.ts'
@@ -218,25 +219,22 @@ const connectedMax = 4
 const warmUpMs = 10_000
 
 function keepConnections(
-  { stack, meter }: EdgeContext,
+  { stack, meter, log }: EdgeContext,
   network: Network,
   warmUp: (provider: Provider) => Promise<void>,
 ): void {
   const { overlay } = network
-  let cancel = (): void => {}
   // The same edges while they are near, because each new connection transfers the warm-up block.
   let kept: ReadonlySet<PeerId> = new Set()
-  const turn = (): void => {
+  const turn = async (): Promise<void> => {
     const others = network.liveEdges().filter(({ peer }) => peer !== overlay.peer)
     const rttMsOf = ({ peer }: LiveEdge): number | undefined => overlay.rttMs(peer)
     const near = nearestStable(others, rttMsOf, ({ peer }) => kept.has(peer), connectedMax)
     for (const edge of near) void warmUp(providerOf(edge, rttMsOf(edge)))
     kept = new Set(near.map(({ peer }) => peer))
     meter.count('content.connectionsWarmed', near.length)
-    cancel = realClock.after(warmUpMs, turn)
   }
-  cancel = realClock.after(warmUpMs, turn)
-  stack.defer(async () => cancel())
+  stack.defer(startInterval(warmUpMs, turn, err => log.error({ err }, 'warming up connections failed')))
 }
 
 /** The queue holds at most this many prefetches. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createProviderStats } from '../../content/fetch/provider-stats.ts'
+import { ProviderStats } from '../../content/fetch/provider-stats.ts'
 import { encodeProvider } from '../../overlay/records/value-formats.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
 import type { Network } from '../live-network.ts'
@@ -38,9 +38,7 @@ test('content is fetched from near edges, later from overloaded ones and those w
   }
   const providers = createProviders(network, 3, reputation)
   const order = async (): Promise<string[]> =>
-    createProviderStats({ banMs: 1, hedgeMs: 1 })
-      .order(await providers.find('root'), 0, 1)
-      .map(({ id }) => id)
+    new ProviderStats({ banMs: 1, hedgeMs: 1 }).order(await providers.find('root'), 0, 1).map(({ id }) => id)
   assert.deepEqual(await order(), [near, next, bad])
   loads.set(near, { load: 2, traffic: 1, price: undefined })
   assert.deepEqual(await order(), [next, near, bad])

@@ -1,6 +1,6 @@
 // The providers of a root: combines provider records with the live edges and their distances.
 
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Provider, Providers } from '../../content/fetch/provider-lookup.ts'
 import {
@@ -70,8 +70,7 @@ function predictedMs(own: Coordinate | undefined, coordinate: Uint8Array): numbe
   try {
     return distanceMs(own.base.point, decodeCoordinate(coordinate).base.point)
   } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
+    return withoutFault(error)
   }
 }
 

@@ -4,13 +4,12 @@
 // folder, so that its rules hold from the first request after a restart.
 
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, stat } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileText } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import { isUrl, type ListDownloads, openListDownloads } from '../../base/io/download-lists.ts'
-import { unreadable } from '../../base/io/file.ts'
+import { readTextFile } from '../../base/io/file.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { DenyList, ownDenyFile } from '../../content/deny/deny-list.ts'
@@ -62,7 +61,7 @@ export async function loadDenyList(
       // The rest of a URL may contain a key.
       const name = isUrl(source) ? `the list from ${URL.parse(source)?.host}` : source
       const [rules, errors] = [list.size, list.errors.length]
-      await runInSlices(list.add(await readList(source === own ? own : downloads!.fileOf(source)), name))
+      await runInSlices(list.add(await readTextFile(downloads!.fileOf(source), bytesMax), name))
       if (list.size === rules && list.errors.length > errors)
         throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)
     }
@@ -77,13 +76,4 @@ export async function loadDenyList(
   }
   await serialise('', load)
   onReload(reload)
-}
-
-async function readList(file: string): Promise<string> {
-  try {
-    if ((await stat(file)).size <= bytesMax) return fileText(await readFile(file))
-  } catch (cause) {
-    throw unreadable(file, cause)
-  }
-  throw new Fault('config/invalid', `the deny list ${file} is larger than ${bytesMax} bytes`)
 }

@@ -2,7 +2,6 @@
 // sites over connections that it opens to the nearest edges.
 
 import { peerApi } from '../../base/api/peers.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { ReverseConnections } from '../../content/fetch/reverse-connections.ts'
@@ -65,14 +64,6 @@ export function openReverseConnections(
       void supply(address, httpPort)
     }
   }
-  const stop = startInterval(
-    checkMs,
-    check,
-    error => log.error({ err: error }, 'supplying blocks failed'),
-    realClock,
-  )
-  stack.defer(async () => {
-    stop()
-    endAll()
-  })
+  stack.defer(endAll)
+  stack.defer(startInterval(checkMs, check, err => log.error({ err }, 'supplying blocks failed')))
 }

@@ -6,8 +6,8 @@
 
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
-import { isFault } from '../../base/fault.ts'
-import { dateOf, realClock } from '../../base/io/clock.ts'
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -56,18 +56,17 @@ export function createPreviews(ttlMs: number, now: () => number): PreviewList {
   }
 }
 
-const formatVersion = 1
+const savedFile = v.object({
+  version: v.literal(1),
+  previews: v.array(v.object({ name: v.string(), root: v.string(), expiresAt: v.number() })),
+})
 
 function parsePreviews(json: unknown): Preview[] | undefined {
-  const { version, previews } = (json ?? {}) as { version?: unknown; previews?: unknown }
-  if (version !== formatVersion || !Array.isArray(previews)) return undefined
+  if (!v.is(savedFile, json)) return undefined
   try {
-    return previews.map(({ name, root, expiresAt }) => {
-      return { name: String(name), root: formatCid(parseCid(String(root))), expiresAt: Number(expiresAt) }
-    })
+    return json.previews.map(preview => ({ ...preview, root: formatCid(parseCid(preview.root)) }))
   } catch (error) {
-    if (isFault(error) || error instanceof TypeError) return undefined
-    throw error
+    return withoutFault(error)
   }
 }
 
@@ -84,8 +83,8 @@ export async function openPreviews(
 ): Promise<Previews | undefined> {
   const ttlMs = settings['content.previewTtlMs']
   if (ttlMs === 0 || settings['gateway.subdomains'] === 'off') return undefined
-  const list = createPreviews(ttlMs, () => dateOf(realClock.now()))
-  const text = (): string => JSON.stringify({ version: formatVersion, previews: [...list.all()] })
+  const list = createPreviews(ttlMs, Date.now)
+  const text = (): string => JSON.stringify({ version: 1, previews: [...list.all()] })
   const state = await openStateFile(join(folder, 'previews.json'), { parse: parsePreviews, text }, log)
   for (const { name, root, expiresAt } of state.restored) list.add(name, root, expiresAt)
   network.addReferences(list.roots)

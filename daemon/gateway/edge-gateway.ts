@@ -1,7 +1,7 @@
 // The gateway for ENS and IPFS at an edge. It gets the hosts that are not those of the network.
 
 import { join } from 'node:path'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { isIpAddress, validateHead } from '../../edge/semantics/host-and-port.ts'
 import type { Handler, IngressRequest } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
@@ -68,7 +68,6 @@ function hostOf(request: IngressRequest): string {
   try {
     return validateHead(request).host
   } catch (error) {
-    if (isFault(error)) return ''
-    throw error
+    return withoutFault(error) ?? ''
   }
 }

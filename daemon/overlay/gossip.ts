@@ -34,9 +34,9 @@ export interface Gossip {
   blame(peer: PeerId): void
   /** Makes all members read the condition of this edge again. */
   refresh(): void
-  /** Announces that this peer leaves, so that others stop naming it. */
+  /** Announces that this peer leaves. No edge names it any more, itself included; its records and connections stay. */
   leave(): void
-  /** Joins through these edges as well as those of `overlay.bootstrap`. */
+  /** Joins through these edges and those of `overlay.bootstrap`, if no member is known yet. */
   join(addresses: readonly Address[]): void
 }
 

@@ -11,7 +11,6 @@ import { openHost } from '../../overlay/io/libp2p-host.ts'
 import { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 import type { Member } from '../../overlay/membership/member.ts'
-import type { Address } from '../../overlay/peer-address.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import type { ValidationOptions } from '../../overlay/records/validate-record.ts'
@@ -19,10 +18,10 @@ import { createVerify, type Sign } from '../../overlay/signature.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
 import { withPeer } from '../live-edges.ts'
-import { openGossip } from './gossip.ts'
+import { type Gossip, openGossip } from './gossip.ts'
 import { type Grid, openGrid } from './pgrid.ts'
 
-export interface Overlay {
+export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
   readonly peer: PeerId
   readonly publicKey: Uint8Array
   self(): Member
@@ -31,21 +30,8 @@ export interface Overlay {
    * until something changes.
    */
   routable(): readonly Member[]
-  /** Returns the measured or predicted round trip from here: 0 for this peer, and undefined if it is unknown. */
-  rttMs(peer: PeerId): number | undefined
   /** Returns the coordinate of any peer, this one included, or undefined if no recent one is known. */
   coordinateOf(peer: PeerId): Coordinate | undefined
-  /** Reports a failed request to this peer, which is then probed soon. */
-  blame(peer: PeerId): void
-  /** Makes all members read the condition of this edge again. */
-  refresh(): void
-  /**
-   * Announces that this peer leaves. No edge names it any more, itself included; its records and connections
-   * stay.
-   */
-  leave(): void
-  /** Joins the network through these edges if no member is known yet. */
-  join(addresses: readonly Address[]): void
   readonly records: Records
   readonly channel: PeerChannel
   /**
@@ -84,7 +70,7 @@ export async function openOverlay(
     onChange()
   })
   grid = await openGrid(context, { ...identity, ...at }, host, gossip, { verify, ...trust })
-  const { membership, coordinates, rttMs, blame, leave, join: joinThrough } = gossip
+  const { membership, coordinates, ...commands } = gossip
   const memberStatus = (
     { id, host, status: standing }: Member,
     routable: ReadonlySet<PeerId>,
@@ -101,16 +87,12 @@ export async function openOverlay(
     }
   }
   return {
+    ...commands,
     peer: identity.id,
     publicKey: identity.publicKey,
     self: () => membership.self(),
     routable: () => membership.routable(),
-    rttMs,
     coordinateOf: peer => coordinates.of(peer, realClock.now()),
-    blame,
-    refresh: gossip.refresh,
-    leave,
-    join: joinThrough,
     records: grid.records,
     channel,
     seal: (to, plaintext, purpose) => sealBox(plaintext, publicKeyOf(to), purpose),

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import type { Identity } from '../../overlay/io/identity.ts'
 import type { Host } from '../../overlay/io/libp2p-host.ts'
@@ -15,7 +16,6 @@ import { createPgridRecords } from '../../overlay/io/pgrid-records.ts'
 import { openRecordFile, type RecordFile } from '../../overlay/io/record-store.ts'
 import { countRoundTrips } from '../../overlay/io/round-trips.ts'
 import { openStreamDriver } from '../../overlay/io/stream-driver.ts'
-import type { Member } from '../../overlay/membership/member.ts'
 import type { Address } from '../../overlay/peer-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { gridKeyOf, gridRangeOf } from '../../overlay/pgrid/key.ts'
@@ -75,7 +75,10 @@ export async function openGrid(
     meter,
   }
   const partition = openPartition(context, store, gate.validator)
-  const members = routableMembers(membership)
+  const members: MemberList = {
+    all: () => membership.routable(),
+    get: peer => membership.routableMember(peer),
+  }
   const address = { host: self.host, port: self.port, peer: self.id }
   const structure = new Structure(
     { tuning: structureTuning(settings), self: address, random: realRandom, partition, members, rttMs },
@@ -91,12 +94,14 @@ export async function openGrid(
     tuning: queryTuning(settings),
     answerMs: peer => roundTripsTo(peer) * (rttMs(peer) ?? settings['membership.probeTimeoutMs']),
   })
-  const contacts = createContacts(peer => membership.routableMember(peer))
+  /** The records of the grid have the addresses of these peers, which the membership may lack. */
+  const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
+  const contactOf = (peer: PeerId): Contact | undefined => membership.routableMember(peer) ?? moved.get(peer)
   const common = {
     node: host.node,
     clock,
     meter,
-    contactOf: contacts.of,
+    contactOf,
     settled: () => store.settled(),
     validate: <M extends StructureMessage | QueryMessage>(message: M, from: PeerId) =>
       validated(message, from, gate),
@@ -121,7 +126,8 @@ export async function openGrid(
     codec: { encode: encodeQuery, decode: decodeQuery },
     onUnreachable: (peer, now) => queries.peerLost(peer, now),
     onEvent(event) {
-      if (event.kind === 'moved') contacts.move(event.peer, event)
+      if (event.kind === 'moved')
+        moved.set(event.peer, { id: event.peer, host: event.host, port: event.port })
       else if (event.kind === 'silent')
         structureDriver.run([]) // the structure was notified already and may need an earlier timer
       else records.onEvent(event)
@@ -135,7 +141,7 @@ export async function openGrid(
     queries,
     gridRangeOf,
     run: queryDriver.run,
-    isLive: peer => contacts.of(peer) !== undefined,
+    isLive: peer => contactOf(peer) !== undefined,
     async validate(record) {
       const isWithheld = isMisbehaviour(await gate.validator.validate(record, clock.now()))
       if (isWithheld) meter.count('records.withheld')
@@ -177,26 +183,21 @@ function statusOf(
   }
 }
 
-function routableMembers(membership: Gossip['membership']): MemberList {
-  return { all: () => membership.routable(), get: peer => membership.routableMember(peer) }
-}
-
-function openStore({ settings, folder, meter, log, stack }: EdgeContext): Promise<RecordFile> {
-  return openRecordFile({
+async function openStore({ settings, folder, meter, log, stack }: EdgeContext): Promise<RecordFile> {
+  const store = await openRecordFile({
     folder: join(folder, 'records'),
     bytesMax: 2 * settings['records.bytesMax'], // pages beside large records stay half empty
     fsync: settings['records.durability'] === 'power',
     meter,
     onBroken: event =>
       log.warn(event, 'the record database was damaged and has been replaced by an empty one'),
-  }).then(store => {
-    stack.defer(() => store.close())
-    return store
   })
+  stack.defer(() => store.close())
+  return store
 }
 
 function openPartition(
-  { settings, stack }: EdgeContext,
+  { settings, stack, log }: EdgeContext,
   store: RecordFile,
   validator: RecordValidator,
 ): PartitionStore {
@@ -204,13 +205,9 @@ function openPartition(
     validator.resultOf(record, now)
   const bytesMax = settings['records.bytesMax']
   const partition = new PartitionStore({ bytesMax, attributionOf, gridKeyOf, dateOf, store }, realClock.now())
-  let cancel = (): void => {}
-  const sweep = (): void => {
-    partition.sweep(realClock.now())
-    cancel = realClock.after(sweepMs, sweep)
-  }
-  sweep()
-  stack.defer(async () => cancel())
+  const sweep = async (): Promise<void> => void partition.sweep(realClock.now())
+  partition.sweep(realClock.now())
+  stack.defer(startInterval(sweepMs, sweep, err => log.error({ err }, 'removing expired records failed')))
   return partition
 }
 
@@ -226,13 +223,4 @@ function validated<Message extends StructureMessage | QueryMessage>(
   const good = acceptRecords(message.records, from, now, gate)
   const withGood = (records: SignedRecord[]): Message => ({ ...message, records })
   return good instanceof Promise ? good.then(withGood) : withGood(good)
-}
-
-/** Finds the addresses of peers in the membership, or else in their own records in the grid. */
-function createContacts(member: (peer: PeerId) => Member | undefined) {
-  const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
-  return {
-    of: (peer: PeerId): Contact | undefined => member(peer) ?? moved.get(peer),
-    move: (peer: PeerId, { host, port }: Address) => void moved.set(peer, { id: peer, host, port }),
-  }
 }

@@ -1,6 +1,6 @@
 // Requests blocks of an edge that it must have, as edges do for their readers, and verifies them.
 
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { integerBelow } from '../../base/random.ts'
@@ -51,10 +51,7 @@ export function createAuditor(options: AuditorOptions): (audit: AuditRequest) =>
       ...(isSigned && { onStatement: (text: string) => void (statement = text) }),
     }
     meter.count('audits.requests')
-    const bytes = await gateway.get(providerOf(edge, rttMs(edge.peer)), wanted).catch(error => {
-      if (isFault(error)) return undefined
-      throw error
-    })
+    const bytes = await gateway.get(providerOf(edge, rttMs(edge.peer)), wanted).catch(withoutFault)
     if (bytes === undefined) return true
     try {
       verifiedBlock(cid, bytes)

@@ -4,7 +4,7 @@
 // still answers with unknown addresses later. Addresses that were registered before remain valid, because an edge may
 // lag behind the chain.
 
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { addressText } from '../../base/ip-address.ts'
@@ -77,18 +77,14 @@ export function createAnswerAudit(
     // With outdated data this edge cannot judge others.
     if (label === undefined || port === 0 || !follower.status().healthy) return false
     const name = `${label}.${settings['edge.suffix']}`
-    try {
-      const { answers } = await queryDns({ server, port, name, type: types.A, timeoutMs })
-      if (registered.size > addressesMax) registered.clear()
-      for (const { address } of follower.registry.edges()) registered.add(address)
-      const addresses = answers.flatMap(({ data }) =>
-        data.kind === 'address' ? [addressText(data.bytes)] : [],
-      )
-      return isWrong(peer, addresses, registered, realClock.now())
-    } catch (error) {
-      if (isFault(error)) return false
-      throw error
-    }
+    const response = await queryDns({ server, port, name, type: types.A, timeoutMs }).catch(withoutFault)
+    if (response === undefined) return false
+    if (registered.size > addressesMax) registered.clear()
+    for (const { address } of follower.registry.edges()) registered.add(address)
+    const addresses = response.answers.flatMap(({ data }) =>
+      data.kind === 'address' ? [addressText(data.bytes)] : [],
+    )
+    return isWrong(peer, addresses, registered, realClock.now())
   }
   return { run, isDoubted }
 }

@@ -14,7 +14,6 @@ import { type Evidence, type EvidenceKind, LocalEvidence } from '../../overlay/r
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { type Assessment, createAssessment } from './edge-scores.ts'
-import { createPublication } from './publish-audit-results.ts'
 import { createReports, type Reports } from './publish-reports.ts'
 import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
@@ -75,7 +74,12 @@ export function openReputation(
   const rounds = new AuditRounds(draw)
   const results = createOwnResults(self, rounds, realRandom)
   const assessment = createAssessment(self, evidence, rounds, draw)
-  const publication = createPublication(self, evidence, results, reports)
+  const knownPeers = (): PeerId[] => [...new Set([...evidence.peers(), ...results.peers()])]
+  /** A report has the evidence of this edge, and the result of its audit when nobody can copy that. */
+  const reportOf = (about: PeerId, edges: readonly PeerId[], now: number) => {
+    const report = evidence.reportOf(about, now)
+    return { ...report, ...results.published(about, report.wrong, edges, now) }
+  }
   const peersNow = (): PeerId[] => network.members().map(({ peer }) => peer)
   const applyExclusions = (): void => network.exclude('reputation', assessment.excluded())
 
@@ -84,13 +88,19 @@ export function openReputation(
     const edges = peersNow()
     const received = (await readReports(edges, now)).filter(({ publisher }) => publisher !== self)
     const wasExcluded = assessment.isExcluded(self)
-    assessment.update(edges, [...received, ...publication.current(edges, now)], now)
+    const own = knownPeers().map(about => ({
+      ...reportOf(about, edges, now),
+      closedPorts: 0,
+      publisher: self,
+      about,
+    }))
+    assessment.update(edges, [...received, ...own], now)
     if (assessment.isExcluded(self) && !wasExcluded)
       log.error(
         'other edges received wrong data from this edge, so DNS does not name it: check disk and memory',
       )
     applyExclusions()
-    await publication.publishAll(edges, now)
+    for (const peer of knownPeers()) await reports.update(peer, reportOf(peer, edges, now))
   }
   const pauseMs = (): number => (results.isPending() ? auditUpdateMs : updateMs)
   stack.defer(
@@ -98,7 +108,7 @@ export function openReputation(
   )
   const addResult = (edge: PeerId, isWrong: boolean, now: number): void => {
     if (!results.has(edge)) results.add(edge, isWrong, now)
-    void publication.publish(edge, peersNow(), now)
+    void reports.update(edge, reportOf(edge, peersNow(), now))
   }
   return {
     of: edge => reputationOf(edge, evidence, assessment),

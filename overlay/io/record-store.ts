@@ -10,7 +10,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../base/io/database.ts'
 import type { Meter } from '../../base/meter.ts'
 import { decodeRecord, encodeRecord, type SignedRecord } from '../records/record.ts'
@@ -162,7 +162,7 @@ function decodeIntact({ checksum, bytes }: SqlRow): SignedRecord | undefined {
   try {
     return decodeRecord(bytes)
   } catch (error) {
-    if (isFault(error)) return undefined // written by an earlier version
-    throw error
+    // An earlier version has written it.
+    return withoutFault(error)
   }
 }

@@ -4,7 +4,6 @@
 // An edge checks the ports of three others and publishes the closed ones (port-observers.ts). Every edge reads the
 // reports about a few others at a time, and those about itself, which it logs for its operator.
 
-import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { decodeReport } from '../../../overlay/records/value-formats.ts'
@@ -36,19 +35,19 @@ export interface Reachability {
 
 /** Publishes what this edge found, once it lasts. */
 function createFindings(reports: Reports, meter: EdgeContext['meter']) {
-  const failures = new Map<PeerId, Map<CheckedPort, number>>()
-  const published = new Map<PeerId, number>()
+  /** Only edges with a closed port have an entry. It counts the failed checks in a row. */
+  const failures = new Map<PeerId, ReadonlyMap<CheckedPort, number>>()
+  const bitsOfPeer = (peer: PeerId): number =>
+    bitsOf(checkedPorts.filter(port => (failures.get(peer)?.get(port) ?? 0) >= failuresMin))
   return {
-    peers: () => [...published.keys()],
+    peers: () => [...failures.keys()],
     async add(peer: PeerId, ports: readonly CheckedPort[]): Promise<void> {
-      const before = failures.get(peer)
-      const counts = new Map(ports.map(port => [port, (before?.get(port) ?? 0) + 1]))
-      failures.set(peer, counts)
-      const bits = bitsOf(ports.filter(port => counts.get(port)! >= failuresMin))
-      if ((published.get(peer) ?? 0) === bits) return
-      published.set(peer, bits)
+      const published = bitsOfPeer(peer)
+      if (ports.length === 0) failures.delete(peer)
+      else failures.set(peer, new Map(ports.map(port => [port, (failures.get(peer)?.get(port) ?? 0) + 1])))
+      if (bitsOfPeer(peer) === published) return
       meter.count('reachability.reports')
-      await reports.update(peer, { closedPorts: bits })
+      await reports.update(peer, { closedPorts: bitsOfPeer(peer) })
     },
   }
 }
@@ -116,8 +115,6 @@ export function observePorts(context: EdgeContext, network: Network, reports: Re
     own = ports
     network.exclude('ports', new Set(closed.keys()))
   }
-  stack.defer(
-    startInterval(checkMs, run, error => log.error({ err: error }, 'checking ports failed'), realClock),
-  )
+  stack.defer(startInterval(checkMs, run, err => log.error({ err }, 'checking ports failed')))
   return { own: () => own }
 }

@@ -1,7 +1,7 @@
 // Checks whether a port of another machine can be reached.
 
 import { connect } from 'node:net'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 
@@ -22,15 +22,9 @@ export function reachesTcp(host: string, port: number, timeoutMs: number): Promi
 /** Whether DNS answers over UDP and TCP; any answer will do. */
 export async function reachesDns(server: string, port: number, timeoutMs: number): Promise<boolean> {
   const query = { server, port, name: '.', type: types.SOA, timeoutMs }
-  const [answered, accepted] = await Promise.all([
-    queryDns(query).then(
-      () => true,
-      error => {
-        if (isFault(error)) return false
-        throw error
-      },
-    ),
+  const [answer, isAccepted] = await Promise.all([
+    queryDns(query).catch(withoutFault),
     reachesTcp(server, port, timeoutMs),
   ])
-  return answered && accepted
+  return answer !== undefined && isAccepted
 }
