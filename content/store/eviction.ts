@@ -29,7 +29,7 @@ export class EvictionPolicy {
   /** The age of a block is the number of uses of all blocks since its last one. */
   #uses = 0
 
-  /** `grainBytes` is the allocation unit of the medium, 4 KiB on a file system. It also bounds the number of tiny blocks. */
+  /** `grainBytes` is the allocation unit of the medium, such as 4 KiB. It also bounds the number of tiny blocks. */
   constructor(bytesMax: number, grainBytes: number) {
     this.bytesMax = bytesMax
     this.#grainBytes = grainBytes

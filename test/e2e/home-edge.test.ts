@@ -97,7 +97,7 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const name = 'mysite'
     const page = randomBytes(600_000)
     await writeFile(join(folder, 'page.bin'), page)
-    // If an edge takes two seconds to accept a copy, a spare one is asked too (replicate-upload.ts). No reader is left then.
+    // If an edge takes two seconds to accept a copy, a spare one is asked too (replicate-upload.ts), and all hold it.
     const reader = await until('one edge does not hold the site', 400_000, async () => {
       const root = await writeSiteFor(peer, peers)
       await publishFolder({ folder, name, hidden: false, deadlineMs: 120_000, network })
