@@ -40,6 +40,8 @@ test('a measurement has one encoding', () => {
   for (const text of [
     '{}',
     '{"bytesPerS":1,"uptime":2}',
+    '{"bytesPerS":1,"uptime":"0.5"}',
+    '{"bytesPerS":1,"uptime":null}',
     '{"bytesPerS":1.5,"uptime":1}',
     '{"bytesPerS":1, "uptime":1}',
   ])

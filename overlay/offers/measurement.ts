@@ -5,21 +5,23 @@
 // Every edge measures the next ones in the order of the daily draw. So a machine cannot choose who measures it, and
 // each one costs its neighbours the same in networks of every size.
 
+import * as v from 'valibot'
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
-import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { type Infer, wholeNumber } from '../../base/schema.ts'
 import { type Draw, drawOrder } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
+import { JsonValue } from '../records/json-value.ts'
 import { shortId } from './offer.ts'
 
-export interface Measurement {
+const schema = v.object({
   /** It is measured with a large block over an open connection. */
-  readonly bytesPerS: number
+  bytesPerS: wholeNumber,
   /** The machine was alive for this share of the time, as far as the publisher knows. */
-  readonly uptime: number
-}
+  uptime: v.pipe(v.number(), v.minValue(0), v.maxValue(1)),
+})
+export type Measurement = Infer<typeof schema>
 
-const version = 1
+const measurementValue = new JsonValue(1, 'the measurement of a machine', schema)
 const measuredPerEdge = 8
 export const measurementPrefix = 'offer/seen/'
 
@@ -27,21 +29,13 @@ export function measurementKey(machine: PeerId): string {
   return measurementPrefix + shortId(machine)
 }
 
-export function encodeMeasurement({ bytesPerS, uptime }: Measurement): Uint8Array {
-  return concatBytes([Uint8Array.of(version), utf8(JSON.stringify({ bytesPerS, uptime }))])
+export function encodeMeasurement(measurement: Measurement): Uint8Array {
+  return measurementValue.encode(measurement)
 }
 
 /** Throws `bytes/malformed`. */
 export function decodeMeasurement(bytes: Uint8Array): Measurement {
-  const text = bytes[0] === version ? fromUtf8(bytes.subarray(1)) : undefined
-  try {
-    const { bytesPerS, uptime }: Measurement = JSON.parse(text ?? '')
-    const isValid = Number.isSafeInteger(bytesPerS) && bytesPerS >= 0 && uptime >= 0 && uptime <= 1
-    if (isValid && JSON.stringify({ bytesPerS, uptime }) === text) return { bytesPerS, uptime }
-  } catch {
-    // as any other malformed value
-  }
-  throw new Fault('bytes/malformed', 'the measurement of a machine is malformed')
+  return measurementValue.decode(bytes)
 }
 
 export function measuringOrder(edges: readonly PeerId[], draw: Draw): readonly PeerId[] {

@@ -61,6 +61,19 @@ test('a machine offers itself only, at the place of its size', () => {
   assert.equal(violationOf('offer', elsewhere), 'malformed')
 })
 
+test('an offer with a field of another type is malformed, and does not throw', () => {
+  const key = offerKey(offer, own)
+  for (const change of [
+    { country: ['DE'] },
+    { country: [] },
+    { architecture: null },
+    { architecture: 386 },
+  ]) {
+    const value = utf8(`\x02${JSON.stringify({ ...offer, ...change })}`)
+    assert.equal(violationOf('offer', { key, value, publisher: own } as SignedRecord), 'malformed')
+  }
+})
+
 test('a machine that fits is in the ranges that are read', () => {
   const ranges = rangesFrom(
     leastLevels({ processors: 1, memoryBytes: 2 ** 29, bytesPerS: 1e6, priceMaxInxt: 40 }),

@@ -10,31 +10,38 @@
 // What a machine says of itself is compared with what others measured (measurement.ts).
 
 import { createHash } from 'node:crypto'
-import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
+import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
+import type { Infer } from '../../base/schema.ts'
 import type { PeerId } from '../peer-id.ts'
+import { JsonValue } from '../records/json-value.ts'
 import { type Levels, letters, lettersOf, levelMax, zKey } from './z-order.ts'
 
-export interface MachineOffer {
-  /** This many CPUs are free, for example 1.5. */
-  readonly processors: number
-  /** This much memory is free. */
-  readonly memoryBytes: number
-  /** The prices are for one CPU and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
-  readonly cpuHourInxt: number
-  readonly gbMonthInxt: number
-}
+const amount = v.pipe(v.number(), v.minValue(0), v.ltValue(2 ** 50))
 
-export interface Offer extends MachineOffer {
+const machineOffer = v.object({
+  /** This many CPUs are free, for example 1.5. */
+  processors: amount,
+  /** This much memory is free. */
+  memoryBytes: v.pipe(amount, v.integer()),
+  /** The prices are for one CPU and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
+  cpuHourInxt: amount,
+  gbMonthInxt: amount,
+})
+export type MachineOffer = Infer<typeof machineOffer>
+
+const wholeOffer = v.object({
+  ...machineOffer.entries,
   /** The volumes of an application may use this much. */
-  readonly diskBytes: number
+  diskBytes: amount,
   /** An application may use this bandwidth in each direction. */
-  readonly bytesPerS: number
+  bytesPerS: amount,
   /** The name is that of container images, such as `amd64`. */
-  readonly architecture: string
+  architecture: v.pipe(v.string(), v.regex(/^[a-z0-9]{1,16}$/)),
   /** It is two capital letters, or empty. */
-  readonly country: string
-}
+  country: v.pipe(v.string(), v.regex(/^([A-Z]{2})?$/)),
+})
+export type Offer = Infer<typeof wholeOffer>
 
 /** An application needs at least these resources, and pays at most this price for a month. */
 export interface Needs {
@@ -44,8 +51,8 @@ export interface Needs {
   readonly priceMaxInxt?: number | undefined
 }
 
-const earlierFields = ['processors', 'memoryBytes', 'cpuHourInxt', 'gbMonthInxt'] as const
-const fields = [...earlierFields, 'diskBytes', 'bytesPerS', 'architecture', 'country'] as const
+const earlierValue = new JsonValue(1, 'the offer of a machine', machineOffer)
+const offerValue = new JsonValue(2, 'the offer of a machine', wholeOffer)
 const keyPattern = new RegExp(`^offer/in/([a-z]{2})/([${letters}]{4})/[${letters}]{16}$`)
 const hoursPerMonth = 730
 
@@ -104,30 +111,25 @@ function stepsAbove(value: number, unit: number): number {
 }
 
 export function encodeOffer(offer: Offer): Uint8Array {
-  return concatBytes([Uint8Array.of(2), utf8(textOf(offer, fields))])
+  return offerValue.encode(offer)
 }
 
 export function encodeEarlierOffer(offer: MachineOffer): Uint8Array {
-  return concatBytes([Uint8Array.of(1), utf8(textOf(offer, earlierFields))])
+  return earlierValue.encode(offer)
 }
 
 /** Throws `bytes/malformed`, also for an offer under another key than `offerKey`. */
 export function decodeOffer(bytes: Uint8Array, key: string): Offer {
-  const offer = decode<Offer>(bytes, 2, fields)
-  const { diskBytes, bytesPerS, architecture, country } = offer
-  const isValid =
-    [diskBytes, bytesPerS].every(isAmount) &&
-    /^[a-z0-9]{1,16}$/.test(architecture) &&
-    /^([A-Z]{2})?$/.test(country)
+  const offer = offerValue.decode(bytes)
   const [, area, size] = keyPattern.exec(key) ?? []
-  if (isValid && countryPrefix(country) === `${offerPrefix}${area}/` && zKey(levelsOf(offer)) === size)
+  if (countryPrefix(offer.country) === `${offerPrefix}${area}/` && zKey(levelsOf(offer)) === size)
     return offer
-  throw malformed()
+  throw new Fault('bytes/malformed', 'the offer of a machine is under the wrong key')
 }
 
 /** Throws `bytes/malformed`. */
 export function decodeEarlierOffer(bytes: Uint8Array): MachineOffer {
-  return decode<MachineOffer>(bytes, 1, earlierFields)
+  return earlierValue.decode(bytes)
 }
 
 /** Whether the key is one of this publisher. */
@@ -135,28 +137,4 @@ export function isKeyOf(key: string, publisher: PeerId): boolean {
   return key.startsWith(earlierPrefix)
     ? key === earlierKey(publisher)
     : key.endsWith(`/${shortId(publisher)}`)
-}
-
-function decode<T extends MachineOffer>(bytes: Uint8Array, version: number, names: readonly (keyof T)[]): T {
-  const text = bytes[0] === version ? fromUtf8(bytes.subarray(1)) : undefined
-  try {
-    const offer: T = JSON.parse(text ?? '')
-    const isValid = earlierFields.every(name => isAmount(offer[name])) && Number.isInteger(offer.memoryBytes)
-    if (isValid && textOf(offer, names) === text) return offer
-  } catch {
-    // as any other malformed value
-  }
-  throw malformed()
-}
-
-function isAmount(value: number): boolean {
-  return typeof value === 'number' && value >= 0 && value < 2 ** 50
-}
-
-function textOf<T>(offer: T, names: readonly (keyof T)[]): string {
-  return JSON.stringify(Object.fromEntries(names.map(name => [name, offer[name]])))
-}
-
-function malformed(): Fault {
-  return new Fault('bytes/malformed', 'the offer of a machine is malformed')
 }

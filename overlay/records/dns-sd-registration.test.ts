@@ -59,6 +59,9 @@ const invalid: [what: string, changes: Partial<Registration>][] = [
   ['a network with 33 bits', { allow: ['192.0.2.0/33'] }],
   ['a network without an address', { allow: ['example.com/24'] }],
   ['a line break in a path', { check: 'http:/a\r\nx: y' }],
+  ['a number as a subtype', { subtypes: [1 as never] }],
+  ['a list as a check', { check: ['none'] as never }],
+  ['a list as the edge', { edge: [] as never }],
   ['a signature of another length', { admission: { untilAt: 1, signature: '0x00' } }],
 ]
 

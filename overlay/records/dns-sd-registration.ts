@@ -8,35 +8,57 @@
 // readers, who know the chain.
 
 import { createHash } from 'node:crypto'
-import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
+import * as v from 'valibot'
+import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
+import { hex, type Infer } from '../../base/schema.ts'
+import { JsonValue } from './json-value.ts'
 import { isRecordKey } from './record.ts'
 
-export interface Registration {
+const matching = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
+const passing = (isValid: (text: string) => boolean) => v.pipe(v.string(), v.check(isValid))
+const between = (min: number, max: number) =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
+
+const schema = v.object({
   /** People see this name of the instance. It has 1 to 63 bytes of UTF-8. */
-  readonly name: string
+  name: passing(isName),
   /** The machine has 1 to 4 IP addresses. */
-  readonly hosts: readonly string[]
-  readonly port: number
+  hosts: v.pipe(v.array(passing(isIpAddress)), v.minLength(1), v.maxLength(4)),
+  port: between(1, 0xffff),
   /** Equally near machines with this name share the clients by weight (RFC 2782). */
-  readonly weight: number
+  weight: between(0, 0xffff),
   /** An example is `_printer`. */
-  readonly subtypes: readonly string[]
+  subtypes: v.pipe(v.array(matching(/^[!-~]{1,63}$/)), v.maxLength(16)),
   /** This is the data of the TXT record in base64url: strings with their lengths. */
-  readonly text: string
+  text: passing(isText),
   /** Edges check the service by `none`, `tcp`, `udp`, or `http:` with a path. */
-  readonly check: string
+  check: matching(/^(none|tcp|udp|http:\/[!-~]{0,200})$/),
   /** Only clients in these networks, such as `192.0.2.0/24`, find the service. An empty list allows everybody. */
-  readonly allow: readonly string[]
+  allow: v.pipe(v.array(passing(isNetwork)), v.maxLength(8)),
   /** The machine reports this itself. Only `passing` services appear in answers. */
-  readonly state: 'passing' | 'critical' | 'maintenance'
+  state: v.picklist(['passing', 'critical', 'maintenance']),
   /** This is the peer id of the edge nearest to the machine, or empty. */
-  readonly edge: string
+  edge: matching(/^([1-9A-HJ-NP-Za-km-z]{52})?$/),
   /** That edge found the service on its local network, so the service can be reached only while the edge lives. */
-  readonly isTied: boolean
+  isTied: v.boolean(),
   /** The owner permits the publisher to register the service (services/discovery/discovery-admission.ts). */
-  readonly admission: { readonly untilAt: number; readonly signature: string }
+  admission: v.object({ untilAt: between(1 - 8.64e15, 8.64e15 - 1), signature: hex(65) }),
+})
+export type Registration = Infer<typeof schema>
+
+/** What a user is told about a field that is not valid. */
+const problems: Readonly<Record<string, string>> = {
+  name: 'the name must have 1 to 63 bytes of text',
+  hosts: 'the service needs 1 to 4 IP addresses',
+  port: 'the port must be 1 to 65535',
+  weight: 'the weight must be 0 to 65535',
+  subtypes: 'there can be 16 subtypes of 1 to 63 characters',
+  text: 'the tags are not the data of a TXT record',
+  check: 'the check must be none, tcp, udp, or http: with a path',
+  allow: 'there can be 8 networks such as 192.0.2.0/24',
+  admission: 'the admission of the key is not valid',
 }
 
 export interface RegistrationKey {
@@ -48,17 +70,13 @@ export interface RegistrationKey {
 }
 
 export const registrationBytesMax = 2048
-const version = 2
+const registrationValue = new JsonValue(2, 'the registration of a service', schema)
 const label = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?'
 const domainPattern = new RegExp(`^${label}(\\.${label}){0,4}$`)
 export const registrationPattern = new RegExp(
   `^((?:${label}/){1,5})(_[a-z0-9-]{1,30}\\._(?:tcp|udp))/([0-9a-f]{16})$`,
 )
 const typePattern = /^_[a-z0-9-]{1,30}\._(tcp|udp)$/
-const subtypePattern = /^[!-~]{1,63}$/
-const checkPattern = /^(none|tcp|udp|http:\/[!-~]{0,200})$/
-const peerPattern = /^([1-9A-HJ-NP-Za-km-z]{52})?$/
-const states: readonly string[] = ['passing', 'critical', 'maintenance']
 
 /** The prefix of all keys of a domain, such as `lab.mysite`. Fault input/invalid. */
 export function domainPrefix(domain: string): string {
@@ -101,9 +119,12 @@ function registrationId({ name, hosts, port }: Pick<Registration, 'name' | 'host
 
 /** Fault input/invalid names the field that is not valid. */
 export function encodeRegistration(value: Registration): Uint8Array {
-  const problem = problemOf(value)
-  if (problem !== undefined) throw new Fault('input/invalid', problem)
-  const bytes = concatBytes([Uint8Array.of(version), utf8(textOf(value))])
+  const { success, output, issues } = v.safeParse(schema, value)
+  if (!success) {
+    const field = String(issues[0].path?.[0].key)
+    throw new Fault('input/invalid', problems[field] ?? 'the state of the service is not valid')
+  }
+  const bytes = registrationValue.encode(output)
   if (bytes.length <= registrationBytesMax) return bytes
   throw new Fault(
     'input/invalid',
@@ -113,18 +134,10 @@ export function encodeRegistration(value: Registration): Uint8Array {
 
 /** `key` must be that of the record. Throws `bytes/malformed`. */
 export function decodeRegistration(bytes: Uint8Array, key: string): Registration {
-  const malformed = (): Fault => new Fault('bytes/malformed', 'the registration of a service is malformed')
-  const text = bytes[0] === version ? fromUtf8(bytes.subarray(1)) : undefined
-  if (text === undefined || bytes.length > registrationBytesMax) throw malformed()
-  let value: Registration
-  try {
-    value = JSON.parse(text)
-    if (problemOf(value) !== undefined || textOf(value) !== text) throw malformed()
-  } catch {
-    throw malformed() // also for fields of other types, which the checks do not expect
-  }
-  if (parseRegistrationKey(key)?.id !== registrationId(value)) throw malformed()
-  return value
+  const value = registrationValue.decode(bytes)
+  if (bytes.length <= registrationBytesMax && parseRegistrationKey(key)?.id === registrationId(value))
+    return value
+  throw new Fault('bytes/malformed', 'the registration of a service is too large or under the wrong key')
 }
 
 /** The strings of the TXT record; one empty string if there are none (RFC 6763 §6.1). */
@@ -144,36 +157,6 @@ export function encodeText(strings: readonly Uint8Array[]): string {
   return Buffer.from(bytes).toString('base64url')
 }
 
-function textOf(value: Registration): string {
-  const { name, hosts, port, weight, subtypes, text, check, allow, state, edge, isTied, admission } = value
-  const { untilAt, signature } = admission
-  const fields = { name, hosts, port, weight, subtypes, text, check, allow, state, edge, isTied }
-  return JSON.stringify({ ...fields, admission: { untilAt, signature } })
-}
-
-function problemOf(value: Registration): string | undefined {
-  const { name, hosts, port, weight, subtypes, text, check, allow, state, edge, isTied, admission } = value
-  const isNumber = (number: number, min: number): boolean =>
-    Number.isInteger(number) && number >= min && number <= 0xffff
-  const nameBytes = utf8(name).length
-  if (nameBytes < 1 || nameBytes > 63 || hasControl(name)) return 'the name must have 1 to 63 bytes of text'
-  if (hosts.length < 1 || hosts.length > 4 || !hosts.every(host => isIpAddress(host)))
-    return 'the service needs 1 to 4 IP addresses'
-  if (!isNumber(port, 1)) return 'the port must be 1 to 65535'
-  if (!isNumber(weight, 0)) return 'the weight must be 0 to 65535'
-  if (subtypes.length > 16 || !subtypes.every(subtype => subtypePattern.test(subtype)))
-    return 'there can be 16 subtypes of 1 to 63 characters'
-  if (!isText(text)) return 'the tags are not the data of a TXT record'
-  if (!checkPattern.test(check)) return 'the check must be none, tcp, udp, or http: with a path'
-  if (allow.length > 8 || !allow.every(isNetwork)) return 'there can be 8 networks such as 192.0.2.0/24'
-  if (!states.includes(state) || typeof isTied !== 'boolean' || !peerPattern.test(edge))
-    return 'the state of the service is not valid'
-  const isAdmitted = /^0x[0-9a-f]{130}$/.test(admission.signature) && Number.isSafeInteger(admission.untilAt)
-  return isAdmitted && Math.abs(admission.untilAt) < 8.64e15
-    ? undefined
-    : 'the admission of the key is not valid'
-}
-
 function isNetwork(text: string): boolean {
   const [, address = '', bits] = /^([0-9a-f.:]{2,45})\/(0|[1-9]\d{0,2})$/.exec(text) ?? []
   return isIpAddress(address) && Number(bits) <= (address.includes(':') ? 128 : 32)
@@ -186,6 +169,7 @@ function isText(text: string): boolean {
   return at === bytes.length && bytes.toString('base64url') === text
 }
 
-function hasControl(text: string): boolean {
-  return /\p{Cc}/u.test(text) || !text.isWellFormed()
+function isName(text: string): boolean {
+  const { length } = utf8(text)
+  return length >= 1 && length <= 63 && !/\p{Cc}/u.test(text) && text.isWellFormed()
 }
