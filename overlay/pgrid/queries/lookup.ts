@@ -31,9 +31,9 @@ export class Lookups {
   readonly #cache: HotRecordCache
   readonly #popularity: Popularity
 
-  constructor(context: QueryContext, hops: QueryRouter, cache: HotRecordCache, popularity: Popularity) {
+  constructor(context: QueryContext, router: QueryRouter, cache: HotRecordCache, popularity: Popularity) {
     this.#context = context
-    this.#router = hops
+    this.#router = router
     this.#cache = cache
     this.#popularity = popularity
   }
@@ -101,7 +101,7 @@ class Search implements RoutedQuery {
   readonly #width: number
   readonly #finish: Finish
   #records: readonly SignedRecord[] = []
-  #router = 0
+  #hops = 0
   #emptyAnswers = 0
 
   constructor(question: LookupTask & { matched: number }, width: number, finish: Finish) {
@@ -130,18 +130,18 @@ class Search implements RoutedQuery {
     if (outcome === 'ok') {
       const ours = records.filter(({ key }) => key === this.#question.key)
       if (ours.length === 0) return 'more'
-      if (this.#records.length === 0) this.#router = hops + 1
+      if (this.#records.length === 0) this.#hops = hops + 1
       this.#records = newestOf([...this.#records, ...ours])
       return this.#width > 1 ? 'soon' : 'done'
     }
     if (outcome !== 'missing') return 'more'
-    if (this.#emptyAnswers++ === 0 && this.#records.length === 0) this.#router = hops + 1
+    if (this.#emptyAnswers++ === 0 && this.#records.length === 0) this.#hops = hops + 1
     return this.#emptyAnswers >= this.#question.answersWanted ? 'done' : 'wait'
   }
 
   end(now: number): QueryEffect[] {
     const outcome = this.#records.length > 0 ? 'ok' : this.#emptyAnswers > 0 ? 'missing' : 'unreachable'
-    return this.#finish({ outcome, records: this.#records, hops: this.#router }, now)
+    return this.#finish({ outcome, records: this.#records, hops: this.#hops }, now)
   }
 }
 

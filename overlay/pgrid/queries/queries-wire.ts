@@ -14,7 +14,7 @@ import { decodeRecords, encodeRecords, isRecordKey, type SignedRecord } from '..
 import { frameBytesMax, malformed, Reader, tooLarge, uintBytes } from '../fields.ts'
 import { type GridKey, isBits, keyBitsMax, type Path } from '../path.ts'
 
-/** The result of a query. `astray`: the receiver's position differs from what the requester expected. */
+/** The result of a query. `misrouted`: the receiver's position differs from what the requester expected. */
 export const outcomes = ['ok', 'missing', 'unreachable', 'misrouted', 'refused', 'known', 'stale'] as const
 export type Outcome = (typeof outcomes)[number]
 
@@ -59,7 +59,7 @@ export type RangeRequest = HopFields & {
    */
   readonly isInOrder: boolean
 }
-/** The answer to any of these queries. `records`: the result; `homes`: the peers that stored the record. */
+/** The answer to any of these queries. `records`: the result; `storedBy`: the peers that stored the record. */
 export type Answer = {
   readonly kind: 'answer'
   readonly id: number

@@ -365,12 +365,12 @@ describe('comparisons', () => {
   })
 })
 
-test('a moved peer is found through its address record', () => {
+test('a moved peer is found through its address record, which may name a country', () => {
   const { trie, targets } = grow(64, 4)
   const [asker] = trie.peers
   const lost = trie.peers[1]!
   const key = `peer/${lost.reference.peer}`
-  const value = Uint8Array.of(1, 10, 9, 8, 7, 1, 2)
+  const value = Uint8Array.of(1, 10, 9, 8, 7, 1, 2, ...Buffer.from('DE'))
   for (const home of trie.responsibleFor(hashedGridKey(key)))
     home.partition.put({ ...unsignedRecord(key, 1, lost.reference.peer), value })
   const names = Array.from({ length: 400 }, (_, i) => `x${i}`)

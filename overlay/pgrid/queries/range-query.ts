@@ -41,9 +41,9 @@ export class Ranges {
   readonly #context: QueryContext
   readonly #router: QueryRouter
 
-  constructor(context: QueryContext, hops: QueryRouter) {
+  constructor(context: QueryContext, router: QueryRouter) {
     this.#context = context
-    this.#router = hops
+    this.#router = router
   }
 
   begin(

@@ -63,10 +63,10 @@ export class UpdateDistribution {
     const isOurs = covers(view.self().path, gridKeyOf(record.key))
     const kept = isOurs ? partition.put(record, now) : 'refused'
     const outcome: Outcome = kept === 'stored' ? 'ok' : kept
-    const onAck = send(sender, { kind: 'update-ack', id, outcome })
-    if (kept !== 'stored') return [onAck]
+    const ack = send(sender, { kind: 'update-ack', id, outcome })
+    if (kept !== 'stored') return [ack]
     this.#onStored(record)
-    return [onAck, ...this.#emit(record, from, to, now, undefined, now, sender)]
+    return [ack, ...this.#emit(record, from, to, now, undefined, now, sender)]
   }
 
   onAck({ id, outcome }: UpdateAck, from: PeerId, now: number): QueryEffect[] {

@@ -11,7 +11,7 @@ import type { QueryContext } from './query-context.ts'
 
 /**
  * The peers to ask about `key` next, best first, and the minimum number of bits that they share with it. If no
- * closer peer is known, these are the replicas (`isAside`), which must not ask their replicas again.
+ * closer peer is known, these are the replicas (`isViaReplica`), which must not ask their replicas again.
  */
 export function routeTo(
   context: QueryContext,

@@ -28,12 +28,12 @@ export class Puts {
 
   constructor(
     context: QueryContext,
-    hops: QueryRouter,
+    router: QueryRouter,
     cache: HotRecordCache,
     distribution: UpdateDistribution,
   ) {
     this.#context = context
-    this.#router = hops
+    this.#router = router
     this.#cache = cache
     this.#distribution = distribution
   }

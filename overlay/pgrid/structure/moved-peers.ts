@@ -6,10 +6,10 @@
 // record, the newer of two counts, and an outdated one at worst leads to a failed handshake, because the stream
 // authenticates the peer.
 
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import type { Address } from '../../peer-address.ts'
 import type { PeerId } from '../../peer-id.ts'
-import { decodeAddress } from '../../records/value-formats.ts'
+import { decodePeer } from '../../records/value-formats.ts'
 import type { Lookups } from '../queries/lookup.ts'
 import { emit, type QueryEffect } from '../queries/query-context.ts'
 
@@ -43,9 +43,9 @@ export class MovedPeers {
 
 function addressOf(value: Uint8Array): Address | undefined {
   try {
-    return decodeAddress(value)
+    const { host, port } = decodePeer(value)
+    return { host, port }
   } catch (error) {
-    if (!isFault(error)) throw error
-    return undefined
+    return withoutFault(error)
   }
 }

@@ -9,7 +9,7 @@
 // result.
 
 import { createHash } from 'node:crypto'
-import { concatBytes, equalBytes } from '../../../base/bytes.ts'
+import { concatBytes, equalBytes, toHex } from '../../../base/bytes.ts'
 import { TokenBucket } from '../../../base/limits/token-bucket.ts'
 import { sample } from '../../../base/random.ts'
 import type { PeerId } from '../../peer-id.ts'
@@ -152,9 +152,9 @@ export class Reconciliation {
     }
     if (!this.#mayAsk(sender, now)) return []
     const requested = new Set<string>()
-    for (let at = 0; at < wantedIds.length; at += 8) requested.add(hex(wantedIds.subarray(at, at + 8)))
+    for (let at = 0; at < wantedIds.length; at += 8) requested.add(toHex(wantedIds.subarray(at, at + 8)))
     const wanted = this.#records({ from, to }, now).records.filter(record =>
-      requested.has(hex(itemOf(record).subarray(0, 8))),
+      requested.has(toHex(itemOf(record).subarray(0, 8))),
     )
     return [
       send(sender, { kind: 'trade', id, from, to, isReply: true, wantedIds: none, records: cut(wanted) }),
@@ -244,10 +244,6 @@ function hashOf(items: readonly Uint8Array[]): Uint8Array {
   return createHash('sha256').update(concatBytes(items)).digest().subarray(0, 8)
 }
 
-function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('hex')
-}
-
 /** The records that the other peer lacks, and the ids of those that this peer lacks. */
 function difference(
   mine: readonly SignedRecord[],
@@ -256,12 +252,12 @@ function difference(
   const sequences = new Map<string, number>()
   for (let at = 0; at < theirs.length; at += itemBytes)
     sequences.set(
-      hex(theirs.subarray(at, at + 8)),
+      toHex(theirs.subarray(at, at + 8)),
       Buffer.from(theirs.subarray(at + 8, at + 14)).readUIntBE(0, 6),
     )
   const lacking: SignedRecord[] = []
   for (const record of mine) {
-    const name = hex(itemOf(record).subarray(0, 8))
+    const name = toHex(itemOf(record).subarray(0, 8))
     const sequence = sequences.get(name) ?? -1
     if (sequence < record.sequence) lacking.push(record)
     if (sequence <= record.sequence) sequences.delete(name)

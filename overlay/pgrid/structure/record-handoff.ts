@@ -59,7 +59,7 @@ export function keepNearer(
 
 export class RecordHandoff {
   readonly #partition: Partition
-  readonly #onAccepted = new Set<string>()
+  readonly #accepted = new Set<string>()
   #sent: { call: number; to: PeerId; endsAt: number } | undefined
 
   constructor(partition: Partition) {
@@ -97,7 +97,7 @@ export class RecordHandoff {
     }
     if (isComplete) {
       this.#partition.keepOnly(path)
-      this.#onAccepted.clear()
+      this.#accepted.clear()
     }
     return undefined
   }
@@ -106,7 +106,7 @@ export class RecordHandoff {
   acknowledged(call: number, from: PeerId, versionIds: readonly string[]): boolean {
     if (this.#sent?.call !== call || this.#sent.to !== from) return false
     this.#sent = undefined
-    for (const name of versionIds) this.#onAccepted.add(name)
+    for (const name of versionIds) this.#accepted.add(name)
     return true
   }
 
@@ -127,7 +127,7 @@ export class RecordHandoff {
     let cursor: Cursor = { from: home, skip: 0 }
     for (;;) {
       const page = pageOf(this.#partition, home, cursor, now)
-      const pending = page.records.filter(record => !this.#onAccepted.has(versionIdOf(record)))
+      const pending = page.records.filter(record => !this.#accepted.has(versionIdOf(record)))
       if (pending.length > 0 || page.isLast) return pending
       cursor = page.next
     }
