@@ -30,6 +30,9 @@ test('one timer calls each action at its time, unless it was cancelled', () => {
     assert.equal(called.pop(), name)
   }
   assert.deepEqual([timers.length, called.length], [0, 0])
-  add('third')
+  limit(() => add('retry'))
   assert.equal(timers[0]!.at, 240)
+  now = 240
+  timers.shift()!.action()
+  assert.equal(timers.length, 1, 'an action that starts a timeout adds no second timer')
 })

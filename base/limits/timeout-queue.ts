@@ -10,26 +10,21 @@ export function createTimeoutQueue(clock: Clock, delayMs: number): StartTimeout 
   /** The entry that ends first comes first. */
   const waiting = new Set<{ readonly endsAt: number; readonly action: () => void }>()
   let hasTimer = false
-  const wait = (leftMs: number): void => {
-    hasTimer = true
-    clock.after(leftMs, finish)
-  }
   const finish = (): void => {
-    hasTimer = false
     const now = clock.now()
     for (const entry of waiting) {
-      if (entry.endsAt > now) {
-        wait(entry.endsAt - now)
-        return
-      }
+      if (entry.endsAt > now) return void clock.after(entry.endsAt - now, finish)
       waiting.delete(entry)
       entry.action()
     }
+    // An action may start another timeout, which must not add a timer.
+    hasTimer = false
   }
   return action => {
     const entry = { endsAt: clock.now() + delayMs, action }
     waiting.add(entry)
-    if (!hasTimer) wait(delayMs)
+    if (!hasTimer) clock.after(delayMs, finish)
+    hasTimer = true
     return () => void waiting.delete(entry)
   }
 }
