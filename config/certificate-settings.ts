@@ -34,6 +34,7 @@ export const certificateSettings = {
     unit: 'label',
     pattern: /^([!-9;-~]{1,200}:[\w-]{16,200})?$/,
     expected: 'key identifier and HMAC key in base64url, joined by a colon, or empty',
+    isSecret: true,
     description: 'Credentials of an existing account at the authority (RFC 8555 §7.3.4).',
     advice: 'Set it if the authority requires an external account binding.',
   },

@@ -1,11 +1,11 @@
 // Settings of the chain: endpoints, contracts, the operator's wallet, and what counts as final.
 
-import { path, type SettingDefinition } from './setting-definition.ts'
+import { beaconBlock, beaconNodes, endpoints, path, type SettingDefinition } from './setting-definition.ts'
 
 export const chainSettings = {
   'chain.rpc': {
+    ...endpoints,
     default: 'http://127.0.0.1:8545',
-    unit: 'url',
     pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$|^edge:\/\/[^\s,]+(,edge:\/\/[^\s,]+)*$/,
     expected: 'an http or https URL, several joined by commas',
     description:
@@ -13,9 +13,7 @@ export const chainSettings = {
     advice: 'Use a node of your own, or at least three endpoints of different providers.',
   },
   'chain.publicRpc': {
-    default: '',
-    unit: 'url',
-    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
+    ...endpoints,
     expected: 'http or https URLs, joined by commas, or empty',
     description: 'Endpoints of Ethereum in the profile that this edge serves to everybody.',
     advice: 'Name endpoints without a key. If it is empty, users of the profile bring their own.',
@@ -27,9 +25,7 @@ export const chainSettings = {
     advice: 'The contracts determine which network the edge belongs to.',
   },
   'chain.snapshots': {
-    default: '',
-    unit: 'url',
-    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
+    ...endpoints,
     expected: 'http or https URLs of edges, joined by commas, or empty',
     description:
       'Edges from which a new edge gets the registry, instead of reading the whole history of the contracts.',
@@ -102,10 +98,7 @@ export const chainSettings = {
       'The default is three epochs of Ethereum. On a known rollup, it is raised to cover the same time.',
   },
   'chain.beacon': {
-    default: '',
-    unit: 'url',
-    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
-    expected: 'http or https URLs of beacon nodes, joined by commas, or empty',
+    ...beaconNodes,
     description:
       'Beacon nodes of a light client, which verifies block headers by the signatures of validators.',
     advice: 'Set it if you do not trust the endpoints in chain.rpc. Needs chain.checkpoint.',
@@ -119,10 +112,7 @@ export const chainSettings = {
     advice: 'Leave it empty unless the log names a fork.',
   },
   'chain.checkpoint': {
-    default: '',
-    unit: 'label',
-    pattern: /^(0x[0-9a-f]{64})?$/,
-    expected: 'the root of a beacon block, 0x and 64 lower-case hexadecimal digits, or empty',
+    ...beaconBlock,
     description: 'Beacon block from which the light client starts.',
     advice: 'Get it from a source that you trust, at the first start and after a week offline.',
   },

@@ -80,6 +80,7 @@ export const dnsSettings = {
     unit: 'label',
     pattern: /^(|([0-9a-f]{2}){16,64})$/,
     expected: '16 to 64 bytes in lower-case hexadecimal, or empty',
+    isSecret: true,
     description:
       'Secret for DNS cookies (RFC 7873). If it is empty, the edge chooses a random one at each start.',
     advice: 'Set the same value on all servers that share one address.',

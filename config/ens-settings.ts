@@ -1,11 +1,11 @@
 // Settings of the Ethereum Name Service: where names under .eth are looked up.
 
-import type { SettingDefinition } from './setting-definition.ts'
+import { beaconBlock, beaconNodes, endpoints, type SettingDefinition } from './setting-definition.ts'
 
 export const ensSettings = {
   'ens.rpc': {
+    ...endpoints,
     default: 'https://ethereum-rpc.publicnode.com,https://eth.drpc.org,https://1rpc.io/eth',
-    unit: 'url',
     pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$/,
     expected: 'an http or https URL, several joined by commas',
     description:
@@ -30,18 +30,12 @@ export const ensSettings = {
     advice: 'The default is its address on Ethereum and on Sepolia.',
   },
   'ens.beacon': {
-    default: '',
-    unit: 'url',
-    pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
-    expected: 'http or https URLs of beacon nodes, joined by commas, or empty',
+    ...beaconNodes,
     description: 'Beacon nodes of a light client for ENS. Names are then proved at the last final block.',
     advice: 'Set it if you do not trust a majority of ens.rpc. Needs ens.checkpoint.',
   },
   'ens.checkpoint': {
-    default: '',
-    unit: 'label',
-    pattern: /^(0x[0-9a-f]{64})?$/,
-    expected: 'the root of a beacon block, 0x and 64 lower-case hexadecimal digits, or empty',
+    ...beaconBlock,
     description: 'Beacon block from which the light client for ENS starts.',
     advice: 'Get it from a source that you trust, at the first start and after a week offline.',
   },

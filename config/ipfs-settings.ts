@@ -1,9 +1,9 @@
 // Settings of IPFS: where content from outside the network comes from, and who learns of the content inside.
 
-import type { SettingDefinition } from './setting-definition.ts'
+import { endpoints, type SettingDefinition } from './setting-definition.ts'
 
 const urls = {
-  unit: 'url',
+  ...endpoints,
   pattern: /^(https?:\/\/[^\s,?#]+(,https?:\/\/[^\s,?#]+){0,15})?$/,
   expected: 'up to 16 http or https URLs, separated by commas, or empty',
 } as const
@@ -48,7 +48,6 @@ export const ipfsSettings = {
   },
   'ipfs.indexers': {
     ...urls,
-    default: '',
     description: 'Indexers (IPNI) to which the edge announces the sites that it stores.',
     advice:
       'With https://cid.contact, IPFS nodes can find these sites without a setting. The list becomes public.',

@@ -132,3 +132,21 @@ describe('settings', () => {
     assert.deepEqual([port, compress], [54, 'off'])
   })
 })
+
+test('no error quotes a value that may contain a key', () => {
+  const names = ['chain.rpc', 'ens.rpc', 'ens.beacon', 'ipfs.gateways', 'dns.cookieSecret']
+  for (const name of [...names, 'certificates.externalAccount'])
+    assert.throws(
+      () => settingsFrom([{ source: '--set', values: { [name]: 'example.org/hush' } }]),
+      ({ message }: Error) => message.includes(name) && !message.includes('hush'),
+    )
+})
+
+test('a list may be as long as its pattern allows, and an endless one gets its own message', () => {
+  const read = (count: number) => {
+    const values = { 'http.trustedProxies': Array(count).fill('198.51.100.0/24').join() }
+    return settingsFrom([{ source: '--set', values }])
+  }
+  read(256)
+  assert.throws(() => read(2000), /at most 16384 characters/)
+})

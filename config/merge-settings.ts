@@ -21,6 +21,9 @@ export interface RenamedSetting {
   readonly newName: SettingName
 }
 
+/** A list may name some hundred addresses, CIDs or edges. */
+const textLengthMax = 16_384
+
 /** Later layers override earlier ones. Throws Fault config/invalid with every error. */
 export function settingsFrom(layers: readonly Layer[]): Settings {
   const result: Record<string, number | string> = {}
@@ -57,6 +60,10 @@ export function renamedIn(layers: readonly Layer[]): RenamedSetting[] {
   )
 }
 
+function definitionOf(name: string): SettingDefinition | undefined {
+  return Object.hasOwn(settingDefinitions, name) ? settingDefinitions[name as SettingName] : undefined
+}
+
 function newNameOf(path: string): SettingName | undefined {
   return Object.hasOwn(renamedSettings, path)
     ? renamedSettings[path as keyof typeof renamedSettings]
@@ -78,8 +85,8 @@ function* flatten(values: unknown, prefix = ''): Generator<[path: string, value:
 
 /** Converts the other ways to write a value: "5300" or "30s" for a number, true for "on", 443 for a list of ports. */
 function normalize(name: string, value: unknown): unknown {
-  const definition = Object.hasOwn(settingDefinitions, name) && settingDefinitions[name as SettingName]
-  if (!definition) return value
+  const definition = definitionOf(name)
+  if (definition === undefined) return value
   if (!('pattern' in definition))
     return typeof value === 'string' ? parseQuantity(value, definition.unit) : value
   if (Number.isSafeInteger(value)) return `${value}`
@@ -88,15 +95,13 @@ function normalize(name: string, value: unknown): unknown {
 
 /** Returns undefined for a valid value. A message quotes the value as it was written. */
 function errorIn(name: string, value: unknown, written: unknown): string | undefined {
-  const definition: SettingDefinition | undefined = Object.hasOwn(settingDefinitions, name)
-    ? settingDefinitions[name as SettingName]
-    : undefined
+  const definition = definitionOf(name)
   if (definition === undefined) return `${name}: there is no such setting${suggestion(name)}`
   if ('pattern' in definition) {
-    if (typeof value === 'string' && value.length <= 1000 && definition.pattern.test(value)) return undefined
-    // The URL of an endpoint may contain a key.
-    if (/^chain\.(rpc|beacon)$/.test(name)) return `${name}: must be ${definition.expected}`
-    return `${name}: must be ${definition.expected}, not ${excerpt(written)}`
+    if (typeof value === 'string' && value.length > textLengthMax)
+      return `${name}: must have at most ${textLengthMax} characters`
+    if (typeof value === 'string' && definition.pattern.test(value)) return undefined
+    return `${name}: must be ${definition.expected}${definition.isSecret ? '' : `, not ${excerpt(written)}`}`
   }
   const { min, max, unit } = definition
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return undefined

@@ -21,6 +21,8 @@ export interface TextSetting extends Documentation {
   readonly pattern: RegExp
   /** This text describes the pattern. Error messages put "must be" before it. */
   readonly expected: string
+  /** The value may contain a key, so no error message quotes it. */
+  readonly isSecret?: boolean
 }
 
 export type SettingDefinition = NumberSetting | TextSetting
@@ -41,6 +43,23 @@ export const path = {
   unit: 'path',
   pattern: /^[^\0]{0,4096}$/,
   expected: 'a path, or empty',
+} as const
+/** The URLs of providers often contain a key. */
+export const endpoints = {
+  default: '',
+  unit: 'url',
+  pattern: /^(https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*)?$/,
+  isSecret: true,
+} as const
+export const beaconNodes = {
+  ...endpoints,
+  expected: 'http or https URLs of beacon nodes, joined by commas, or empty',
+} as const
+export const beaconBlock = {
+  default: '',
+  unit: 'label',
+  pattern: /^(0x[0-9a-f]{64})?$/,
+  expected: 'the root of a beacon block, 0x and 64 lower-case hexadecimal digits, or empty',
 } as const
 export const onOff = { default: 'on', unit: 'switch', pattern: /^(on|off)$/, expected: 'on or off' } as const
 export const kib = 1024
