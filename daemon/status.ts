@@ -107,7 +107,7 @@ function zonesOf(zones: readonly ZoneStatus[]): EdgeStatus['zones'] {
 const rateIntervalMs = 5000
 
 /** Measures the frames per second of gossip and P-Grid, over the last whole interval. */
-function createRateMeter({ meter, stack }: EdgeContext): () => EdgeStatus['frames'] {
+function createRateMeter({ meter, log, stack }: EdgeContext): () => EdgeStatus['frames'] {
   const read = () => {
     const counts = meter.read()
     const sum = (...names: string[]) => names.reduce((total, name) => total + (counts[name] ?? 0), 0)
@@ -119,15 +119,12 @@ function createRateMeter({ meter, stack }: EdgeContext): () => EdgeStatus['frame
   }
   let before = read()
   let frames: EdgeStatus['frames'] = { sentPerS: 0, receivedPerS: 0 }
-  let cancel = (): void => {}
-  const turn = (): void => {
+  const measure = async (): Promise<void> => {
     const now = read()
     const perS = (count: number): number => Math.round((10_000 * count) / (now.at - before.at)) / 10
     frames = { sentPerS: perS(now.sent - before.sent), receivedPerS: perS(now.received - before.received) }
     before = now
-    cancel = realClock.after(rateIntervalMs, turn)
   }
-  cancel = realClock.after(rateIntervalMs, turn)
-  stack.defer(async () => cancel())
+  stack.defer(startInterval(rateIntervalMs, measure, err => log.error({ err }, 'counting frames failed')))
   return () => frames
 }

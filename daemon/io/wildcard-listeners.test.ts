@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
 import { test } from 'node:test'
 import { Fault, isFault } from '../../base/fault.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -31,4 +33,27 @@ test('each address has a listener, and after a failure none is left open', async
   )
   await assert.rejects(failing, error => isFault(error, 'net/port-taken'))
   assert.deepEqual(open, [])
+})
+
+test('a new address that cannot be used does not keep the later ones closed', async t => {
+  const present = ['127.0.0.1']
+  const interfaces = t.mock.method(os, 'networkInterfaces', () => ({
+    lo: present.map(address => ({ address, family: 'IPv4' })),
+  }))
+  syncBuiltinESMExports()
+  t.after(() => {
+    interfaces.mock.restore()
+    syncBuiltinESMExports()
+  })
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const last = Promise.withResolvers<void>()
+  const open = async (address: string): Promise<AsyncDisposable> => {
+    if (address === '127.0.0.2') throw new Fault('net/port-taken', address)
+    if (address === '127.0.0.3') last.resolve()
+    return new AsyncDisposableStack()
+  }
+  await using _ = await listenOnAll(['0.0.0.0'], open, silentLog)
+  present.push('127.0.0.2', '127.0.0.3')
+  t.mock.timers.tick(30_000)
+  await last.promise
 })

@@ -6,8 +6,8 @@
 // 127.0.0.53.
 
 import { networkInterfaces } from 'node:os'
-import { Fault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
+import { isFault } from '../../base/fault.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import type { Log } from '../../base/io/log.ts'
 
 const checkIntervalMs = 30_000
@@ -53,29 +53,25 @@ export async function listenOnAll(
     }
     for (const address of present) {
       if (opened.has(address) || isClosed) continue
-      opened.set(address, await open(address))
-      log.info({ address }, 'listening on a new address')
+      try {
+        opened.set(address, await open(address))
+        log.info({ address }, 'listening on a new address')
+      } catch (error) {
+        if (!isFault(error)) throw error
+        log.warn({ what: error.message }, 'listening on a new address failed')
+      }
     }
   }
   let running = Promise.resolve()
-  let cancel = (): void => {}
-  const schedule = (): void => {
-    cancel = realClock.after(checkIntervalMs, () => {
-      running = update()
-        .catch(error => {
-          if (!(error instanceof Fault)) throw error
-          log.warn({ what: error.message }, 'listening on a new address failed')
-        })
-        .finally(() => {
-          if (!isClosed) schedule()
-        })
-    })
-  }
-  if (addresses.some(address => address === '0.0.0.0' || address === '::')) schedule()
+  const logBug = (err: unknown): void => log.error({ err }, 'following the addresses of the machine failed')
+  const hasWildcard = addresses.some(address => address === '0.0.0.0' || address === '::')
+  const stop = hasWildcard
+    ? startInterval(checkIntervalMs, () => (running = update().catch(logBug)), logBug)
+    : undefined
   return {
     async [Symbol.asyncDispose]() {
       isClosed = true
-      cancel()
+      stop?.()
       await running
       await closeAll()
     },
