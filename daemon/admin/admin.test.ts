@@ -38,7 +38,7 @@ test('the admin interface shows health, status, metrics and the log level', asyn
   assert.deepEqual(await request('/healthz'), [200, 'ok\n'])
   assert.deepEqual(await request('/readyz'), [503, 'starting\n'])
   assert.equal((await request('/status'))[0], 503)
-  assert.match((await request('/metrics'))[1], /^inxt_ready 0$/m)
+  assert.deepEqual((await request('/metrics'))[1].match(/^inxt_.*/gm), ['inxt_ready 0'])
 
   lifecycle.phase = 'serving'
   lifecycle.status = () => status
@@ -48,6 +48,7 @@ test('the admin interface shows health, status, metrics and the log level', asyn
   for (const line of [
     'inxt_ready 1',
     'inxt_build_info{version="1.2.3"} 1',
+    'inxt_problem{kind="clock"} 0',
     'inxt_chain_block 42',
     'inxt_chain_delay_seconds 1.5',
     'inxt_live_edges 2',

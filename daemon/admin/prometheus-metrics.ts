@@ -7,8 +7,39 @@ import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { renamedMetrics } from './renamed-metrics.ts'
 
-/** These gauges have no labels. A null value leaves the sample out. */
-const gauges: readonly [name: string, help: string, value: (status: EdgeStatus) => number | null][] = [
+type Sample = readonly [labels: Record<string, string>, value: number]
+type GaugeRow = readonly [
+  name: string,
+  help: string,
+  value: (status: EdgeStatus) => number | null | Sample[],
+  labelNames?: string[],
+]
+
+/** A null value leaves the sample out. */
+const gauges: readonly GaugeRow[] = [
+  [
+    'inxt_build_info',
+    'Always 1; version and commit are labels',
+    ({ version, commit }) => [[{ version, ...(commit && { commit }) }, 1]],
+    ['version', 'commit'],
+  ],
+  [
+    'inxt_problem',
+    '1 while the edge has a wrong clock, a full disk, a twin, or a site whose version it cannot fetch',
+    ({ problems = [] }) =>
+      problemKinds.map(kind => [{ kind }, Number(problems.some(one => one.kind === kind))]),
+    ['kind'],
+  ],
+  [
+    'inxt_name_remaining_seconds',
+    'Time until the term of a name ends, for the 50 soonest within 30 days',
+    ({ expiringNames }) =>
+      expiringNames?.soonest.map(one => [
+        { name: one.label },
+        Math.round((one.expiresAt - Date.now()) / 1000),
+      ]) ?? null,
+    ['name'],
+  ],
   ['inxt_chain_block', 'Latest known block', ({ chain }) => chain.height ?? null],
   ['inxt_chain_healthy', '1 if the chain is followed without delay', ({ chain }) => Number(chain.healthy)],
   ['inxt_chain_delay_seconds', 'Age of the latest known block', ({ chain }) => seconds(chain.behindMs)],
@@ -71,75 +102,38 @@ export interface Metrics {
 export function createMetrics(lifecycle: Lifecycle): Metrics {
   const registry = new Registry()
   const registers = [registry]
-  let status: EdgeStatus | undefined
   collectDefaultMetrics({ register: registry })
-  new Gauge({
+  const ready = new Gauge({
     name: 'inxt_ready',
     help: '1 while the edge serves; 0 while it starts or stops',
     registers,
-    collect() {
-      this.set(Number(lifecycle.phase === 'serving'))
-    },
   })
-  new Gauge({
-    name: 'inxt_build_info',
-    help: 'Always 1; version and commit are labels',
-    labelNames: ['version', 'commit'],
-    registers,
-    collect() {
-      if (status === undefined) return
-      const { version, commit } = status
-      this.set({ version, ...(commit && { commit }) }, 1)
-    },
-  })
-  new Gauge({
-    name: 'inxt_problem',
-    help: '1 while the edge has a wrong clock, a full disk, a twin, or a site whose version it cannot fetch',
-    labelNames: ['kind'],
-    registers,
-    collect() {
-      for (const kind of status === undefined ? [] : problemKinds)
-        this.set({ kind }, Number(status!.problems?.some(problem => problem.kind === kind) ?? false))
-    },
-  })
-  new Gauge({
-    name: 'inxt_name_remaining_seconds',
-    help: 'Time until the term of a name ends, for the 50 soonest within 30 days',
-    labelNames: ['name'],
-    registers,
-    collect() {
-      this.reset()
-      for (const { label, expiresAt } of status?.expiringNames?.soonest ?? [])
-        this.set({ name: label }, Math.round((expiresAt - Date.now()) / 1000))
-    },
-  })
-  for (const [name, help, value] of gauges) {
-    new Gauge({
-      name,
-      help,
-      registers,
-      collect() {
-        const now = status === undefined ? null : value(status)
-        if (now === null) this.remove()
-        else this.set(now)
-      },
-    })
-  }
-  new Counter({
+  const rows = gauges.map(([name, help, value, labelNames = []]) => ({
+    gauge: new Gauge({ name, help, labelNames, registers }),
+    value,
+  }))
+  const events = new Counter({
     name: 'inxt_events_total',
     help: 'Counted events, such as dns.udp.error; the names are those of `counts` in the status',
     labelNames: ['event'],
     registers,
-    collect() {
-      this.reset()
-      for (const [event, count] of Object.entries(status?.counts ?? {}))
-        if (!isOldName(event)) this.inc({ event }, count)
-    },
   })
   return {
     contentType: registry.contentType,
     read() {
-      status = lifecycle.status?.()
+      const status = lifecycle.status?.()
+      ready.set(Number(lifecycle.phase === 'serving'))
+      for (const { gauge, value } of rows) {
+        // A gauge without labels is 0 after a reset, and has no sample only after its removal.
+        gauge.reset()
+        gauge.remove({})
+        const found = (status && value(status)) ?? []
+        if (typeof found === 'number') gauge.set(found)
+        else for (const [labels, number] of found) gauge.set(labels, number)
+      }
+      events.reset()
+      for (const [event, count] of Object.entries(status?.counts ?? {}))
+        if (!isOldName(event)) events.inc({ event }, count)
       return registry.metrics()
     },
   }
