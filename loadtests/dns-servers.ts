@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createTestCertificate } from '../base/io/testing-certificate.ts'
+import { inxtPath } from './devnet.ts'
 import type { DnsTarget } from './dnsperf.ts'
 import type { ServerCommand } from './server-process.ts'
 
@@ -16,7 +17,6 @@ export type DnsServer = ServerCommand &
     readonly dohPort?: number
   }
 
-const inxtPath = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
 /** Answers a second to one network: limits are checked for each answer and never reached. */
 const limitPerS = 1_000_000
 

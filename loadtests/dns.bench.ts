@@ -4,4 +4,5 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 const file = join(import.meta.dirname, 'load.ts')
-spawnSync(process.execPath, [file, 'dns', '--case', 'udp', ...process.argv.slice(2)], { stdio: 'inherit' })
+const words = [file, 'dns', '--case', 'udp', ...process.argv.slice(2)]
+process.exitCode = spawnSync(process.execPath, words, { stdio: 'inherit' }).status ?? 1

@@ -7,45 +7,29 @@
 import { readFileSync } from 'node:fs'
 import { delay } from '../base/io/clock.ts'
 import { type Devnet, onDevnet } from './devnet.ts'
+import { cpuTimeUs } from './server-process.ts'
 
 /** After the start, an edge stores records, fetches sites and compiles code for a while. */
 const restMs = 20_000
 const spanMs = 20_000
-/** USER_HZ, which Linux fixes at 100 for the values in /proc. */
-const ticksPerSecond = 100
 const mib = 1024 * 1024
 
 const isJson = process.argv.includes('--json')
 
-interface Usage {
-  readonly residentBytes: number
-  readonly sharedBytes: number
-  readonly cpuMs: number
-}
-
-function usageOf(pid: number): Usage {
+function memoryBytes(pid: number, field: 'VmRSS' | 'RssFile'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  const bytes = (field: string): number =>
-    1024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1])
-  // Fields 14 and 15 of proc_pid_stat(5). The process name before them is in parentheses and can contain spaces.
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')
-  const ticks = Number(fields[11]) + Number(fields[12])
-  return {
-    residentBytes: bytes('VmRSS'),
-    sharedBytes: bytes('RssFile'),
-    cpuMs: (ticks * 1000) / ticksPerSecond,
-  }
+  return 1024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1])
 }
 
 async function measure(network: Devnet): Promise<void> {
   await delay(restMs)
-  const before = network.edges.map(({ pid }) => usageOf(pid))
+  const before = network.edges.map(cpuTimeUs)
   const startedAt = performance.now()
   await delay(spanMs)
   const elapsedMs = performance.now() - startedAt
   const edges = network.edges.map(({ address, pid }, i) => {
-    const { residentBytes, sharedBytes, cpuMs } = usageOf(pid)
-    const corePercent = (100 * (cpuMs - before[i]!.cpuMs)) / elapsedMs
+    const [residentBytes, sharedBytes] = [memoryBytes(pid, 'VmRSS'), memoryBytes(pid, 'RssFile')]
+    const corePercent = (100 * (cpuTimeUs({ pid }) - before[i]!)) / (1000 * elapsedMs)
     return { address, residentBytes, sharedBytes, corePercent }
   })
   if (isJson) return console.log(JSON.stringify({ edges }))

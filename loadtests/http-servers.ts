@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createTestCertificate } from '../base/io/testing-certificate.ts'
+import { inxtPath } from './devnet.ts'
 import type { ServerCommand } from './server-process.ts'
 
 export interface HttpServer extends ServerCommand {
@@ -12,8 +13,6 @@ export interface HttpServer extends ServerCommand {
   /** Undefined if the server has no TLS. */
   readonly tlsPort?: number
 }
-
-const program = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
 
 /** `site` is the served folder, `folder` another one for configurations. */
 export function httpServers(folder: string, site: string, address: string): HttpServer[] {
@@ -53,7 +52,7 @@ https://${address}:5804 {
       tlsPort: 5808,
       command: process.execPath,
       words: [
-        program,
+        inxtPath,
         'serve',
         'files',
         site,
@@ -93,7 +92,7 @@ export function cachingServers(folder: string, address: string): HttpServer[] {
       name: 'inxt',
       port: 5807,
       command: process.execPath,
-      words: [program, 'serve', 'proxy', origin, '--http', `${address}:5807`],
+      words: [inxtPath, 'serve', 'proxy', origin, '--http', `${address}:5807`],
     },
     { name: 'nginx', port: 5801, command: 'nginx', words: nginx },
     varnish(folder, address, 5809),

@@ -10,6 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { seededRandom } from '../base/random.ts'
+import { inxtPath } from './devnet.ts'
 import { drive } from './dnsperf.ts'
 import {
   isInstalled,
@@ -26,7 +27,6 @@ const spellings = 10
 const coldNames = 90_000
 const address = '127.0.94.1'
 const upstreamPort = 5410
-const inxtPath = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'inxt-resolver-bench-'))
 
 interface Server extends ServerCommand {
