@@ -76,12 +76,8 @@ export async function openListDownloads(
     }
   }
   let isClosed = false
-  let isFirst = true
-  const pauseMs = (): number => {
-    const ms = isFirst ? firstMs : checkedEveryMs
-    isFirst = false
-    return ms
-  }
+  let checks = 0
+  const pauseMs = (): number => (checks++ === 0 ? firstMs : checkedEveryMs)
   const logBug = (err: unknown): void => log.error({ err }, 'downloading lists failed because of a bug')
   const stop = urls.length === 0 ? undefined : startInterval(pauseMs, renew, logBug)
   return {

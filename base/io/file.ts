@@ -60,12 +60,8 @@ export async function writeWhole(
 /** Makes created, renamed and removed files in `folder` survive a power failure. */
 export async function syncFolder(folder: string): Promise<void> {
   if (!thisPlatform.flushesFolders) return
-  const handle = await open(folder, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await using handle = await open(folder, 'r')
+  await handle.sync()
 }
 
 export function isDiskFull(cause: unknown): boolean {
@@ -94,8 +90,7 @@ const reasons: Readonly<Record<string, string>> = {
 /** `config/unreadable`, in words for the user who named the file. */
 export function unreadable(path: string, cause: unknown, hint?: string): Fault {
   const { code = '', message } = cause as NodeJS.ErrnoException
-  const options = hint === undefined ? { cause } : { cause, hint }
-  return new Fault('config/unreadable', `${path}: ${reasons[code] ?? message}`, options)
+  return new Fault('config/unreadable', `${path}: ${reasons[code] ?? message}`, { cause, hint })
 }
 
 function cleanOnce(folder: string): Promise<void> {
