@@ -16,7 +16,6 @@ import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
 import { restoreReserve } from '../content/io/disk-space.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
-import type { Handler } from '../edge/semantics/message.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
@@ -24,7 +23,7 @@ import { serverHost } from '../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Service } from '../services/host.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
-import { openAdmin } from './admin/admin.ts'
+import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { type CertificatePart, openCertificates } from './certificates/certificates.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
@@ -88,8 +87,8 @@ export interface Edge {
 }
 
 export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log'> {
-  /** Answers what the admin interface does not know. */
-  readonly dashboard?: Handler
+  /** It answers what the admin interface does not know. */
+  readonly dashboard?: Dashboard
 }
 
 export const handoverMsMax = 60_000

@@ -27,7 +27,10 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   if (known !== null) headers.set('Authorization', `Bearer ${known}`)
   const response = await fetch(path, { ...init, headers }).catch(explain)
   if (response.ok) return response
-  const { code, what, hint } = (await response.json()) as { code?: string; what?: string; hint?: string }
+  const sent = await response
+    .json()
+    .catch(() => ({ what: `The server answers with status ${response.status}.` }))
+  const { code, what, hint } = sent as { code?: string; what?: string; hint?: string }
   throw Object.assign(new Error([what, hint].filter(Boolean).join('\n')), { code })
 }
 

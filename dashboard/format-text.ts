@@ -76,3 +76,7 @@ export const versionText = (cid: string): string => cid.slice(-8)
 
 /** Returns a URL without its scheme and its last slash. */
 export const hostText = (url: string): string => url.replace(/^https?:\/\/|\/$/g, '')
+
+/** `0x00ff`. */
+export const hexOf = (bytes: Uint8Array): string =>
+  `0x${[...bytes].map(byte => byte.toString(16).padStart(2, '0')).join('')}`

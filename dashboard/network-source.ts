@@ -2,10 +2,9 @@
 // endpoint of the chain or the browser's wallet (client/dashboard/public-network.ts).
 
 import { publicPath } from '../base/api/edge.ts'
-import type { PageResponse } from '../client/dashboard/public-network.ts'
-import { PublicNetwork } from '../client/dashboard/public-network.ts'
+import { type PageResponse, PublicNetwork } from '../client/dashboard/public-network.ts'
 import type { PublicNetwork as NetworkProfile } from '../client/network-profile.ts'
-import { watchWallets } from './wallet/browser-wallets.ts'
+import { type BrowserWallet, watchWallets } from './wallet/browser-wallets.ts'
 
 /** `inxt dashboard --export` names the profile of the network in the page. */
 const profilePath = document.querySelector<HTMLMetaElement>('meta[name="inxt-network"]')?.content
@@ -30,9 +29,9 @@ async function askEdge(url: string): Promise<PageResponse> {
   return { status: response.status, text: await response.text() }
 }
 
-/** The endpoints of the profile in turn, then the wallets in the browser that are on the same chain. */
+/** Asks the endpoints of the profile in turn, then the wallets in the browser that are on the same chain. */
 function chainReader({ rpc, addresses }: NetworkProfile) {
-  const providers: { request(call: { method: string; params?: readonly unknown[] }): Promise<unknown> }[] = []
+  const providers: BrowserWallet['provider'][] = []
   watchWallets(({ provider }) => void providers.push(provider))
   const askEndpoint = async (url: string, method: string, params: readonly unknown[]): Promise<unknown> => {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })

@@ -13,7 +13,7 @@ export function useAnswer<Answer>(
   query: string | undefined,
   round = 0,
   repeatMs = 10_000,
-): { readonly answer: Answer | undefined; readonly problem: string } {
+): ShownAnswer<Answer> {
   const [shown, setShown] = useState<ShownAnswer<Answer>>({ question: '', answer: undefined, problem: '' })
   // Another round repeats the same request.
   useEffect(() => {
@@ -37,4 +37,10 @@ export function useAnswer<Answer>(
     }
   }, [path, query, round, repeatMs])
   return shown
+}
+
+/** Returns a number for the dependencies of a request, and the function that makes it grow. */
+export function useRound(): [round: number, reload: () => void] {
+  const [round, setRound] = useState(0)
+  return [round, () => setRound(before => before + 1)]
 }

@@ -7,13 +7,13 @@ import { createExternalWallet } from '../../registry-contract/io/wallet/external
 import type { DashboardOptions } from './dashboard-options.ts'
 import type { Page } from './event-stream.ts'
 import type { Visitor } from './sign-in.ts'
+import type { ReceivedFolders } from './uploaded-folders.ts'
 
 export interface ActionContext {
   readonly network: Network
   readonly options: DashboardOptions
   readonly visitor: Visitor
-  /** Returns the folder with the files that the page has sent. */
-  readonly folder: () => string
+  readonly folders: ReceivedFolders
   readonly page: Page
 }
 

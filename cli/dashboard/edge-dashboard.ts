@@ -2,11 +2,11 @@
 // take memory that edges without a visitor do not need.
 
 import type { Settings } from '../../config/all-settings.ts'
-import type { Handler } from '../../edge/semantics/message.ts'
 import { type EdgeOptions, edgeAccount } from '../read-edge-settings.ts'
+import type { Dashboard } from './dashboard-api.ts'
 
 /** Faults as `readPageFiles` and `createDashboard`. */
-export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Handler {
+export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Dashboard {
   const { data, config, preset, set } = edge
   const self = {
     number: 1,
@@ -25,18 +25,23 @@ export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: 
       { address: self.address, options: { data, preset, set, ...(config !== undefined && { config }) } },
     ],
   }
-  const open = async (): Promise<Handler> => {
+  const open = async (): Promise<Dashboard> => {
     const [{ findEdges }, { createDashboard }, { readPageFiles }] = await Promise.all([
       import('../open-chain.ts'),
       import('./dashboard-api.ts'),
       import('./page-files.ts'),
     ])
-    return createDashboard(() => findEdges(options), options, await readPageFiles()).handler
+    return createDashboard(() => findEdges(options), options, await readPageFiles())
   }
-  let opened: Promise<Handler> | undefined
-  return async request => {
-    opened ??= open()
-    opened.catch(() => (opened = undefined))
-    return (await opened)(request)
+  let opened: Promise<Dashboard> | undefined
+  return {
+    async handler(request) {
+      opened ??= open()
+      opened.catch(() => (opened = undefined))
+      return (await opened).handler(request)
+    },
+    async [Symbol.asyncDispose]() {
+      await (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]()
+    },
   }
 }

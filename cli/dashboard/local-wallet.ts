@@ -21,7 +21,7 @@ const digestOf = (text: string): Buffer => createHash('sha256').update(text).dig
 export interface UnlockedWallet {
   /** The address is in lower case. */
   readonly address: string
-  readonly open: OpenWallet
+  readonly openWallet: OpenWallet
 }
 
 /** Faults as `openChainFor`, and `wallet/locked` for a wrong passphrase. */
@@ -38,7 +38,7 @@ export async function unlockWallet(options: DashboardOptions, passphrase: string
   const { address } = await createWallet({ rpc: chain.rpc, chainId, key })
   return {
     address: address.toLowerCase(),
-    open: (rpc, id) => createWallet({ rpc, chainId: id, key, sentFolder: sentFolderFor(id) }),
+    openWallet: (rpc, id) => createWallet({ rpc, chainId: id, key, sentFolder: sentFolderFor(id) }),
   }
 }
 

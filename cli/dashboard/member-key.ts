@@ -22,11 +22,11 @@ export async function openMemberKey(options: NetworkOptions, fields: unknown): P
   await using chain = await openChainFor(options)
   const { addresses, rpc, reader } = chain
   const members = new Members(reader, addresses)
-  const open: OpenWallet = (endpoint, chainId) =>
+  const openWallet: OpenWallet = (endpoint, chainId) =>
     createWallet({ rpc: endpoint, chainId, key: { privateKey } })
-  const wallet = await open(rpc, addresses.chainId)
+  const wallet = await openWallet(rpc, addresses.chainId)
   const address = wallet.address.toLowerCase()
-  if ((await members.list()).some(({ account }) => account === address)) return { address, open }
+  if ((await members.list()).some(({ account }) => account === address)) return { address, openWallet }
   const hint = 'Ask the operator for an invitation for publishers.'
   if (typed === '')
     throw new Fault('access/denied', `This key is no member of ${addresses.suffix}.`, { hint })
@@ -39,5 +39,5 @@ export async function openMemberKey(options: NetworkOptions, fields: unknown): P
   if (name === '')
     throw new Fault('input/invalid', 'Your name is missing.', { hint: 'Enter it, and join again.' })
   await members.join(wallet, invitation, 'publisher', name)
-  return { address, open }
+  return { address, openWallet }
 }

@@ -10,9 +10,10 @@ import {
   networkOverview,
   type SiteOverview,
 } from '../../client/dashboard/network-overview.ts'
+import { AccountSites, type SitePage } from '../../client/dashboard/site-pages.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { ownSites } from '../../client/own-sites.ts'
+import { type OwnSite, ownSites } from '../../client/own-sites.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { describeVersions, siteHistory } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
@@ -30,6 +31,7 @@ import type { DashboardOptions } from './dashboard-options.ts'
 
 const versionsMax = 20
 const namesMax = 50
+const pageSize = 12
 /** Several pages share one question to the edges. */
 const keptMs = 1000
 
@@ -49,9 +51,9 @@ export class NetworkAnswers {
     return this.#asked.overview
   }
 
-  async why(parameters: URLSearchParams): Promise<WhyResponse> {
+  async why(query: { readonly name?: string; readonly client?: string }): Promise<WhyResponse> {
     const [edge] = await liveEdges(await this.#findNetwork())
-    return callEdge(edge!, edgeApi.why, { query: Object.fromEntries(parameters) })
+    return callEdge(edge!, edgeApi.why, { query })
   }
 
   async site(typed: string): Promise<SiteOverview> {
@@ -82,11 +84,33 @@ export class NetworkAnswers {
     }
   }
 
+  /** Release 42b76520 has this list, which ends at 200 names. The page uses `sitePage`. */
   async sitesOf(owner: string): Promise<ListedSite[]> {
     const account = requireAddress(owner, 'an address')
-    const network = await this.#findNetwork()
     await using chain = await openChainFor(this.#options)
-    return (await ownSites(chain, account)).map(site => ({
+    return await this.#withUrls(await ownSites(chain, account))
+  }
+
+  async sitePage(owner: string, search: string, first: string): Promise<SitePage<ListedSite>> {
+    const account = requireAddress(owner, 'an address')
+    if (!/^\d{0,9}$/.test(first)) throw new Fault('input/invalid', 'first must be a whole number')
+    await using chain = await openChainFor(this.#options)
+    const page = await new AccountSites(chain, account).page(search, Number(first), pageSize)
+    return { ...page, sites: await this.#withUrls(page.sites) }
+  }
+
+  /** Returns null unless the account may publish the site. */
+  async ownSite(owner: string, typed: string): Promise<ListedSite | null> {
+    const account = requireAddress(owner, 'an address')
+    const name = await siteLabel(typed)
+    await using chain = await openChainFor(this.#options)
+    const site = await new AccountSites(chain, account).site(name)
+    return site === undefined ? null : (await this.#withUrls([site]))[0]!
+  }
+
+  async #withUrls(sites: readonly OwnSite[]): Promise<ListedSite[]> {
+    const network = await this.#findNetwork()
+    return sites.map(site => ({
       ...site,
       url: browserUrl(siteUrls(`${site.name}.${network.suffix}`, network.edges), network) ?? null,
     }))

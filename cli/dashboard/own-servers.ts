@@ -1,14 +1,22 @@
-// Decides which edges of this machine a visitor may check and change.
-//
-// The registry cannot decide that, because anybody can register any address. The files of the edge do.
+// The edges of a visitor: those whose earnings it may collect, and those of this machine that it may check and change.
 
+import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { listEdges } from '../../client/registry-from-edges.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { openChainFor } from '../open-chain.ts'
 import { edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import type { DashboardOptions, OwnServer } from './dashboard-options.ts'
 import type { Visitor } from './sign-in.ts'
 
+/** Returns the registered edges that the account owns, or whose server has it. Faults of the chain. */
+export async function ownEdges(chain: OpenChain, account: string): Promise<readonly RegisteredEdge[]> {
+  const edges = await listEdges(chain)
+  return edges.filter(({ owner, operatorKey }) => [owner, operatorKey?.toLowerCase()].includes(account))
+}
+
+/** The files of an edge decide this. The registry cannot, because anybody can register any address. */
 export async function serversOf(
   { address, isLocal }: Visitor,
   { servers = [] }: DashboardOptions,

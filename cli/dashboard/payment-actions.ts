@@ -18,7 +18,7 @@ import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type Charge, chargeOf, dueOf } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { ownEdges } from './owned-edges.ts'
+import { ownEdges } from './own-servers.ts'
 
 export class PaymentActions {
   readonly #chain: OpenChain

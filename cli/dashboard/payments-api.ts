@@ -1,5 +1,6 @@
 // Answers of the dashboard about accounts and earnings.
 
+import { LRUCache } from 'lru-cache'
 import { PaymentOverviews } from '../../client/dashboard/payment-overviews.ts'
 import type { AccountOverview, EarningsOverview, Receipt } from '../../client/dashboard/payment-sums.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
@@ -9,56 +10,49 @@ import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
-import type { AccountOptions } from '../open-chain.ts'
-import { openChainFor } from '../open-chain.ts'
+import { type AccountOptions, openChainFor } from '../open-chain.ts'
 
-interface PaymentAnswers {
-  /** The default address is that of the wallet. It throws the Faults of `PaymentOverviews`. */
-  account(address: string | null, now: number): Promise<AccountOverview>
-  earnings(edge: string, now: number): Promise<EarningsOverview>
-  receipts(query: URLSearchParams, now: number): Promise<Receipt[]>
-  /** Call this after a payment, so that the next answer shows it. */
-  forget(): void
-}
+/** Methods throw the Faults of `PaymentOverviews`. */
+export class PaymentAnswers {
+  readonly #options: AccountOptions
+  /** An answer reads the events of the chain, so several pages share it. */
+  readonly #answers = new LRUCache<string, Promise<unknown>>({ max: 20, ttl: 5000 })
 
-/** An answer reads the events of the chain, so several pages share it. */
-const keptMs = 5000
-const keptMax = 20
-
-export function createPaymentAnswers(options: AccountOptions): PaymentAnswers {
-  const kept = new Map<string, { readonly at: number; readonly answer: Promise<unknown> }>()
-  const shared = <T>(
-    key: string,
-    now: number,
-    read: (chain: OpenChain, nowS: number) => Promise<T>,
-  ): Promise<T> => {
-    const before = kept.get(key)
-    if (before !== undefined && now - before.at < keptMs) return before.answer as Promise<T>
-    const answer = (async () => {
-      await using chain = await openChainFor(options)
-      return await read(chain, await newestTime(chain))
-    })()
-    kept.delete(key)
-    kept.set(key, { at: now, answer })
-    if (kept.size > keptMax) kept.delete(kept.keys().next().value!)
-    return answer
+  constructor(options: AccountOptions) {
+    this.#options = options
   }
-  return {
-    account: (address, now) =>
-      shared(`account ${address}`, now, async (chain, nowS) => {
-        const payer = address ? requireAddress(address, 'an address') : await walletAddress(chain)
-        return overviewsOn(chain).account(payer.toLowerCase(), nowS)
-      }),
-    earnings: (edge, now) =>
-      shared(`edge ${edge}`, now, (chain, nowS) => overviewsOn(chain).earnings(edge, nowS)),
-    receipts(query, now) {
-      const text = (name: string): string => query.get(name) ?? ''
-      const [payer, edge] = [text('address').toLowerCase() || undefined, text('edge') || undefined]
-      if (payer !== undefined) requireAddress(payer, 'an address')
-      const request = { day: text('day'), site: text('site'), service: text('service'), payer, edge }
-      return shared(`receipts ${query}`, now, (chain, nowS) => overviewsOn(chain).receipts(request, nowS))
-    },
-    forget: () => kept.clear(),
+
+  /** The default address is that of the wallet. */
+  account(address = ''): Promise<AccountOverview> {
+    return this.#shared(`account ${address}`, async (chain, nowS) => {
+      const payer = address ? requireAddress(address, 'an address') : await walletAddress(chain)
+      return overviewsOn(chain).account(payer.toLowerCase(), nowS)
+    })
+  }
+
+  earnings(edge: string): Promise<EarningsOverview> {
+    return this.#shared(`edge ${edge}`, (chain, nowS) => overviewsOn(chain).earnings(edge, nowS))
+  }
+
+  receipts({ day = '', site = '', service = '', address, edge }: NodeJS.Dict<string>): Promise<Receipt[]> {
+    const payer = address ? requireAddress(address.toLowerCase(), 'an address') : undefined
+    const request = { day, site, service, payer, edge: edge || undefined }
+    return this.#shared(JSON.stringify(request), (chain, nowS) => overviewsOn(chain).receipts(request, nowS))
+  }
+
+  /** Call this after a payment, so that the next answer shows it. */
+  forget(): void {
+    this.#answers.clear()
+  }
+
+  #shared<T>(key: string, read: (chain: OpenChain, nowS: number) => Promise<T>): Promise<T> {
+    const readNow = async (): Promise<T> => {
+      await using chain = await openChainFor(this.#options)
+      return await read(chain, await newestTime(chain))
+    }
+    let answer = this.#answers.get(key) as Promise<T> | undefined
+    if (answer === undefined) this.#answers.set(key, (answer = readNow()))
+    return answer
   }
 }
 

@@ -51,3 +51,16 @@ test('answers for another page, too late, of another account or without a signat
   assert.throws(() => signIn.prompt({ ...request, address: 'me' }), { code: 'input/invalid' })
   assert.throws(() => signIn.visitorOf(undefined, now), { code: 'wallet/refused' })
 })
+
+test('a sign-in that newer ones displace ends its actions, and one in use stays', () => {
+  const signIn = new SignIn()
+  const admit = (): string => `Bearer ${signIn.admit({ address: wallet.address }, now).token}`
+  const [active, idle] = [admit(), admit()]
+  const { signedOut } = signIn.visitorOf(idle, now)
+  for (let i = 0; i < 100; i++) {
+    signIn.visitorOf(active, now)
+    admit()
+  }
+  assert.ok(signedOut.signal.aborted)
+  assert.throws(() => signIn.visitorOf(idle, now), { code: 'wallet/refused' })
+})

@@ -5,15 +5,16 @@
 
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
+import { LRUCache } from 'lru-cache'
 import { Fault } from '../../base/fault.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
 import { requireAddress } from '../commands/wallet/parse-address.ts'
 
-/** Time to confirm the request in the wallet. */
+/** A visitor has this long to confirm the request in the wallet. */
 const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
-/** Limit for each kind. A new one replaces the oldest. */
+/** This limits prompts and visitors each. A new one replaces the one that was not used for longest. */
 const countMax = 100
 
 export interface Visitor {
@@ -25,7 +26,7 @@ export interface Visitor {
   readonly openWallet?: OpenWallet | undefined
   /** The key is the wallet file of this machine. */
   readonly isLocal?: boolean | undefined
-  /** It aborts at the sign-out, and ends the logs that the visitor follows. */
+  /** It aborts when the sign-in ends, and ends the logs that the visitor follows. */
   readonly signedOut: AbortController
 }
 
@@ -55,10 +56,16 @@ export interface SignInAnswer {
 }
 
 export class SignIn {
-  readonly #prompts = new Map<string, Prompt>()
-  readonly #visitors = new Map<string, Visitor>()
+  readonly #prompts = new LRUCache<string, Prompt>({ max: countMax })
+  /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
+  readonly #visitors = new LRUCache<string, Visitor>({
+    max: countMax,
+    ttl: sessionMs,
+    ttlAutopurge: true,
+    dispose: ({ signedOut }) => signedOut.abort(),
+  })
 
-  /** The text that the wallet must sign. Fault `input/invalid` for anything but an address. */
+  /** Returns the text that the wallet must sign. Fault `input/invalid` for anything but an address. */
   prompt({ address: typed, host, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
     const address = requireAddress(typed, 'an address')
     const nonce = randomBytes(16).toString('hex')
@@ -76,7 +83,7 @@ export class SignIn {
       `Issued At: ${new Date(now).toISOString()}`,
       `Expiration Time: ${new Date(expiresAt).toISOString()}`,
     ].join('\n')
-    keep(this.#prompts, nonce, { address, host, text, expiresAt })
+    this.#prompts.set(nonce, { address, host, text, expiresAt })
     return { nonce, text }
   }
 
@@ -91,11 +98,11 @@ export class SignIn {
     return this.admit({ address: prompt.address }, now)
   }
 
-  /** A token for a visitor who has proved to have the account. */
+  /** Returns a token for a visitor who has proved to have the account. */
   admit({ address, openWallet, isLocal }: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
     const token = randomBytes(32).toString('hex')
     const expiresAt = now + sessionMs
-    keep(this.#visitors, token, { address, openWallet, isLocal, expiresAt, signedOut: new AbortController() })
+    this.#visitors.set(token, { address, openWallet, isLocal, expiresAt, signedOut: new AbortController() })
     return { address, expiresAt, token }
   }
 
@@ -107,18 +114,12 @@ export class SignIn {
   }
 
   signOut(authorization: string | undefined): void {
-    this.#visitors.get(tokenIn(authorization))?.signedOut.abort()
     this.#visitors.delete(tokenIn(authorization))
   }
 }
 
 function tokenIn(authorization = ''): string {
   return /^Bearer ([0-9a-f]{64})$/.exec(authorization)?.[1] ?? ''
-}
-
-function keep<Value>(entries: Map<string, Value>, key: string, value: Value): void {
-  entries.set(key, value)
-  if (entries.size > countMax) entries.delete(entries.keys().next().value!)
 }
 
 function refused(what: string): Fault {

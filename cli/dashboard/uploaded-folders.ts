@@ -1,14 +1,15 @@
 // Folders that the page sends, file by file, to be published from this machine. Each is deleted when its account sends
 // another one, and all of them when the dashboard ends.
+//
+// A request names the id of its folder. Otherwise a tab would publish the files that another tab has sent since.
 
 import { createWriteStream } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
-import { atMost } from '../../edge/semantics/body.ts'
 
 export interface FolderLimits {
   readonly filesMax: number
@@ -17,14 +18,24 @@ export interface FolderLimits {
 
 /** Larger sites are published with the command line, which reads them where they are. */
 const defaults: FolderLimits = { filesMax: 20_000, bytesMax: 4e9 }
+/** Anybody can make further accounts, so the oldest folder is deleted beyond this number. */
+const foldersMax = 8
 const pathMax = 1000
 /** Both of these separate folders or disks on Windows only. */
 const unsafe = process.platform === 'win32' ? /[\\\0:]/ : /\0/
+
+/** The page of release 42b76520 sends no id. */
+export interface FolderKey {
+  readonly account: string
+  readonly id?: unknown
+}
 
 interface Folder {
   readonly path: string
   files: number
   bytes: number
+  /** The folder is deleted when this is 0. Its account is one user, and each running request another. */
+  users: number
 }
 
 export class ReceivedFolders implements AsyncDisposable {
@@ -36,16 +47,19 @@ export class ReceivedFolders implements AsyncDisposable {
     this.#limits = { ...defaults, ...limits }
   }
 
-  /** Begins a new, empty folder. */
-  async begin(account: string): Promise<void> {
-    await this.#remove(account)
+  /** Begins a new, empty folder, and returns its id. */
+  async begin(account: string): Promise<string> {
     const path = await mkdtemp(join(tmpdir(), 'inxt-site-'))
-    this.#folders.set(account, { path, files: 0, bytes: 0 })
+    const removals = [this.#remove(account)]
+    this.#folders.set(account, { path, files: 0, bytes: 0, users: 1 })
+    if (this.#folders.size > foldersMax) removals.push(this.#remove(this.#folders.keys().next().value!))
+    await Promise.all(removals)
+    return basename(path)
   }
 
   /** Faults: `input/invalid` for a path that leads elsewhere, `bytes/too-large`, `config/unreadable`. */
-  async add(account: string, path: string, body: AsyncIterable<Uint8Array>): Promise<void> {
-    const folder = this.#requireFolder(account)
+  async add(key: FolderKey, path: string, body: AsyncIterable<Uint8Array>): Promise<void> {
+    const folder = this.#requireFolder(key)
     const parts = path.split('/')
     const isPlain = parts.every(part => !['', '.', '..'].includes(part) && !unsafe.test(part))
     if (!isPlain || path.length > pathMax)
@@ -54,24 +68,29 @@ export class ReceivedFolders implements AsyncDisposable {
     if (++folder.files > filesMax) throw tooLarge(`${filesMax} files`)
     const file = join(folder.path, ...parts)
     const counted = async function* (): AsyncGenerator<Uint8Array> {
-      for await (const part of atMost(body, bytesMax)) {
+      for await (const part of body) {
         folder.bytes += part.length
         if (folder.bytes > bytesMax) throw tooLarge(`${bytesMax / 1e9} GB`)
         yield part
       }
     }
-    try {
+    await this.use(key, async () => {
       await mkdir(dirname(file), { recursive: true })
       await pipeline(counted, createWriteStream(file))
-    } catch (error) {
-      if (error instanceof Fault) throw error
-      throw unreadable(path, error)
-    }
+    }).catch(error => {
+      throw error instanceof Fault ? error : unreadable(path, error)
+    })
   }
 
-  /** Returns the folder with the files. Fault `input/invalid` if the account has sent none. */
-  pathOf(account: string): string {
-    return this.#requireFolder(account).path
+  /** The files stay until `run` ends. Fault `input/invalid` if the account has sent none, or others since. */
+  async use<T>(key: FolderKey, run: (path: string) => Promise<T>): Promise<T> {
+    const folder = this.#requireFolder(key)
+    folder.users++
+    try {
+      return await run(folder.path)
+    } finally {
+      await release(folder)
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -81,14 +100,19 @@ export class ReceivedFolders implements AsyncDisposable {
   async #remove(account: string): Promise<void> {
     const folder = this.#folders.get(account)
     this.#folders.delete(account)
-    if (folder !== undefined) await rm(folder.path, { recursive: true, force: true })
+    if (folder !== undefined) await release(folder)
   }
 
-  #requireFolder(account: string): Folder {
+  #requireFolder({ account, id }: FolderKey): Folder {
     const folder = this.#folders.get(account)
-    if (folder !== undefined) return folder
-    throw new Fault('input/invalid', 'There is no folder to publish.', { hint: 'Choose the folder again.' })
+    if (folder !== undefined && (id === undefined || id === basename(folder.path))) return folder
+    const what = folder ? 'You have sent another folder since.' : 'There is no folder to publish.'
+    throw new Fault('input/invalid', what, { hint: 'Choose the folder again.' })
   }
+}
+
+async function release(folder: Folder): Promise<void> {
+  if (--folder.users === 0) await rm(folder.path, { recursive: true, force: true })
 }
 
 function tooLarge(most: string): Fault {

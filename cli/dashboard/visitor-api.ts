@@ -22,8 +22,7 @@ import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
 import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
 import { openMemberKey } from './member-key.ts'
-import { serversOf } from './own-servers.ts'
-import { ownEdges } from './owned-edges.ts'
+import { ownEdges, serversOf } from './own-servers.ts'
 import { SignIn, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
 import { actions } from './wallet-actions.ts'
@@ -39,9 +38,8 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #signIn = new SignIn()
   readonly #folders = new ReceivedFolders()
   readonly #requests = new PageRequests()
-  #isUnlocking = false
-
   readonly #onAction: () => void
+  #isUnlocking = false
 
   /** `onAction` is called after each action. */
   constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
@@ -55,67 +53,58 @@ export class VisitorRoutes implements AsyncDisposable {
     const { method, fields, receivedAt: now, body } = request
     const host = fieldValue(fields, 'host') ?? ''
     const authorization = fieldValue(fields, 'authorization')
+    const signedIn = (): Visitor => this.#signIn.visitorOf(authorization, now)
     const sent = async (bytesMax = jsonBytesMax): Promise<Fields> => {
       const value = await collectJson(body, bytesMax)
       return typeof value === 'object' && value !== null ? (value as Fields) : {}
     }
-    if (method === 'POST' && pathname === '/sign-in/text') {
-      await using chain = await openChainFor(this.#options)
-      const { chainId, suffix } = chain.addresses
-      const { address } = await sent()
-      return json(200, this.#signIn.prompt({ address: `${address}`, host, chainId, suffix, now }))
+    switch (`${method} ${pathname}`) {
+      case 'POST /sign-in/text': {
+        await using chain = await openChainFor(this.#options)
+        const { chainId, suffix } = chain.addresses
+        const { address } = await sent()
+        return json(200, this.#signIn.prompt({ address: `${address}`, host, chainId, suffix, now }))
+      }
+      case 'POST /sign-in': {
+        const { nonce, signature } = await sent()
+        await using chain = await openChainFor(this.#options)
+        const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now }
+        return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
+      }
+      case 'GET /local-wallet':
+        return json(200, await findLocalWallet(this.#options))
+      case 'POST /sign-in/local': {
+        const { passphrase = '' } = await sent()
+        return json(200, this.#signIn.admit({ ...(await this.#unlock(`${passphrase}`)), isLocal: true }, now))
+      }
+      case 'POST /sign-in/member':
+        return json(200, this.#signIn.admit(await openMemberKey(this.#options, await sent()), now))
+      case 'GET /visitor':
+        return json(200, await this.#visitor(signedIn()))
+      case 'POST /sign-out':
+        signedIn()
+        return json(200, this.#signIn.signOut(authorization))
+      case 'POST /folder':
+        return json(200, { id: await this.#folders.begin(signedIn().address) })
+      case 'PUT /folder': {
+        const { folder: id, path = '' } = Object.fromEntries(searchParams)
+        return json(200, await this.#folders.add({ account: signedIn().address, id }, path, body))
+      }
+      case 'POST /wallet': {
+        const { address } = signedIn()
+        return json(200, this.#requests.answer((await sent()) as unknown as WalletAnswer, address))
+      }
+      case 'POST /plan':
+        return json(200, await this.#plan(signedIn().address, await sent()))
     }
-    if (method === 'POST' && pathname === '/sign-in') {
-      const { nonce, signature } = await sent()
-      await using chain = await openChainFor(this.#options)
-      const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now }
-      return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
-    }
-    if (method === 'GET' && pathname === '/local-wallet')
-      return json(200, await findLocalWallet(this.#options))
-    if (method === 'POST' && pathname === '/sign-in/local') {
-      const { passphrase = '' } = await sent()
-      const { address, open } = await this.#unlock(`${passphrase}`)
-      return json(200, this.#signIn.admit({ address, openWallet: open, isLocal: true }, now))
-    }
-    if (method === 'POST' && pathname === '/sign-in/member') {
-      const { address, open } = await openMemberKey(this.#options, await sent())
-      return json(200, this.#signIn.admit({ address, openWallet: open }, now))
-    }
-    if (method === 'GET' && pathname !== '/visitor') throw nothingAt(pathname)
-    const visitor = this.#signIn.visitorOf(authorization, now)
-    const { address } = visitor
-    if (method === 'PUT' && pathname === '/folder') {
-      await this.#folders.add(address, searchParams.get('path') ?? '', body)
-      return json(200, null)
-    }
-    if (method === 'GET') return json(200, await this.#visitor(visitor))
-    if (method !== 'POST') throw nothingAt(pathname)
-    if (pathname === '/sign-out') {
-      this.#signIn.signOut(authorization)
-      return json(200, null)
-    }
-    if (pathname === '/folder') {
-      await this.#folders.begin(address)
-      return json(200, null)
-    }
-    if (pathname === '/wallet') {
-      this.#requests.answer((await sent()) as unknown as WalletAnswer, address)
-      return json(200, null)
-    }
-    if (pathname === '/plan') return json(200, await this.#plan(address, await sent()))
     const name = pathname.replace(/^\/do\//, '')
-    if (!Object.hasOwn(actions, name)) throw nothingAt(pathname)
+    if (method !== 'POST' || !Object.hasOwn(actions, name))
+      throw new Fault('input/invalid', `there is nothing at ${pathname}`)
+    const visitor = signedIn()
     const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
-    const context = {
-      network,
-      options: this.#options,
-      visitor,
-      folder: () => this.#folders.pathOf(address),
-    }
-    const expired = AbortSignal.timeout(Math.ceil(visitor.expiresAt - now))
-    const left = AbortSignal.any([request.signal, visitor.signedOut.signal, expired])
-    return this.#requests.respond(address, left, page =>
+    const context = { network, options: this.#options, visitor, folders: this.#folders }
+    const left = AbortSignal.any([request.signal, visitor.signedOut.signal])
+    return this.#requests.respond(visitor.address, left, page =>
       actions[name]!({ ...context, page }, given).finally(this.#onAction),
     )
   }
@@ -153,17 +142,18 @@ export class VisitorRoutes implements AsyncDisposable {
   }
 
   async #plan(
-    address: string,
-    { name: typed, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
+    account: string,
+    { name: typed, folder: id, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
   ): Promise<PlanOverview> {
     const name = await siteLabel(typeof typed === 'string' ? typed : '')
     if (typeof edgeRules === 'string' && edgeRules !== '')
-      await this.#folders.add(address, policyFile, Readable.from([utf8(edgeRules)]))
-    const folder = this.#folders.pathOf(address)
+      await this.#folders.add({ account, id }, policyFile, Readable.from([utf8(edgeRules)]))
     // The plan is for the plain files, also if they will be encrypted.
     const makePublic = isEncrypted === true || isPublic === true
-    const request = { network: await this.#findNetwork(), name, folder, isTemporary: true, makePublic }
-    const plan = await planPublication(request, true, address)
+    const request = { network: await this.#findNetwork(), name, isTemporary: true, makePublic }
+    const plan = await this.#folders.use({ account, id }, folder =>
+      planPublication({ ...request, folder }, true, account),
+    )
     const { files, bytes, ownership, changes, gasWei, rentWei, skipped, foldersWithoutIndex, ruleNotes } =
       plan
     return {
@@ -184,8 +174,4 @@ export class VisitorRoutes implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#folders[Symbol.asyncDispose]()
   }
-}
-
-function nothingAt(path: string): Fault {
-  return new Fault('input/invalid', `there is nothing at ${path}`)
 }

@@ -52,7 +52,7 @@ export const actions: Readonly<Record<string, Action>> = {
       return { url: openable(context, links)[0], cid, expiresAt }
     }),
 
-  /** An earlier version, or a preview. */
+  /** The version is an earlier one or a preview. */
   async 'make-live'(context, { name, version }) {
     const request = {
       ...sessionOf(context),
@@ -136,29 +136,30 @@ type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promis
 /** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
 async function withFolder(
   context: ActionContext,
-  { name: typed, isEncrypted, makePublic, message }: Fields,
+  { name: typed, folder: id, isEncrypted, makePublic, message }: Fields,
   run: FolderAction,
 ): Promise<unknown> {
   const name = await siteLabel(textOf(typed))
-  const folder = context.folder()
   const note = textOf(message)
     .replace(/\p{Cc}+/gu, ' ')
     .trim()
     .slice(0, messageLengthMax)
-  const onProgress: OnProgress = event =>
-    context.page.onProgress({ ...event, title: event.title.replace(folder, 'the files') })
-  const request = {
-    ...sessionOf(context),
-    onProgress,
-    name,
-    folder,
-    isTemporary: true,
-    makePublic: makePublic === true,
-    ...(note !== '' && { source: { message: note } }),
-  }
-  if (isEncrypted !== true) return run(request, undefined)
-  const key = await readSiteKey(`${name}.${context.network.suffix}`, undefined)
-  return withEncryptedFolder(request, key, encrypted => run(encrypted, key))
+  return context.folders.use({ account: context.visitor.address, id }, async folder => {
+    const onProgress: OnProgress = event =>
+      context.page.onProgress({ ...event, title: event.title.replace(folder, 'the files') })
+    const request = {
+      ...sessionOf(context),
+      onProgress,
+      name,
+      folder,
+      isTemporary: true,
+      makePublic: makePublic === true,
+      ...(note !== '' && { source: { message: note } }),
+    }
+    if (isEncrypted !== true) return run(request, undefined)
+    const key = await readSiteKey(`${name}.${context.network.suffix}`, undefined)
+    return withEncryptedFolder(request, key, encrypted => run(encrypted, key))
+  })
 }
 
 function sessionOf(context: ActionContext): SessionOptions {

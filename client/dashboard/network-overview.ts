@@ -67,11 +67,9 @@ export interface VisitorOverview {
 }
 
 /** The changes and the cost of a publication, before anything is spent. */
-export interface PlanOverview {
+export interface PlanOverview
+  extends Pick<PublicationPlan, 'files' | 'bytes' | 'ownership' | 'foldersWithoutIndex' | 'ruleNotes'> {
   readonly name: string
-  readonly files: number
-  readonly bytes: number
-  readonly ownership: PublicationPlan['ownership']
   readonly gasWei: string
   readonly rentWei: string
   /** Only the first changes are listed. `changed` counts all of them. */
@@ -79,8 +77,6 @@ export interface PlanOverview {
   readonly changed: number
   /** Paths of files that are not published. */
   readonly skipped: readonly string[]
-  readonly foldersWithoutIndex: readonly string[]
-  readonly ruleNotes: readonly string[]
 }
 
 export async function networkOverview(network: Network): Promise<NetworkOverview> {

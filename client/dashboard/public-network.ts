@@ -3,10 +3,8 @@
 // Every page may request public data from edges. The rest comes from an endpoint of the chain.
 
 import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
-import type { JsonRoute } from '../../base/api/response.ts'
-import { readResponse } from '../../base/api/response.ts'
-import type { ResponseOf, Target } from '../../base/api/route.ts'
-import { targetOf } from '../../base/api/route.ts'
+import { type JsonRoute, readResponse } from '../../base/api/response.ts'
+import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { billIn } from '../../registry-contract/payments/io/read-payments.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'

@@ -29,6 +29,11 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import type { Metrics } from './prometheus-metrics.ts'
 
+/** Its disposal deletes the folders that visitors have sent. */
+export interface Dashboard extends AsyncDisposable {
+  readonly handler: Handler
+}
+
 const plainText = ['Content-Type', 'text/plain; charset=utf-8'] as const
 const levels = settingDefinitions['log.level'].pattern
 
@@ -39,13 +44,13 @@ const levels = settingDefinitions['log.level'].pattern
 export async function openAdmin(
   context: EdgeContext,
   lifecycle: Lifecycle,
-  dashboard?: Handler,
+  dashboard?: Dashboard,
 ): Promise<void> {
   const { settings, log, stack } = context
   const port = settings['admin.port']
   if (port === 0) return
   const address = settings['admin.address'] || loopbackOf(settings['edge.address'])
-  const ingress = createAdminHandler(lifecycle, log, dashboard)
+  const ingress = createAdminHandler(lifecycle, log, stack.use(dashboard)?.handler)
   let server: HttpServer
   try {
     // Its requests are not counted among those of clients.

@@ -6,8 +6,9 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { type CommandRequest, commandWords } from '../../client/dashboard/action-events.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { Dialog } from './dialog.tsx'
-import { Copyable, Field, type FormValues, valuesOf } from './fields.tsx'
+import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
 import { Difference } from './lists.tsx'
+import { useOnChange } from './on-change.tsx'
 import { toast } from './toasts.tsx'
 
 interface CommandButtonProps<Result> {
@@ -25,8 +26,6 @@ interface CommandButtonProps<Result> {
   readonly review?: 'dry-run' | ((values: FormValues) => readonly string[])
   /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
   readonly done: string | ((result: Result) => ComponentChildren)
-  /** It is called when the dialog closes after a command was started. */
-  readonly onChange?: () => void
   readonly children: ComponentChildren
 }
 
@@ -50,19 +49,9 @@ function lineOf(request: CommandRequest): string {
 }
 
 function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly onClose: () => void }) {
-  const {
-    title,
-    label,
-    confirm = label,
-    isDangerous,
-    typed,
-    command,
-    review,
-    done,
-    onChange,
-    onClose,
-  } = props
+  const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
   const action = useAction()
+  const onChange = useOnChange()
   const form = useRef<HTMLFormElement>(null)
   const hasStarted = useRef(false)
   const [values, setValues] = useState<FormValues>()
@@ -77,8 +66,8 @@ function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly on
     const dryRun = { ...request, options: { ...request!.options, 'dry-run': true } }
     setDifference((await action.run<{ difference: string[] }>('command', dryRun))?.difference)
   }
-  const submit = async (close: () => void): Promise<void> => {
-    const given = valuesOf(form.current!)
+  const submit = async (given: FormValues, close: () => void): Promise<void> => {
+    if (isBlocked || outcome !== undefined) return
     if (isToReview) return showDifference(given)
     hasStarted.current = true
     let result: Result | undefined
@@ -95,20 +84,13 @@ function CommandDialog<Result>(props: CommandButtonProps<Result> & { readonly on
     setDifference(undefined)
   }
   // A link in the dialog, or a newer list behind it, also ends the dialog.
-  useEffect(() => () => void (hasStarted.current && onChange?.()), [])
+  useEffect(() => () => void (hasStarted.current && onChange()), [])
   const isBlocked =
     action.isRunning || difference?.length === 0 || (typed !== undefined && values?.['typed'] !== typed)
   return (
     <Dialog title={title} onClose={onClose}>
       {close => (
-        <form
-          ref={form}
-          onInput={edited}
-          onSubmit={event => {
-            event.preventDefault()
-            if (!isBlocked && outcome === undefined) void submit(close)
-          }}
-        >
+        <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
           {outcome ? (
             <div class="stack" role="status">
               {typeof done === 'string' ? <p>{done}</p> : done(outcome.result)}

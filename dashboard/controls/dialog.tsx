@@ -21,3 +21,26 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     </dialog>
   )
 }
+
+interface PlainDialogProps extends Omit<DialogProps, 'children'> {
+  readonly closeLabel?: string
+  readonly children: ComponentChildren
+}
+
+/** This dialog runs no command, so it has only the button that closes it. */
+export function PlainDialog({ children, closeLabel = 'Close', ...props }: PlainDialogProps) {
+  return (
+    <Dialog {...props}>
+      {close => (
+        <div class="stack">
+          {children}
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              {closeLabel}
+            </button>
+          </div>
+        </div>
+      )}
+    </Dialog>
+  )
+}

@@ -55,15 +55,9 @@ export function Field({ label, hint, value = '', rows, choices, type = 'text', .
   )
 }
 
-export function Check({
-  name,
-  label,
-  isOn,
-}: {
-  readonly name: string
-  readonly label: string
-  readonly isOn?: boolean | undefined
-}) {
+type CheckProps = Pick<FieldProps, 'name' | 'label'> & { readonly isOn?: boolean | undefined }
+
+export function Check({ name, label, isOn }: CheckProps) {
   return (
     <label class="check">
       <input type="checkbox" name={name} defaultChecked={isOn} /> {label}
@@ -77,6 +71,32 @@ export type FormValues = Readonly<Record<string, string | undefined>>
 export function valuesOf(form: HTMLFormElement): FormValues {
   return Object.fromEntries(
     [...new FormData(form)].map(([name, value]) => [name, `${value}`.replaceAll('\r\n', '\n')]),
+  )
+}
+
+/** Makes a handler for `onSubmit`. */
+export const submitting =
+  (use: (values: FormValues, form: HTMLFormElement) => void) => (event: SubmitEvent) => {
+    event.preventDefault()
+    const form = event.currentTarget as HTMLFormElement
+    use(valuesOf(form), form)
+  }
+
+/** `search` gets the text in lower case. */
+export function Search({
+  label,
+  search,
+}: {
+  readonly label: string
+  readonly search: (text: string) => void
+}) {
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      onInput={event => search(event.currentTarget.value.toLowerCase())}
+    />
   )
 }
 

@@ -1,8 +1,9 @@
 // The parts that every page is made of: its heading, cards, tables and lists of facts.
 
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, VNode } from 'preact'
 import { hostText } from '../format-text.ts'
 import { useTitle } from '../route.tsx'
+import { Empty } from './states.tsx'
 
 interface HeadingProps {
   readonly title: string
@@ -32,7 +33,7 @@ export function Heading({ title, above, note, part, children }: HeadingProps) {
   )
 }
 
-interface CardProps {
+export interface CardProps {
   readonly title: string
   readonly note?: ComponentChildren
   readonly tools?: ComponentChildren
@@ -59,10 +60,13 @@ interface TableProps {
   /** A head may name its class after a colon. The column of buttons has the head `Actions`. */
   readonly heads: readonly string[]
   readonly class?: string
-  readonly children: ComponentChildren
+  /** It takes the place of a table without rows. A text becomes the title of an `Empty`. */
+  readonly empty?: string | VNode
+  readonly children: readonly ComponentChildren[]
 }
 
-export function Table({ heads, children, class: kind }: TableProps) {
+export function Table({ heads, children, empty, class: kind }: TableProps) {
+  if (empty && children.length === 0) return typeof empty === 'string' ? <Empty title={empty} /> : empty
   return (
     <table class={kind}>
       <thead>
@@ -82,11 +86,9 @@ export function Table({ heads, children, class: kind }: TableProps) {
   )
 }
 
-export function Facts({
-  rows,
-}: {
-  readonly rows: readonly (readonly [string, ComponentChildren] | false)[]
-}) {
+type Fact = readonly [what: string, value: ComponentChildren]
+
+export function Facts({ rows }: { readonly rows: readonly (Fact | false)[] }) {
   return (
     <dl class="facts">
       {rows.map(
@@ -127,5 +129,29 @@ export function Choice<Value>({ label, choices, value, choose }: ChoiceProps<Val
         </button>
       ))}
     </fieldset>
+  )
+}
+
+interface PagerProps<Start> {
+  /** These are the starts of the pages after the first one, up to the present page. */
+  readonly starts: readonly Start[]
+  readonly next: Start | null | undefined
+  readonly turn: (starts: readonly Start[]) => void
+}
+
+export function Pager<Start>({ starts, next = null, turn }: PagerProps<Start>) {
+  if (starts.length === 0 && next === null) return null
+  return (
+    <p class="buttons pager">
+      <span class="soft" role="status">
+        Page {starts.length + 1}
+      </span>
+      <button type="button" disabled={starts.length === 0} onClick={() => turn(starts.slice(0, -1))}>
+        Previous
+      </button>
+      <button type="button" disabled={next === null} onClick={() => turn([...starts, next!])}>
+        Next
+      </button>
+    </p>
   )
 }

@@ -1,6 +1,6 @@
 // What a part of the page shows in place of its content: that it waits, has nothing, or has failed.
 
-import type { ComponentChildren } from 'preact'
+import type { RenderableProps } from 'preact'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
   return (
@@ -24,6 +24,17 @@ export function Problem({ text }: { readonly text: string }) {
   )
 }
 
+export function Retry({ problem, reload }: { readonly problem: string; readonly reload: () => void }) {
+  return (
+    <div class="stack">
+      <Problem text={problem} />
+      <button type="button" onClick={reload}>
+        Try again
+      </button>
+    </div>
+  )
+}
+
 export function Warnings({ texts }: { readonly texts: readonly string[] }) {
   return (
     <>
@@ -36,13 +47,7 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
   )
 }
 
-export function Empty({
-  title,
-  children,
-}: {
-  readonly title: string
-  readonly children?: ComponentChildren
-}) {
+export function Empty({ title, children }: RenderableProps<{ readonly title: string }>) {
   return (
     <div class="empty">
       <b>{title}</b>
@@ -53,12 +58,6 @@ export function Empty({
 
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'plain'
 
-export function Badge({
-  tone = 'plain',
-  children,
-}: {
-  readonly tone?: Tone
-  readonly children: ComponentChildren
-}) {
+export function Badge({ tone = 'plain', children }: RenderableProps<{ readonly tone?: Tone }>) {
   return <span class={`badge ${tone}`}>{children}</span>
 }

@@ -2,9 +2,8 @@
 
 import { CommandButton } from '../controls/command-button.tsx'
 import { Field } from '../controls/fields.tsx'
-import { Card, Table } from '../controls/layout.tsx'
-import { Empty } from '../controls/states.tsx'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { Table } from '../controls/layout.tsx'
+import { ReadCard, useCommand } from '../wallet/use-command.tsx'
 
 /** This is the result of `inxt deny list`. */
 interface Rules {
@@ -28,7 +27,6 @@ export function DenyList({ server }: { readonly server: string }) {
         server,
       })}
       done="The edge applies the rule within seconds."
-      onChange={list.reload}
     >
       <p>
         This edge answers with status 451, and deletes the content. Other edges go on serving it. If none of
@@ -44,40 +42,34 @@ export function DenyList({ server }: { readonly server: string }) {
     </CommandButton>
   )
   return (
-    <Card
-      class="wide"
+    <ReadCard
       title="Deny list"
       note={others.length > 0 && `The edge also follows ${others.join(', ')}.`}
       tools={add}
+      of={list}
+      what="rules"
     >
-      <Read of={list} what="rules">
-        {({ rules }) =>
-          rules.length === 0 ? (
-            <Empty title="This edge has no rules of its own" />
-          ) : (
-            <Table class="rows" heads={['Rule', 'Reason', 'Actions']}>
-              {rules.map(({ rule, reason }) => (
-                <tr key={rule}>
-                  <td class="hash">{rule}</td>
-                  <td class="breaks">{reason}</td>
-                  <td class="actions">
-                    <CommandButton
-                      label="Lift"
-                      class="small"
-                      title="Lift the rule"
-                      command={() => ({ command: 'deny remove', arguments: [rule], server })}
-                      done="The edge drops the rule within seconds."
-                      onChange={list.reload}
-                    >
-                      <p class="breaks">The edge may store and serve {rule} again.</p>
-                    </CommandButton>
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          )
-        }
-      </Read>
-    </Card>
+      {({ rules }) => (
+        <Table empty="This edge has no rules of its own" class="rows" heads={['Rule', 'Reason', 'Actions']}>
+          {rules.map(({ rule, reason }) => (
+            <tr key={rule}>
+              <td class="hash">{rule}</td>
+              <td class="breaks">{reason}</td>
+              <td class="actions">
+                <CommandButton
+                  label="Lift"
+                  class="small"
+                  title="Lift the rule"
+                  command={() => ({ command: 'deny remove', arguments: [rule], server })}
+                  done="The edge drops the rule within seconds."
+                >
+                  <p class="breaks">The edge may store and serve {rule} again.</p>
+                </CommandButton>
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </ReadCard>
   )
 }

@@ -1,52 +1,35 @@
 // Asks which edges DNS names for a reader, and why.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { WhyResponse } from '../../base/api/edge.ts'
-import { ask } from '../api.ts'
+import { submitting } from '../controls/fields.tsx'
+import { Table } from '../controls/layout.tsx'
 import { Problem } from '../controls/states.tsx'
 import { msText } from '../format-text.ts'
-import { useNetwork } from './network-state.tsx'
+import { useAnswer } from '../use-polling.tsx'
 
+/** The question is repeated, so that the page shows how the answer changes when an edge is lost. */
 const repeatMs = 2000
+const heads = [
+  'Edge',
+  'In the answer',
+  'Distance:number',
+  'Load:number optional',
+  'Reputation:number optional',
+]
 
-interface AnswerProps {
-  readonly answer: WhyResponse | undefined
-  readonly setAnswer: (answer: WhyResponse | undefined) => void
+export function useDnsAnswer(suffix: string) {
+  const [typed, setTyped] = useState<Readonly<Record<string, string>>>()
+  // The first question is the page's own. Every network answers for its suffix.
+  const query = new URLSearchParams({ name: `${suffix}.`, ...typed })
+  const { answer, problem } = useAnswer<WhyResponse>('/why', `${query}`, 0, repeatMs)
+  return { answer: problem ? undefined : answer, problem: typed ? problem : '', setTyped }
 }
 
-export function Answer({ answer, setAnswer }: AnswerProps) {
-  const { suffix } = useNetwork()
-  const [firstQuestion] = useState({ name: `${suffix}.` })
-  const [problem, setProblem] = useState('')
-  // The first question is the page's own. Every network answers for its suffix.
-  const [question, setQuestion] = useState<Readonly<Record<string, string>>>(firstQuestion)
-  // Asked again and again, so that the page shows how the answer changes when an edge is lost.
-  useEffect(() => {
-    let timer = 0
-    let isOver = false
-    const repeat = async (): Promise<void> => {
-      try {
-        setAnswer(await ask<WhyResponse>('/why', question))
-        setProblem('')
-      } catch (error) {
-        setAnswer(undefined)
-        if (question === firstQuestion) return
-        setProblem((error as Error).message)
-      }
-      if (!isOver) timer = window.setTimeout(repeat, repeatMs)
-    }
-    void repeat()
-    return () => {
-      isOver = true
-      clearTimeout(timer)
-    }
-  }, [question, setAnswer])
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    const fields = [...new FormData(event.currentTarget as HTMLFormElement)]
-    const given = fields.filter(([, value]) => value !== '').map(([key, value]) => [key, `${value}`])
-    setQuestion({ ...firstQuestion, ...Object.fromEntries(given) })
-  }
+export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAnswer>) {
+  const submit = submitting(({ name, client }) =>
+    setTyped({ ...(name && { name }), ...(client && { client }) }),
+  )
   return (
     <>
       <form onSubmit={submit}>
@@ -66,30 +49,19 @@ export function Answer({ answer, setAnswer }: AnswerProps) {
         </p>
       )}
       {answer && (
-        <table>
-          <thead>
-            <tr>
-              <th>Edge</th>
-              <th>In the answer</th>
-              <th class="number">Distance</th>
-              <th class="number optional">Load</th>
-              <th class="number optional">Reputation</th>
+        <Table heads={heads}>
+          {answer.candidates.map(({ address, isChosen, reason, rttMs, load, reputation }) => (
+            <tr key={address}>
+              <td>{address}</td>
+              <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
+              <td class="number">{rttMs === null ? 'unknown' : msText(rttMs)}</td>
+              <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
+              <td class="number optional">
+                {reputation.evidence.length === 0 ? 'new' : reputation.score.toFixed(2)}
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {answer.candidates.map(({ address, isChosen, reason, rttMs, load, reputation }) => (
-              <tr key={address}>
-                <td>{address}</td>
-                <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
-                <td class="number">{rttMs === null ? 'unknown' : msText(rttMs)}</td>
-                <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
-                <td class="number optional">
-                  {reputation.evidence.length === 0 ? 'new' : reputation.score.toFixed(2)}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+        </Table>
       )}
     </>
   )

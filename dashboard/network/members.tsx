@@ -3,7 +3,8 @@
 import { CommandButton } from '../controls/command-button.tsx'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Heading, Table } from '../controls/layout.tsx'
-import { Badge, Empty } from '../controls/states.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { Badge } from '../controls/states.tsx'
 import { accountText, countText, timeText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -28,7 +29,6 @@ interface Membership {
 interface ListProps extends Membership {
   /** It is undefined unless the visitor operates the sequencer. */
   readonly server: string | undefined
-  readonly onChange: () => void
 }
 
 const roles = [
@@ -47,27 +47,27 @@ export function Members() {
     </>
   )
   return (
-    <>
+    <OnChange reload={list.reload}>
       <Heading title="Members" note={note}>
-        {server && <Invite server={server} onChange={list.reload} />}
+        {server && <Invite server={server} />}
       </Heading>
       <Read of={list} what="members">
         {found => (
           <div class="grid">
             <Card class="wide" title="People and servers">
-              <MemberTable {...found} server={server} onChange={list.reload} />
+              <MemberTable {...found} server={server} />
             </Card>
             <Card class="wide" title="Open invitations">
-              <Invitations {...found} server={server} onChange={list.reload} />
+              <Invitations {...found} server={server} />
             </Card>
           </div>
         )}
       </Read>
-    </>
+    </OnChange>
   )
 }
 
-function Invite({ server, onChange }: Pick<ListProps, 'onChange'> & { readonly server: string }) {
+function Invite({ server }: { readonly server: string }) {
   return (
     <CommandButton
       label="Invite"
@@ -90,7 +90,6 @@ function Invite({ server, onChange }: Pick<ListProps, 'onChange'> & { readonly s
           <Copyable text={invitation} />
         </>
       )}
-      onChange={onChange}
     >
       <Field label="The guest is" name="role" choices={roles} />
       <div class="fields">
@@ -101,7 +100,7 @@ function Invite({ server, onChange }: Pick<ListProps, 'onChange'> & { readonly s
   )
 }
 
-function MemberTable({ members, sequencer, server, onChange }: ListProps) {
+function MemberTable({ members, sequencer, server }: ListProps) {
   const heirsOf = (gone: string) =>
     members
       .filter(({ account }) => account !== gone)
@@ -138,7 +137,6 @@ function MemberTable({ members, sequencer, server, onChange }: ListProps) {
                   server,
                 })}
                 done={`${name} is removed.`}
-                onChange={onChange}
               >
                 <p>
                   {role === 'edge'
@@ -160,10 +158,13 @@ function MemberTable({ members, sequencer, server, onChange }: ListProps) {
   )
 }
 
-function Invitations({ invitations, server, onChange }: ListProps) {
-  if (invitations.length === 0) return <Empty title="No invitation is open" />
+function Invitations({ invitations, server }: ListProps) {
   return (
-    <Table class="rows" heads={['Invitation', 'For', 'Valid until', 'Left:number', 'Actions']}>
+    <Table
+      class="rows"
+      heads={['Invitation', 'For', 'Valid until', 'Left:number', 'Actions']}
+      empty="No invitation is open"
+    >
       {invitations.map(({ id, role, expiresAt, usesLeft }) => (
         <tr key={id}>
           <td class="hash">{id}</td>
@@ -179,7 +180,6 @@ function Invitations({ invitations, server, onChange }: ListProps) {
                 isDangerous
                 command={() => ({ command: 'network revoke', arguments: [id], server })}
                 done="The invitation is revoked."
-                onChange={onChange}
               >
                 <p>Nobody can join with it any more. Those who have used it stay members.</p>
               </CommandButton>

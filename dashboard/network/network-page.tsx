@@ -1,13 +1,12 @@
 // The edges of a network: their health and load, a map, and those that DNS names for a reader.
 
 import { useState } from 'preact/hooks'
-import type { WhyResponse } from '../../base/api/edge.ts'
 import { type EdgeFigures, isUp } from '../../client/dashboard/edge-summaries.ts'
 import { Card, Heading } from '../controls/layout.tsx'
 import { Figures } from '../figure-row.tsx'
 import { bytesText, rateText } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
-import { Answer } from './dns-answer.tsx'
+import { Answer, useDnsAnswer } from './dns-answer.tsx'
 import { checksOf, worstOf } from './edge-checks.ts'
 import { EdgeMap } from './edge-map.tsx'
 import { EdgeTable } from './edge-table.tsx'
@@ -16,7 +15,7 @@ import { useNetwork } from './network-state.tsx'
 export function NetworkPage() {
   const { edges, suffix, history } = useNetwork()
   const [selected, select] = useState<string>()
-  const [answer, setAnswer] = useState<WhyResponse>()
+  const dns = useDnsAnswer(suffix)
   const rates = history.at(-1)?.rates ?? {}
   const troubled = edges.filter(edge => worstOf(checksOf(edge, edges))).length
   const sumOf = (of: (report: EdgeFigures) => number): number =>
@@ -55,10 +54,10 @@ export function NetworkPage() {
           <EdgeTable edges={edges} rates={rates} selected={selected} />
         </Card>
         <Card class="map" title="Map" note="Distances match the round trips between the edges.">
-          <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={answer} />
+          <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={dns.answer} />
         </Card>
         <Card title="Which edges does a reader get?">
-          <Answer answer={answer} setAnswer={setAnswer} />
+          <Answer {...dns} />
         </Card>
       </div>
     </>

@@ -1,9 +1,9 @@
 // What the edges report, for all parts of the page. The reports of the last minutes are kept for the charts.
 
 import { createContext } from 'preact'
-import { useContext, useEffect, useState } from 'preact/hooks'
+import { useContext, useMemo, useRef } from 'preact/hooks'
 import type { NetworkOverview } from '../../client/dashboard/edge-summaries.ts'
-import { ask } from '../api.ts'
+import { useAnswer } from '../use-polling.tsx'
 import { type Rates, ratesBetween, type Sample } from './request-rates.ts'
 
 export interface NetworkState extends NetworkOverview {
@@ -18,32 +18,17 @@ export const NetworkContext = createContext<NetworkState | undefined>(undefined)
 export const useNetwork = (): NetworkState => useContext(NetworkContext)!
 
 export function useNetworkState(pollMs: number): { network: NetworkState | undefined; problem: string } {
-  const [network, setNetwork] = useState<NetworkState>()
-  const [problem, setProblem] = useState('')
-  useEffect(() => {
-    let timer = 0
-    let isOver = false
-    let last: Sample | undefined
-    const poll = async (): Promise<void> => {
-      try {
-        const sample = { overview: await ask<NetworkOverview>('/network'), at: performance.now() }
-        const added = last === undefined ? [] : [{ at: Date.now(), rates: ratesBetween(last, sample) }]
-        last = sample
-        setNetwork(before => ({
-          ...sample.overview,
-          history: [...(before?.history ?? []), ...added].slice(-historyMax),
-        }))
-        setProblem('')
-      } catch (error) {
-        setProblem((error as Error).message)
-      }
-      if (!isOver) timer = window.setTimeout(poll, pollMs)
-    }
-    void poll()
-    return () => {
-      isOver = true
-      clearTimeout(timer)
-    }
-  }, [pollMs])
+  const { answer: overview, problem } = useAnswer<NetworkOverview>('/network', '', 0, pollMs)
+  const last = useRef<Sample & Pick<NetworkState, 'history'> & { readonly pollMs: number }>(undefined)
+  const network = useMemo(() => {
+    if (overview === undefined) return undefined
+    const sample = { overview, at: performance.now() }
+    const before = last.current
+    // A new interval asks at once, so that sample may be too close to the last one for a rate.
+    const added = before?.pollMs === pollMs ? [{ at: Date.now(), rates: ratesBetween(before, sample) }] : []
+    const history = [...(before?.history ?? []), ...added].slice(-historyMax)
+    last.current = { ...sample, history, pollMs }
+    return { ...overview, history }
+  }, [overview])
   return { network, problem }
 }

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
+import { submitting } from '../controls/fields.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { timeText } from '../format-text.ts'
 import { type ActionState, ActionSteps, useAction } from '../wallet/action.tsx'
@@ -63,14 +64,11 @@ interface AmountFormProps {
 }
 
 function AmountForm({ name, label, button, isNeeded = false, action, onChange, children }: AmountFormProps) {
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    const form = event.currentTarget as HTMLFormElement
-    const amount = `${new FormData(form).get('amount')}`
+  const submit = submitting(async ({ amount }, form) => {
     if ((await action.run(name, { amount })) === undefined) return
     form.reset()
     onChange()
-  }
+  })
   return (
     <form class="amount" onSubmit={submit}>
       <label>

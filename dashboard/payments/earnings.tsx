@@ -2,14 +2,14 @@
 
 import { useState } from 'preact/hooks'
 import type { EarningsDetails, EarningsOverview } from '../../client/dashboard/payment-sums.ts'
-import { Card, Heading } from '../controls/layout.tsx'
+import { Card, Heading, Table } from '../controls/layout.tsx'
 import { Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { timeText } from '../format-text.ts'
 import { Health } from '../network/edge-table.tsx'
 import { useNetwork } from '../network/network-state.tsx'
-import { useAnswer } from '../use-polling.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { UseByDay } from './use-by-day.tsx'
@@ -23,7 +23,7 @@ export function Earnings() {
   const { edges } = useNetwork()
   const { visitor } = useVisitor()
   const [chosen, choose] = useState<string>()
-  const [round, setRound] = useState(0)
+  const [round, reload] = useRound()
   const [read, setRead] = useState<EarningsDetails>()
   const own = visitor?.edges ?? []
   const address = chosen ?? own[0] ?? edges[0]?.address
@@ -32,7 +32,7 @@ export function Earnings() {
   const details = read?.address === address ? read : undefined
   const onRead = (next: EarningsDetails): void => {
     setRead(next)
-    setRound(round + 1)
+    reload()
   }
   const edge = edges.find(one => one.address === address)
   const note = edge && (
@@ -111,13 +111,9 @@ function Claim({ edge, onRead }: ClaimProps) {
   )
 }
 
-function Summary({
-  paidWei,
-  details,
-}: {
-  readonly paidWei: string
-  readonly details: EarningsDetails | undefined
-}) {
+type SummaryProps = Pick<EarningsOverview, 'paidWei'> & { readonly details: EarningsDetails | undefined }
+
+function Summary({ paidWei, details }: SummaryProps) {
   const forecast = [
     'Forecast for 30 days',
     `${inxtText(details?.monthWei ?? '0')} INXT`,
@@ -152,25 +148,15 @@ function Days({ days }: Pick<EarningsDetails, 'days'>) {
 }
 
 function Payments({ earnings: { payments } }: { readonly earnings: EarningsOverview }) {
-  if (payments.length === 0) return <Empty title="Nothing was collected yet" />
   return (
-    <table>
-      <thead>
-        <tr>
-          <th>From</th>
-          <th>To</th>
-          <th class="number">INXT</th>
+    <Table heads={['From', 'To', 'INXT:number']} empty="Nothing was collected yet">
+      {payments.map(({ start, end, wei }) => (
+        <tr key={`${start} ${end} ${wei}`}>
+          <td>{timeText(start)}</td>
+          <td>{timeText(end)}</td>
+          <td class="number">{inxtText(wei)}</td>
         </tr>
-      </thead>
-      <tbody>
-        {payments.map(({ start, end, wei }) => (
-          <tr key={`${start} ${end} ${wei}`}>
-            <td>{timeText(start)}</td>
-            <td>{timeText(end)}</td>
-            <td class="number">{inxtText(wei)}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+      ))}
+    </Table>
   )
 }

@@ -5,14 +5,14 @@ import {
   type AccountDetails,
   type AccountOverview,
   spendingCsv,
-  type UseOfDay,
 } from '../../client/dashboard/payment-sums.ts'
+import { submitting } from '../controls/fields.tsx'
 import { Card, Heading } from '../controls/layout.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText, sumOf } from '../format-amounts.ts'
 import { dayText } from '../format-text.ts'
-import { useAnswer } from '../use-polling.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { AccountForms } from './account-forms.tsx'
@@ -21,15 +21,11 @@ import { UseByDay } from './use-by-day.tsx'
 export function Spending() {
   const { visitor } = useVisitor()
   const [typed, setTyped] = useState<string>()
-  const [round, setRound] = useState(0)
+  const [round, reload] = useRound()
   const shown = typed ?? visitor?.address
   const query = shown === undefined ? '' : `address=${shown}`
   const { answer, problem } = useAnswer<AccountOverview>('/account', query, round)
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    const { address } = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement))
-    setTyped(`${address}` || undefined)
-  }
+  const submit = submitting(({ address }) => setTyped(address?.trim() || undefined))
   const isOwn = answer !== undefined && answer.address === visitor?.address
   return (
     <>
@@ -45,13 +41,7 @@ export function Spending() {
         <div class="grid">
           <section class="wide stack" aria-label="Account">
             <Account account={answer} />
-            {isOwn && (
-              <AccountForms
-                account={answer}
-                inxtWei={visitor!.inxtWei}
-                onChange={() => setRound(round + 1)}
-              />
-            )}
+            {isOwn && <AccountForms account={answer} inxtWei={visitor!.inxtWei} onChange={reload} />}
           </section>
           <Card class="wide" title="Spending by day">
             {isOwn ? (
@@ -146,13 +136,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
   )
 }
 
-function SpendingTable({
-  address,
-  spending,
-}: {
-  readonly address: string
-  readonly spending: readonly UseOfDay[]
-}) {
+function SpendingTable({ address, spending }: Pick<AccountOverview, 'address' | 'spending'>) {
   if (spending.length === 0) return <Empty title="There are no costs to show for the last 30 days" />
   return (
     <>

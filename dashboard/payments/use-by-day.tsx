@@ -4,6 +4,7 @@
 import { useState } from 'preact/hooks'
 import type { Receipt, UseOfDay } from '../../client/dashboard/payment-sums.ts'
 import { Chart } from '../controls/chart.tsx'
+import { Table } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
 import { barsOf, inxtText, sumsByCause } from '../format-amounts.ts'
 
@@ -25,46 +26,36 @@ export function UseByDay({ rows, label }: UseByDayProps) {
         <DayChart rows={rows} label={label} />
         <Causes rows={rows} />
       </div>
-      <table>
-        <thead>
-          <tr>
-            <th>Day</th>
-            <th>Site</th>
-            <th>Service</th>
-            <th class="number">INXT</th>
-          </tr>
-        </thead>
-        <tbody>
-          {shown.flatMap(row => {
-            const isOpen = keyOf(row) === opened
-            const toggle = (): void => open(isOpen ? undefined : keyOf(row))
-            return [
-              <tr key={keyOf(row)}>
-                <td class="day">{row.day}</td>
-                <td>{row.site}</td>
-                <td>{row.service}</td>
-                <td class="number">
-                  {row.receipts === undefined ? (
-                    inxtText(row.wei)
-                  ) : (
-                    <button type="button" class="opens" aria-expanded={isOpen} onClick={toggle}>
-                      {inxtText(row.wei)}
-                      <span class="hidden"> INXT, receipts</span>
-                    </button>
-                  )}
+      <Table heads={['Day', 'Site', 'Service', 'INXT:number']}>
+        {shown.flatMap(row => {
+          const isOpen = keyOf(row) === opened
+          const toggle = (): void => open(isOpen ? undefined : keyOf(row))
+          return [
+            <tr key={keyOf(row)}>
+              <td class="day">{row.day}</td>
+              <td>{row.site}</td>
+              <td>{row.service}</td>
+              <td class="number">
+                {row.receipts === undefined ? (
+                  inxtText(row.wei)
+                ) : (
+                  <button type="button" class="opens" aria-expanded={isOpen} onClick={toggle}>
+                    {inxtText(row.wei)}
+                    <span class="hidden"> INXT, receipts</span>
+                  </button>
+                )}
+              </td>
+            </tr>,
+            isOpen && (
+              <tr key={`${keyOf(row)} receipts`} class="receipts">
+                <td colspan={4}>
+                  <Receipts receipts={row.receipts ?? []} />
                 </td>
-              </tr>,
-              isOpen && (
-                <tr key={`${keyOf(row)} receipts`} class="receipts">
-                  <td colspan={4}>
-                    <Receipts receipts={row.receipts ?? []} />
-                  </td>
-                </tr>
-              ),
-            ]
-          })}
-        </tbody>
-      </table>
+              </tr>
+            ),
+          ]
+        })}
+      </Table>
       {rows.length > shown.length && (
         <button type="button" onClick={() => showAll(true)}>
           Show all {rows.length} rows

@@ -6,7 +6,7 @@ import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, Field } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
-import { useAnswer } from '../use-polling.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import type { SiteProps } from './site-state.tsx'
 
@@ -15,8 +15,7 @@ const ways = [
   ['records', 'Keep my provider'],
 ] as const
 
-export function Domains(props: SiteProps) {
-  const { name, domains } = props.site
+export function Domains({ site: { name, domains } }: SiteProps) {
   const add = (
     <CommandButton
       label="Add a domain"
@@ -25,7 +24,6 @@ export function Domains(props: SiteProps) {
       confirm="Add"
       command={({ domain = '' }) => ({ command: 'domain claim', arguments: [domain.trim(), name] })}
       done="The domain is added."
-      onChange={props.onChange}
     >
       <p>
         Its visitors notice nothing until you change its name servers or its records. The next step shows how.
@@ -40,30 +38,26 @@ export function Domains(props: SiteProps) {
         {domains.length === 0 && <Empty title="No domain shows this site" />}
       </Card>
       {domains.map(domain => (
-        <Domain key={domain} domain={domain} {...props} />
+        <Domain key={domain} domain={domain} name={name} />
       ))}
     </>
   )
 }
 
-function Domain({ domain, site, onChange }: SiteProps & { readonly domain: string }) {
+function Domain({ domain, name }: { readonly domain: string; readonly name: string }) {
   const { visitor } = useVisitor()
-  const [round, setRound] = useState(0)
-  const { answer, problem } = useAnswer<DomainOverview>(
-    '/domain',
-    `name=${domain}&owner=${visitor!.address}`,
-    round,
-    30_000,
-  )
+  const [round, reload] = useRound()
+  const query = `name=${domain}&owner=${visitor!.address}`
+  const { answer, problem } = useAnswer<DomainOverview>('/domain', query, round, 30_000)
   const isActive = answer?.isServed || answer?.isConfirmedByText
   // The name servers may still be those of another provider.
   const activeText = answer?.isConfirmedByText ? 'Confirmed' : 'Active'
   const tools = (
     <>
-      <a class="button" href={`#sites/${site.name}/dns/${domain}`}>
+      <a class="button" href={`#sites/${name}/dns/${domain}`}>
         DNS records
       </a>
-      <button type="button" onClick={() => setRound(round + 1)}>
+      <button type="button" onClick={reload}>
         Check again
       </button>
       <CommandButton
@@ -77,7 +71,6 @@ function Domain({ domain, site, onChange }: SiteProps & { readonly domain: strin
           options: { 'drop-mx': dropMx !== undefined },
         })}
         done={`${domain} is removed.`}
-        onChange={onChange}
       >
         <p>
           The edges stop answering for {domain}, with all its records. If they are its name servers, its sites

@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { LoggedRequest } from '../../base/api/proxy.ts'
 import type { FunctionLogLine } from '../../client/function-log.ts'
+import { Search } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { bytesText, msText, timeText } from '../format-text.ts'
@@ -18,6 +19,26 @@ const kinds = [
   ['requests', 'Requests'],
   ['output', 'Functions and apps'],
 ] as const
+const views = {
+  requests: {
+    note: 'Edges record requests only while you watch, with shortened addresses.',
+    empty: 'Waiting for requests',
+    heads: [
+      'Time',
+      'Status',
+      'Request',
+      'Cache:optional',
+      'Duration:number optional',
+      'Size:number optional',
+      'Visitor:optional',
+    ],
+  },
+  output: {
+    note: 'This is what your code has printed.',
+    empty: 'Nothing was printed yet',
+    heads: ['Time', 'Level', 'Text'],
+  },
+}
 const linesMax = 300
 const drawMs = 250
 
@@ -73,12 +94,9 @@ function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
     'url' in line
       ? [line.method, line.url, line.status, line.cache, line.client].join(' ')
       : `${line.level} ${line.text}`
-  const shown = lines.filter(line => textOf(line).toLowerCase().includes(search.toLowerCase()))
+  const shown = lines.filter(line => textOf(line).toLowerCase().includes(search))
   const isLive = wanted && isReady
-  const note =
-    kind === 'requests'
-      ? 'Edges record requests only while you watch, with shortened addresses.'
-      : 'This is what your code has printed.'
+  const { note, empty, heads } = views[kind]
   return (
     <Card
       class="wide"
@@ -97,12 +115,7 @@ function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
         <Locked what="logs" unlock={() => setWanted(true)} />
       ) : (
         <div class="toolbar">
-          <input
-            type="search"
-            aria-label="Filter"
-            placeholder="Filter"
-            onInput={event => setSearch(event.currentTarget.value)}
-          />
+          <Search label="Filter" search={setSearch} />
           <span role="status">
             {isLive ? <Badge tone="good">Live</Badge> : !wanted && <Badge>Paused</Badge>}
           </span>
@@ -114,34 +127,9 @@ function Log({ name, kind }: { readonly name: string; readonly kind: Kind }) {
       <Problem text={problem} />
       <Warnings texts={warning ? [warning] : []} />
       {wanted && !isReady && !problem && <Loading text="Connecting to the edges…" />}
-      {isLive && shown.length === 0 && (
-        <Empty
-          title={
-            lines.length > 0
-              ? 'No line matches'
-              : kind === 'requests'
-                ? 'Waiting for requests'
-                : 'Nothing was printed yet'
-          }
-        />
-      )}
+      {isLive && shown.length === 0 && <Empty title={lines.length > 0 ? 'No line matches' : empty} />}
       {shown.length > 0 && (
-        <Table
-          class="log"
-          heads={
-            kind === 'requests'
-              ? [
-                  'Time',
-                  'Status',
-                  'Request',
-                  'Cache:optional',
-                  'Duration:number optional',
-                  'Size:number optional',
-                  'Visitor:optional',
-                ]
-              : ['Time', 'Level', 'Text']
-          }
-        >
+        <Table class="log" heads={heads}>
           {shown.map(line => (
             <Row key={line.id} line={line} />
           ))}

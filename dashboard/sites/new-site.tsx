@@ -4,19 +4,19 @@ import { Card, Heading } from '../controls/layout.tsx'
 import { ConnectServer } from './origin.tsx'
 import { Publish } from './publish.tsx'
 
-export function NewSite({ onChange }: { readonly onChange: () => void }) {
+export function NewSite() {
   return (
     <div class="narrow">
       <Heading title="New site" above={['Sites', '#sites']} />
       <div class="grid">
         <Card class="wide" title="Publish a folder" note="You see the changes before anything is published.">
-          <Publish onChange={onChange} />
+          <Publish />
         </Card>
         <Card
           class="wide"
           title="Or connect an existing server"
           note="The edges forward requests to it, and cache its responses."
-          tools={<ConnectServer onChange={onChange} />}
+          tools={<ConnectServer />}
         />
       </div>
     </div>

@@ -5,15 +5,15 @@ import type { OriginSettings } from '../../client/proxy/origin-settings.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card, Facts } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
 import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { ReadCard, useCommand } from '../wallet/use-command.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
 import { isPublished, type SiteProps } from './site-state.tsx'
 
 interface EditProps extends OriginSettings {
   readonly name: string
-  readonly onChange: () => void
 }
 
 const newVersion = 'The change is published as a new version, so you can roll it back.'
@@ -23,15 +23,11 @@ const linesOf = (text = ''): string[] =>
     .map(line => line.trim())
     .filter(Boolean)
 
-export function Origin({ site, onChange: changed }: SiteProps) {
+export function Origin({ site }: SiteProps) {
   const { name } = site
   const settings = useCommand<OriginSettings>({ command: 'origin', arguments: [name] })
-  const onChange = (): void => {
-    settings.reload()
-    changed()
-  }
   const found = settings.result
-  const props = found?.isEditable ? { ...found, name, onChange } : undefined
+  const props = found?.isEditable ? { ...found, name } : undefined
   const note =
     found &&
     found.origins.length > 0 &&
@@ -39,25 +35,24 @@ export function Origin({ site, onChange: changed }: SiteProps) {
     'The site has files too, so you change these settings in its folder.'
   return (
     <>
-      <Card
-        class="wide"
+      <ReadCard
         title="Origin"
         note={note}
         tools={props?.origins.length === 1 && <EditOrigin {...props} />}
+        of={settings}
+        what="settings"
       >
-        <Read of={settings} what="settings">
-          {({ origins, rules }) =>
-            origins.length === 0 ? (
-              <Empty title="This site has no origin">
-                <p>The edges can forward all its requests to a server of yours, and cache the responses.</p>
-                <ConnectServer site={site} onChange={onChange} />
-              </Empty>
-            ) : (
-              origins.map(origin => <OriginFacts key={origin} origin={origin} rules={rules} />)
-            )
-          }
-        </Read>
-      </Card>
+        {({ origins, rules }) =>
+          origins.length === 0 ? (
+            <Empty title="This site has no origin">
+              <p>The edges can forward all its requests to a server of yours, and cache the responses.</p>
+              <ConnectServer site={site} />
+            </Empty>
+          ) : (
+            origins.map(origin => <OriginFacts key={origin} origin={origin} rules={rules} />)
+          )
+        }
+      </ReadCard>
       {found && found.origins.length > 0 && (
         <>
           <Card
@@ -70,7 +65,13 @@ export function Origin({ site, onChange: changed }: SiteProps) {
             class="wide"
             title="Cache and access rules"
             note="They are in the public file _proxy.json."
-            tools={props && <EditRules {...props} />}
+            tools={
+              props && (
+                <OnChange reload={settings.reload}>
+                  <EditRules {...props} />
+                </OnChange>
+              )
+            }
           >
             {found.rules === '' ? (
               <p class="none">The site has no such file.</p>
@@ -106,7 +107,7 @@ function OriginFacts({ origin, rules }: { readonly origin: string; readonly rule
   )
 }
 
-function EditOrigin({ name, origins: [origin = ''], rules, onChange }: EditProps) {
+function EditOrigin({ name, origins: [origin = ''], rules }: EditProps) {
   const fields = readFields(rules, origin)
   const changeOf = ({ url = '', host = '', fallbacks = '', healthPath = '', ...boxes }: FormValues) => ({
     url: url.trim() === origin ? undefined : url.trim(),
@@ -138,7 +139,6 @@ function EditOrigin({ name, origins: [origin = ''], rules, onChange }: EditProps
         }
       }}
       done="The settings are live."
-      onChange={onChange}
     >
       <p>{newVersion}</p>
       <Field label="Server" name="url" value={origin} required />
@@ -167,7 +167,7 @@ function EditOrigin({ name, origins: [origin = ''], rules, onChange }: EditProps
   )
 }
 
-function EditRules({ name, rules, onChange }: EditProps) {
+function EditRules({ name, rules }: EditProps) {
   return (
     <CommandButton
       label="Edit the rules"
@@ -181,7 +181,6 @@ function EditRules({ name, rules, onChange }: EditProps) {
         input: text,
       })}
       done="The rules are live."
-      onChange={onChange}
     >
       <p>{newVersion} Everybody can read the file, so name secrets in it and never write their values.</p>
       <Field label="Rules" name="text" rows={14} value={rules || '{}'} required />
@@ -189,12 +188,9 @@ function EditRules({ name, rules, onChange }: EditProps) {
   )
 }
 
-function purged({
-  confirmed,
-  unconfirmed,
-  unsupported,
-  offline,
-}: PurgeResult & { readonly offline: string[] }) {
+type Purged = PurgeResult & { readonly offline: string[] }
+
+function purged({ confirmed, unconfirmed, unsupported, offline }: Purged) {
   const away = [...unconfirmed, ...offline]
   return (
     <>
@@ -253,10 +249,7 @@ function Purge({ name }: { readonly name: string }) {
 }
 
 /** Without a site, the dialog asks for a name, and never replaces what that name shows. */
-export function ConnectServer({
-  site,
-  onChange,
-}: Partial<Pick<SiteProps, 'site'>> & Pick<SiteProps, 'onChange'>) {
+export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
   const isReplaced = site !== undefined && isPublished(site)
   return (
     <CommandButton
@@ -274,7 +267,6 @@ export function ConnectServer({
           <a href={`#sites/${name}/origin`}>{name}</a> comes from your server now.
         </p>
       )}
-      onChange={onChange}
     >
       <p>
         The edges forward every request of the site to this server.

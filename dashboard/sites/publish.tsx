@@ -4,9 +4,11 @@ import { useState } from 'preact/hooks'
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import type { PlanOverview } from '../../client/dashboard/network-overview.ts'
 import { send } from '../api.ts'
+import { submitting } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Card, SiteLink } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
+import { useOnChange } from '../controls/on-change.tsx'
 import { Loading, Problem, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText } from '../format-amounts.ts'
@@ -18,27 +20,24 @@ import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from './site-file
 import type { SiteProps } from './site-state.tsx'
 import { changeLine } from './versions.tsx'
 
-export function NewVersion({ site, onChange }: SiteProps) {
+export function NewVersion({ site }: SiteProps) {
   return (
     <Card
       class="wide"
       title="Publish a folder"
       note="The folder replaces all files of the site. You see the changes first."
     >
-      <Publish fixedName={site.name} onChange={onChange} />
+      <Publish fixedName={site.name} />
     </Card>
   )
 }
 
-export function Publish({
-  fixedName,
-  onChange,
-}: Pick<SiteProps, 'onChange'> & { readonly fixedName?: string }) {
+export function Publish({ fixedName }: { readonly fixedName?: string }) {
   const { suffix, isPrivate } = useNetwork()
   const [name, setName] = useState(fixedName ?? '')
   const [message, setMessage] = useState('')
   const [files, setFiles] = useState<readonly SiteFile[]>([])
-  const [plan, setPlan] = useState<PlanOverview>()
+  const [plan, setPlan] = useState<PlanOverview & { readonly folder: string }>()
   const [settings, setSettings] = useState(noSettings)
   const [state, setState] = useState('')
   const [problem, setProblem] = useState('')
@@ -49,23 +48,24 @@ export function Publish({
     setPlan(undefined)
     setProblem(chosen.length === 0 ? 'This folder has no files to publish.' : '')
   }
-  const check = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
+  const check = submitting(async () => {
     setProblem('')
+    setPlan(undefined)
+    setState('Reading files…')
     try {
-      await sendFiles(files, sent => setState(`Reading files: ${sent} of ${files.length}`))
+      const folder = await sendFiles(files, sent => setState(`Reading files: ${sent} of ${files.length}`))
       setState('Comparing with the live version…')
-      setPlan(
-        await send<PlanOverview>('/plan', { name, isEncrypted, makePublic, edgeRules: edgeRules(settings) }),
-      )
+      const request = { name, folder, isEncrypted, makePublic, edgeRules: edgeRules(settings) }
+      setPlan({ ...(await send<PlanOverview>('/plan', request)), folder })
     } catch (error) {
       setProblem((error as Error).message)
     }
     setState('')
-  }
+  })
   return (
     <div class="stack">
-      <form class="stack" onSubmit={check}>
+      {/* A change during the upload would not be part of the plan that follows. */}
+      <form class="stack" inert={state !== ''} onSubmit={check}>
         {fixedName === undefined && (
           <label>
             Name of the site
@@ -111,8 +111,7 @@ export function Publish({
       {plan && (
         <Plan
           plan={plan}
-          fields={{ name: plan.name, isEncrypted, makePublic, message }}
-          onChange={onChange}
+          fields={{ name: plan.name, folder: plan.folder, isEncrypted, makePublic, message }}
         />
       )}
     </div>
@@ -164,7 +163,7 @@ const owners = {
   unknown: '',
 } as const
 
-interface PlanProps extends Pick<SiteProps, 'onChange'> {
+interface PlanProps {
   readonly plan: PlanOverview
   /** The action gets these. */
   readonly fields: object
@@ -175,7 +174,8 @@ interface Published {
   readonly url?: string
 }
 
-function Plan({ plan, fields, onChange }: PlanProps) {
+function Plan({ plan, fields }: PlanProps) {
+  const onChange = useOnChange()
   const action = useAction()
   const [published, setPublished] = useState<Published>()
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {

@@ -2,9 +2,10 @@
 
 import { useState } from 'preact/hooks'
 import { CommandButton } from '../controls/command-button.tsx'
-import { Check, download, Field, type FormValues } from '../controls/fields.tsx'
+import { Check, download, Field, type FormValues, Search } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
+import { OnChange } from '../controls/on-change.tsx'
 import { Badge, Empty, Problem } from '../controls/states.tsx'
 import { agoText, timeText } from '../format-text.ts'
 import { useAction } from '../wallet/action.tsx'
@@ -34,7 +35,6 @@ interface DnsChange {
 
 interface ZoneProps {
   readonly domain: string
-  readonly onChange: () => void
 }
 
 const examples: Readonly<Record<string, string>> = {
@@ -70,19 +70,11 @@ export function Records({ site: { name, domains }, below: [wanted] }: SiteProps)
   )
 }
 
-function Zone({
-  name,
-  domain,
-  domains,
-}: {
-  readonly name: string
-  readonly domain: string
-  readonly domains: readonly string[]
-}) {
+function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'name' | 'domains'>) {
   const list = useCommand<{ records: DnsRecord[] }>({ command: 'dns list', arguments: [domain] })
   const history = useCommand<{ changes: DnsChange[] }>({ command: 'dns history', arguments: [domain] })
   const exporting = useAction()
-  const onChange = (): void => {
+  const reload = (): void => {
     list.reload()
     history.reload()
   }
@@ -114,11 +106,11 @@ function Zone({
       <button type="button" onClick={save}>
         Export
       </button>
-      <RecordButton domain={domain} onChange={onChange} />
+      <RecordButton domain={domain} />
     </>
   )
   return (
-    <>
+    <OnChange reload={reload}>
       <Card
         class="wide"
         title={`Records of ${domain}`}
@@ -131,21 +123,21 @@ function Zone({
             records.length === 0 ? (
               <Empty title="The domain has no records of its own" />
             ) : (
-              <RecordTable domain={domain} records={records} onChange={onChange} />
+              <RecordTable domain={domain} records={records} />
             )
           }
         </Read>
       </Card>
       {history.result && history.result.changes.length > 0 && (
         <Card class="wide" title="History">
-          <History domain={domain} changes={history.result.changes} onChange={onChange} />
+          <History domain={domain} changes={history.result.changes} />
         </Card>
       )}
-    </>
+    </OnChange>
   )
 }
 
-function RecordTable({ domain, records, onChange }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
+function RecordTable({ domain, records }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
   const [search, setSearch] = useState('')
   const found = records.filter(({ name, type, data }) =>
     `${name} ${type} ${data}`.toLowerCase().includes(search),
@@ -154,12 +146,7 @@ function RecordTable({ domain, records, onChange }: ZoneProps & { readonly recor
     <>
       {(records.length > 10 || search !== '') && (
         <div class="toolbar">
-          <input
-            type="search"
-            aria-label="Search records"
-            placeholder="Search records"
-            onInput={event => setSearch(event.currentTarget.value.toLowerCase())}
-          />
+          <Search label="Search records" search={setSearch} />
         </div>
       )}
       <Table class="rows" heads={['Name', 'Type', 'Data', 'TTL:number', 'Actions']}>
@@ -184,7 +171,7 @@ function RecordTable({ domain, records, onChange }: ZoneProps & { readonly recor
               </td>
               <td class="number soft">{ttlS} s</td>
               <td class="actions">
-                <RecordButton domain={domain} record={record} onChange={onChange} />
+                <RecordButton domain={domain} record={record} />
                 <CommandButton
                   label="Delete"
                   class="small"
@@ -192,7 +179,6 @@ function RecordTable({ domain, records, onChange }: ZoneProps & { readonly recor
                   isDangerous
                   command={() => ({ command: 'dns remove', arguments: [domain, name, type, data] })}
                   done="The record is deleted."
-                  onChange={onChange}
                 >
                   <p>
                     Resolvers may keep the record for {ttlS} more seconds.
@@ -212,7 +198,7 @@ function RecordTable({ domain, records, onChange }: ZoneProps & { readonly recor
   )
 }
 
-function RecordButton({ domain, record, onChange }: ZoneProps & { readonly record?: DnsRecord }) {
+function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRecord }) {
   const command = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
     command: 'dns add',
     arguments: [domain, name.trim(), type, data.trim()],
@@ -234,7 +220,6 @@ function RecordButton({ domain, record, onChange }: ZoneProps & { readonly recor
       review="dry-run"
       command={command}
       done="The record is saved."
-      onChange={onChange}
     >
       <RecordFields record={record} />
     </CommandButton>
@@ -285,7 +270,7 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
   )
 }
 
-function History({ domain, changes, onChange }: ZoneProps & { readonly changes: readonly DnsChange[] }) {
+function History({ domain, changes }: ZoneProps & { readonly changes: readonly DnsChange[] }) {
   return (
     <Table class="rows" heads={['When', 'Change', 'Actions']}>
       {changes.map(({ id, at, by, note, difference }) => {
@@ -308,7 +293,6 @@ function History({ domain, changes, onChange }: ZoneProps & { readonly changes: 
                   review="dry-run"
                   command={() => ({ command: 'dns undo', arguments: [domain, id.slice(0, 16)] })}
                   done="The change is undone."
-                  onChange={onChange}
                 >
                   <p>A new change takes this one back. Later changes stay.</p>
                 </CommandButton>

@@ -4,11 +4,11 @@ import type { SecretListResponse } from '../../base/api/publisher.ts'
 import { CommandButton } from '../controls/command-button.tsx'
 import { Check, Copyable, download, Field } from '../controls/fields.tsx'
 import { Card, Facts, Table } from '../controls/layout.tsx'
-import { Badge, Empty } from '../controls/states.tsx'
+import { Badge } from '../controls/states.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { agoText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { ReadCard, useCommand } from '../wallet/use-command.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 /** `inxt secret list` marks the secrets of previews so. */
@@ -48,7 +48,6 @@ function SecretList({ name }: { readonly name: string }) {
         input: value,
       })}
       done="The secret is saved. Functions get it within ten seconds."
-      onChange={list.reload}
     >
       <p>
         The edges of the site can read it. The page never shows it again, and a secret of the same name is
@@ -60,54 +59,50 @@ function SecretList({ name }: { readonly name: string }) {
     </CommandButton>
   )
   return (
-    <Card class="wide" title="Secrets" note="Functions read them from env." tools={set('Add a secret')}>
-      <Read of={list} what="secrets">
-        {({ secrets }) =>
-          secrets.length === 0 ? (
-            <Empty title="The site has no secrets" />
-          ) : (
-            <Table class="rows" heads={['Name', 'For', 'Set', 'Actions']}>
-              {secrets.map(({ key: listed, at }) => {
-                const isPreview = listed.startsWith(previewMark)
-                const key = listed.slice(isPreview ? previewMark.length : 0)
-                return (
-                  <tr key={listed}>
-                    <td class="hash">{key}</td>
-                    <td>
-                      <Badge tone={isPreview ? 'plain' : 'info'}>
-                        {isPreview ? 'Previews' : 'Live site'}
-                      </Badge>
-                    </td>
-                    <td title={timeText(at)}>{agoText(at)}</td>
-                    <td class="actions">
-                      {set('Replace', key, isPreview)}
-                      <CommandButton
-                        label="Delete"
-                        class="small"
-                        title={`Delete ${key}`}
-                        isDangerous
-                        command={() => ({
-                          command: 'secret remove',
-                          arguments: [key, name],
-                          options: { preview: isPreview },
-                        })}
-                        done={`${key} is deleted.`}
-                        onChange={list.reload}
-                      >
-                        <p>
-                          Within ten seconds, functions and rules that need it fail. Its value cannot be
-                          restored.
-                        </p>
-                      </CommandButton>
-                    </td>
-                  </tr>
-                )
-              })}
-            </Table>
-          )
-        }
-      </Read>
-    </Card>
+    <ReadCard
+      title="Secrets"
+      note="Functions read them from env."
+      tools={set('Add a secret')}
+      of={list}
+      what="secrets"
+    >
+      {({ secrets }) => (
+        <Table empty="The site has no secrets" class="rows" heads={['Name', 'For', 'Set', 'Actions']}>
+          {secrets.map(({ key: listed, at }) => {
+            const isPreview = listed.startsWith(previewMark)
+            const key = listed.slice(isPreview ? previewMark.length : 0)
+            return (
+              <tr key={listed}>
+                <td class="hash">{key}</td>
+                <td>
+                  <Badge tone={isPreview ? 'plain' : 'info'}>{isPreview ? 'Previews' : 'Live site'}</Badge>
+                </td>
+                <td title={timeText(at)}>{agoText(at)}</td>
+                <td class="actions">
+                  {set('Replace', key, isPreview)}
+                  <CommandButton
+                    label="Delete"
+                    class="small"
+                    title={`Delete ${key}`}
+                    isDangerous
+                    command={() => ({
+                      command: 'secret remove',
+                      arguments: [key, name],
+                      options: { preview: isPreview },
+                    })}
+                    done={`${key} is deleted.`}
+                  >
+                    <p>
+                      Within ten seconds, functions and rules that need it fail. Its value cannot be restored.
+                    </p>
+                  </CommandButton>
+                </td>
+              </tr>
+            )
+          })}
+        </Table>
+      )}
+    </ReadCard>
   )
 }
 
@@ -128,7 +123,6 @@ function DeployKey({ name }: { readonly name: string }) {
           isDangerous
           command={() => ({ command: 'deploy-key revoke', arguments: [name] })}
           done="The deploy key is revoked."
-          onChange={list.reload}
         >
           <p>
             Build servers that have this key can no longer publish {name}. What they have published stays.
@@ -156,7 +150,6 @@ function DeployKey({ name }: { readonly name: string }) {
             </button>
           </>
         )}
-        onChange={list.reload}
       >
         <p>
           The key can publish {name}, and its code can then read the secrets and the stored values.
@@ -181,26 +174,25 @@ function DeployKey({ name }: { readonly name: string }) {
     </>
   )
   return (
-    <Card
-      class="wide"
+    <ReadCard
       title="Deploy key"
       note="With it, a build server publishes this site and no other."
       tools={tools}
+      of={list}
+      what="deploy key"
     >
-      <Read of={list} what="deploy key">
-        {() =>
-          key && (
-            <Facts
-              rows={[
-                ['Key', <code key="key">{key.address}</code>],
-                ['Scopes', ['publish', ...key.scopes].join(', ')],
-                !isPrivate && ['Balance', `${inxtText(key.ethWei)} ETH`],
-              ]}
-            />
-          )
-        }
-      </Read>
-    </Card>
+      {() =>
+        key && (
+          <Facts
+            rows={[
+              ['Key', <code key="key">{key.address}</code>],
+              ['Scopes', ['publish', ...key.scopes].join(', ')],
+              !isPrivate && ['Balance', `${inxtText(key.ethWei)} ETH`],
+            ]}
+          />
+        )
+      }
+    </ReadCard>
   )
 }
 

@@ -5,9 +5,10 @@ import { CommandButton } from '../controls/command-button.tsx'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { Badge, Empty, type Tone } from '../controls/states.tsx'
-import { countText, msText, timeText } from '../format-text.ts'
-import { Read, useCommand } from '../wallet/use-command.tsx'
+import { msText, timeText } from '../format-text.ts'
+import { ReadCard, useCommand } from '../wallet/use-command.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { applicationText, machineState } from './application-state.ts'
 import type { SiteProps } from './site-state.tsx'
 
 /** This is an entry in the result of `inxt service list`. */
@@ -26,26 +27,25 @@ const tones: Readonly<Record<string, Tone>> = {
   passing: 'good',
   starting: 'warning',
   unchecked: 'warning',
-  none: 'plain',
+  'earlier version': 'warning',
+  spare: 'plain',
   maintenance: 'plain',
 }
 
-export function Services(props: SiteProps) {
+const State = ({ state }: { readonly state: string }) => <Badge tone={tones[state] ?? 'bad'}>{state}</Badge>
+
+export function Services({ site: { name } }: SiteProps) {
   return (
     <>
-      <Application {...props} />
-      <ServiceList name={props.site.name} />
+      <Application name={name} />
+      <ServiceList name={name} />
     </>
   )
 }
 
-function Application({ site: { name }, onChange }: SiteProps) {
+function Application({ name }: { readonly name: string }) {
   const status = useCommand<ApplicationResponse>({ command: 'app status', arguments: [name] })
   const application = status.result
-  const changed = (): void => {
-    status.reload()
-    onChange()
-  }
   if (status.error?.code === 'name/invalid')
     return (
       <Card class="wide" title="Application">
@@ -55,7 +55,6 @@ function Application({ site: { name }, onChange }: SiteProps) {
         </Empty>
       </Card>
     )
-  const running = application?.machines.filter(({ state }) => state === 'running').length
   const tools = application && (
     <>
       <a class="button" href={`#sites/${name}/logs/output`}>
@@ -69,7 +68,6 @@ function Application({ site: { name }, onChange }: SiteProps) {
         title={`Scale ${name}`}
         command={({ count = '' }) => ({ command: 'app scale', arguments: [name, count] })}
         done="The machines run the application."
-        onChange={changed}
       >
         <p>The change is published as a new version. An application with volumes runs on one machine.</p>
         <Field label="Machines" name="count" type="number" min={1} value={application.count} required />
@@ -77,29 +75,28 @@ function Application({ site: { name }, onChange }: SiteProps) {
     </>
   )
   return (
-    <Card
-      class="wide"
+    <ReadCard
       title="Application"
-      note={application && `It runs on ${running} of ${countText(application.count, 'machine')}.`}
+      note={application && applicationText(application)}
       tools={tools}
+      of={status}
+      what="application"
     >
-      <Read of={status} what="application">
-        {({ machines }) => (
-          <Table class="rows" heads={['Machine', 'State', 'Round trip:number', 'Reason']}>
-            {machines.map(({ peer, edge, state, rttMs, why }) => (
-              <tr key={peer}>
-                <td>{edge}</td>
-                <td>
-                  <Badge tone={tones[state] ?? 'bad'}>{state === 'none' ? 'spare' : state}</Badge>
-                </td>
-                <td class="number">{rttMs !== null && msText(rttMs)}</td>
-                <td class="breaks">{why}</td>
-              </tr>
-            ))}
-          </Table>
-        )}
-      </Read>
-    </Card>
+      {({ root, machines }) => (
+        <Table class="rows" heads={['Machine', 'State', 'Round trip:number', 'Reason']}>
+          {machines.map(machine => (
+            <tr key={machine.peer}>
+              <td class="breaks">{machine.edge}</td>
+              <td>
+                <State state={machineState(machine, root)} />
+              </td>
+              <td class="number">{machine.rttMs !== null && msText(machine.rttMs)}</td>
+              <td class="breaks">{machine.why}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </ReadCard>
   )
 }
 
@@ -113,7 +110,7 @@ function ServiceList({ name }: { readonly name: string }) {
       </td>
       <td class="hash">{`${addresses.join(', ')} port ${port}`}</td>
       <td>
-        <Badge tone={tones[state] ?? 'bad'}>{state}</Badge>
+        <State state={state} />
       </td>
       <td class="optional day">{timeText(expiresAt)}</td>
       <td class="actions">
@@ -129,7 +126,6 @@ function ServiceList({ name }: { readonly name: string }) {
               options: { under: domain, type, host: addresses[0] },
             })}
             done="The service is removed."
-            onChange={list.reload}
           >
             <p>DNS stops naming this service. Its machine can register it again.</p>
           </CommandButton>
@@ -138,21 +134,19 @@ function ServiceList({ name }: { readonly name: string }) {
     </tr>
   )
   return (
-    <Card class="wide" title="Services" note="Clients find them by DNS below this site.">
-      <Read of={list} what="services">
-        {services =>
-          services.length === 0 ? (
-            <Empty title="No service is registered">
-              <p>Run this on the machine that offers one:</p>
-              <Copyable text={`inxt service register demo --type http --port 8000 --under ${name}`} />
-            </Empty>
-          ) : (
-            <Table class="rows" heads={['Service', 'Address', 'State', 'Until:optional', 'Actions']}>
-              {services.map(row)}
-            </Table>
-          )
-        }
-      </Read>
-    </Card>
+    <ReadCard title="Services" note="Clients find them by DNS below this site." of={list} what="services">
+      {services =>
+        services.length === 0 ? (
+          <Empty title="No service is registered">
+            <p>Run this on the machine that offers one:</p>
+            <Copyable text={`inxt service register demo --type http --port 8000 --under ${name}`} />
+          </Empty>
+        ) : (
+          <Table class="rows" heads={['Service', 'Address', 'State', 'Until:optional', 'Actions']}>
+            {services.map(row)}
+          </Table>
+        )
+      }
+    </ReadCard>
   )
 }

@@ -45,7 +45,7 @@ export function Settings(props: SiteProps) {
   )
 }
 
-function Renew({ site: { name }, onChange }: SiteProps) {
+function Renew({ site: { name } }: SiteProps) {
   return (
     <CommandButton
       label="Renew"
@@ -54,7 +54,6 @@ function Renew({ site: { name }, onChange }: SiteProps) {
       confirm="Show the cost"
       command={({ years }) => ({ command: 'name renew', arguments: [name], options: { years } })}
       done={`${name} is renewed.`}
-      onChange={onChange}
     >
       <p>The years are added to the present term. You see the rent and the fee before anything is paid.</p>
       <Field label="Years" name="years" type="number" min={1} value={1} required />
@@ -62,7 +61,7 @@ function Renew({ site: { name }, onChange }: SiteProps) {
   )
 }
 
-function Transfer({ site: { name }, onChange }: SiteProps) {
+function Transfer({ site: { name } }: SiteProps) {
   const { isPrivate = false } = useNetwork()
   const { address, members } = useVisitor().visitor!
   const nameOf = useAccountName()
@@ -82,7 +81,6 @@ function Transfer({ site: { name }, onChange }: SiteProps) {
       typed={name}
       command={commands}
       done={`${name} is transferred.`}
-      onChange={onChange}
     >
       <p>The new owner gets the name with its live version and its zone. Only they can give it back.</p>
       <p>
@@ -107,7 +105,7 @@ function Transfer({ site: { name }, onChange }: SiteProps) {
   )
 }
 
-function Unpublish({ site: { name, domains }, onChange }: SiteProps) {
+function Unpublish({ site: { name, domains } }: SiteProps) {
   return (
     <CommandButton
       label="Unpublish"
@@ -117,7 +115,6 @@ function Unpublish({ site: { name, domains }, onChange }: SiteProps) {
       typed={name}
       command={() => ({ command: 'unpublish', arguments: [name] })}
       done={`${name} is offline.`}
-      onChange={onChange}
     >
       <p>
         Visitors of {[name, ...domains].join(', ')} no longer get the site, and its functions and its

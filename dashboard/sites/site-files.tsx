@@ -57,17 +57,26 @@ async function childrenOf(folder: FileSystemDirectoryEntry): Promise<FileSystemE
   }
 }
 
-/** Rejects with the server's error, or that of a file that cannot be read. */
-export async function sendFiles(files: readonly SiteFile[], onSent: (count: number) => void): Promise<void> {
-  await send('/folder')
+/** Returns the id of the folder. Rejects with the server's error, or that of a file that cannot be read. */
+export async function sendFiles(
+  files: readonly SiteFile[],
+  onSent: (count: number) => void,
+): Promise<string> {
+  const { id } = await send<{ id: string }>('/folder')
   const left = [...files]
   let sent = 0
   const work = async (): Promise<void> => {
     for (let next = left.pop(); next !== undefined; next = left.pop()) {
-      const query = new URLSearchParams({ path: next.path })
+      const query = new URLSearchParams({ folder: id, path: next.path })
       await request(`/folder?${query}`, { method: 'PUT', body: next.file })
       onSent(++sent)
     }
   }
-  await Promise.all(Array.from({ length: sentAtOnce }, work))
+  const workers = Array.from({ length: sentAtOnce }, work)
+  // After a failure, no request may report progress any more.
+  await Promise.all(workers).finally(() => {
+    left.length = 0
+    return Promise.allSettled(workers)
+  })
+  return id
 }

@@ -2,83 +2,75 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedSite } from '../../client/dashboard/network-overview.ts'
+import type { SitePage } from '../../client/dashboard/site-pages.ts'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
-import { Copyable } from '../controls/fields.tsx'
+import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
-import { Heading, SiteLink } from '../controls/layout.tsx'
-import { Empty, Problem } from '../controls/states.tsx'
+import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
+import { Empty, Loading, Problem, Retry } from '../controls/states.tsx'
 import { agoText, countText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
-import { useAnswer } from '../use-polling.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useCommand } from '../wallet/use-command.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
 import { isPublished, SiteState } from './site-state.tsx'
 
-const pageSize = 12
 const days = 14
 const typingMs = 200
-/** The registry is searched for this many names of an account. */
-const listedMax = 200
+const repeatMs = 120_000
 
-export function SiteList({ sites }: { readonly sites: readonly ListedSite[] }) {
-  const [typed, setTyped] = useState('')
-  const [{ search, first }, setView] = useState({ search: '', first: 0 })
+export function SiteList() {
+  const owner = useVisitor().visitor!.address
+  // The text is undefined until the visitor searches. From then on, the field stays whatever is found.
+  const [typed, setTyped] = useState<string>()
+  const [{ search, starts }, setView] = useState({ search: '', starts: [] as readonly number[] })
+  const [round, reload] = useRound()
   useEffect(() => {
-    const timer = window.setTimeout(() => setView({ search: typed.trim().toLowerCase(), first: 0 }), typingMs)
+    if (typed === undefined) return undefined
+    const timer = window.setTimeout(() => setView({ search: typed.trim(), starts: [] }), typingMs)
     return () => clearTimeout(timer)
   }, [typed])
-  if (sites.length === 0) return <FirstSteps />
-  const found = sites.filter(({ name, domains }) => [name, ...domains].some(text => text.includes(search)))
-  const shown = found.slice(first, first + pageSize)
-  const turn = (by: number): void => setView({ search, first: first + by * pageSize })
-  const note =
-    countText(sites.length, 'site') + (sites.length >= listedMax ? '. Older ones may be missing.' : '')
+  const query = new URLSearchParams({ owner, search, first: `${starts.at(-1) ?? 0}` })
+  const { question, answer, problem } = useAnswer<SitePage<ListedSite>>(
+    '/site-page',
+    `${query}`,
+    round,
+    repeatMs,
+  )
+  const waiting = problem ? (
+    <Retry problem={problem} reload={reload} />
+  ) : (
+    <Loading text="Reading your sites…" />
+  )
+  if (answer === undefined && typed === undefined) return waiting
+  if (answer?.count === 0 && typed === undefined) return <FirstSteps />
+  // The answer to the question before stays until the new one arrives.
+  const isCurrent = question.endsWith(`?${query}`)
   return (
     <>
-      <Heading title="Your sites" note={note}>
-        {sites.length > 6 && (
-          <input
-            type="search"
-            aria-label="Search sites"
-            placeholder="Search"
-            onInput={event => setTyped(event.currentTarget.value)}
-          />
-        )}
+      <Heading title="Your sites" note={answer && countText(answer.count, 'site')}>
+        {(typed !== undefined || answer!.count > 6) && <Search label="Search sites" search={setTyped} />}
         <a class="button main" href="#sites/_new">
           New site
         </a>
       </Heading>
       <MemberKeyNotice />
-      {shown.length === 0 ? (
-        <Empty title="No site matches" />
-      ) : (
-        <Cards key={shown.map(({ name }) => name).join()} sites={shown} />
-      )}
-      {found.length > pageSize && (
-        <p class="buttons pager">
-          <span class="soft" role="status">
-            {first + 1}–{first + shown.length} of {found.length}
-          </span>
-          <button type="button" disabled={first === 0} onClick={() => turn(-1)}>
-            Previous
-          </button>
-          <button type="button" disabled={first + pageSize >= found.length} onClick={() => turn(1)}>
-            Next
-          </button>
-        </p>
-      )}
+      {answer === undefined && waiting}
+      {answer?.sites.length === 0 && <Empty title="No site matches" />}
+      {answer?.sites[0] && <Cards key={question} sites={answer.sites} />}
+      <Pager
+        starts={starts}
+        next={isCurrent ? answer?.next : null}
+        turn={turned => setView({ search, starts: turned })}
+      />
     </>
   )
 }
 
 function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
   const names = sites.map(({ name }) => name)
-  const { answer: times } = useAnswer<Record<string, number>>(
-    '/publications',
-    `names=${names.join()}`,
-    0,
-    120_000,
-  )
+  const { answer: times } = useAnswer<Record<string, number>>('/publications', `names=${names}`, 0, repeatMs)
   const counted = sites
     .filter(({ isOwner, expiresAt }) => isOwner && expiresAt > Date.now())
     .map(({ name }) => name)

@@ -12,8 +12,6 @@ export interface SiteProps {
   readonly below: readonly string[]
   /** It grows with each change. */
   readonly round: number
-  /** Call it after a change of the name, its versions or its domains. */
-  readonly onChange: () => void
 }
 
 /** A site that follows a source, such as an IPNS name, has no CID on the chain. */

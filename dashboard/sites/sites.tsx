@@ -1,11 +1,11 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
-import { useRef, useState } from 'preact/hooks'
 import type { ListedSite } from '../../client/dashboard/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, SiteLink } from '../controls/layout.tsx'
-import { Empty, Loading, Problem } from '../controls/states.tsx'
-import { useAnswer } from '../use-polling.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { Empty, Loading, Retry } from '../controls/states.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { Domains } from './domains.tsx'
 import { Logs } from './logs.tsx'
@@ -43,40 +43,25 @@ const parts = {
 } as const
 type PartName = keyof typeof parts
 
-export function Sites({ route: [name, part = 'overview', ...below] }: { readonly route: readonly string[] }) {
-  const { visitor } = useVisitor()
-  const [round, setRound] = useState(0)
-  const { answer: sites, problem } = useAnswer<ListedSite[]>(
-    '/sites',
-    `owner=${visitor!.address}`,
-    round,
-    repeatMs,
-  )
-  const lists = useRef({ present: sites, outdated: sites })
-  lists.current.present = sites
-  const onChange = (): void => {
-    lists.current.outdated = lists.current.present
-    setRound(before => before + 1)
-  }
-  if (name === newSite) return <NewSite onChange={onChange} />
-  const waiting = problem ? (
-    <div class="stack">
-      <Problem text={problem} />
-      <button type="button" onClick={onChange}>
-        Try again
-      </button>
-    </div>
-  ) : (
-    <Loading text="Reading your sites…" />
-  )
-  if (sites === undefined) return waiting
-  if (name === undefined) return <SiteList sites={sites} />
-  const site = sites.find(one => one.name === name)
-  if (site !== undefined) {
+export function Sites({ route: [name, ...route] }: { readonly route: readonly string[] }) {
+  if (name === undefined) return <SiteList />
+  return name === newSite ? <NewSite /> : <Site key={name} name={name} route={route} />
+}
+
+function Site({ name, route }: { readonly name: string; readonly route: readonly string[] }) {
+  const [part = 'overview', ...below] = route
+  const [round, reload] = useRound()
+  const query = new URLSearchParams({ owner: useVisitor().visitor!.address, name })
+  const { answer: site, problem } = useAnswer<ListedSite | null>('/own-site', `${query}`, round, repeatMs)
+  if (site === undefined) return problem ? <Retry problem={problem} reload={reload} /> : <Loading />
+  if (site !== null) {
     const known = Object.hasOwn(parts, part) ? (part as PartName) : 'overview'
-    return <SitePage key={name} site={site} part={known} below={below} round={round} onChange={onChange} />
+    return (
+      <OnChange reload={reload}>
+        <SitePage site={site} part={known} below={below} round={round} />
+      </OnChange>
+    )
   }
-  if (sites === lists.current.outdated) return waiting
   return (
     <>
       <Heading title={name} above={['Sites', '#sites']} />

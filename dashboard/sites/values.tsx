@@ -3,8 +3,9 @@
 import { useState } from 'preact/hooks'
 import type { ListedValues } from '../../client/site-values.ts'
 import { CommandButton } from '../controls/command-button.tsx'
-import { Check, Copyable, download, Field, valuesOf } from '../controls/fields.tsx'
-import { Card, Table } from '../controls/layout.tsx'
+import { Check, Copyable, download, Field, submitting } from '../controls/fields.tsx'
+import { Card, Pager, Table } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
 import { Empty } from '../controls/states.tsx'
 import { bytesText, timeText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
@@ -16,12 +17,10 @@ export function Values({ site: { name } }: SiteProps) {
   const [{ prefix, pages }, setRange] = useState({ prefix: '', pages: [] as readonly string[] })
   const options = { prefix, after: pages.at(-1), limit: `${pageSize}` }
   const list = useCommand<ListedValues>({ command: 'kv list', arguments: [name], options }, { signs: true })
-  const next = list.result?.next
-  const search = (event: SubmitEvent): void => {
-    event.preventDefault()
-    setRange({ prefix: valuesOf(event.currentTarget as HTMLFormElement)['prefix']!, pages: [] })
+  const search = submitting(({ prefix = '' }) => {
+    setRange({ prefix, pages: [] })
     list.reload()
-  }
+  })
   const add = (
     <CommandButton
       label="Add a value"
@@ -30,7 +29,6 @@ export function Values({ site: { name } }: SiteProps) {
       confirm="Save"
       command={({ key = '', value = '' }) => ({ command: 'kv put', arguments: [key, name], input: value })}
       done="The value is stored."
-      onChange={list.reload}
     >
       <p>Functions see it at once. A value with the same key is replaced.</p>
       <Field label="Key" name="key" required />
@@ -39,44 +37,33 @@ export function Values({ site: { name } }: SiteProps) {
   )
   return (
     <>
-      <Card class="wide" title="Stored values" note="Functions use them as env.KV." tools={add}>
-        <form class="toolbar" onSubmit={search}>
-          <input
-            type="search"
-            name="prefix"
-            aria-label="Beginning of the key"
-            placeholder="Beginning of the key"
+      <OnChange reload={list.reload}>
+        <Card class="wide" title="Stored values" note="Functions use them as env.KV." tools={add}>
+          <form class="toolbar" onSubmit={search}>
+            <input
+              type="search"
+              name="prefix"
+              aria-label="Beginning of the key"
+              placeholder="Beginning of the key"
+            />
+            <button type="submit">Search</button>
+          </form>
+          <Read of={list} what="keys">
+            {({ keys }) =>
+              keys.length === 0 ? (
+                <Empty title={prefix ? 'No key begins so' : 'The store is empty'} />
+              ) : (
+                <Keys name={name} keys={keys} />
+              )
+            }
+          </Read>
+          <Pager
+            starts={pages}
+            next={list.result?.next}
+            turn={turned => setRange({ prefix, pages: turned })}
           />
-          <button type="submit">Search</button>
-        </form>
-        <Read of={list} what="keys">
-          {({ keys }) =>
-            keys.length === 0 ? (
-              <Empty title={prefix ? 'No key begins so' : 'The store is empty'} />
-            ) : (
-              <Keys name={name} keys={keys} onChange={list.reload} />
-            )
-          }
-        </Read>
-        {(next !== undefined || pages.length > 0) && (
-          <p class="buttons pager">
-            <button
-              type="button"
-              disabled={pages.length === 0}
-              onClick={() => setRange({ prefix, pages: pages.slice(0, -1) })}
-            >
-              Previous
-            </button>
-            <button
-              type="button"
-              disabled={next === undefined}
-              onClick={() => setRange({ prefix, pages: [...pages, next!] })}
-            >
-              Next
-            </button>
-          </p>
-        )}
-      </Card>
+        </Card>
+      </OnChange>
       <Card
         class="wide"
         title="Redis"
@@ -87,11 +74,7 @@ export function Values({ site: { name } }: SiteProps) {
   )
 }
 
-function Keys({
-  name,
-  keys,
-  onChange,
-}: Pick<ListedValues, 'keys'> & { readonly name: string; readonly onChange: () => void }) {
+function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: string }) {
   return (
     <Table class="rows" heads={['Key', 'Expires', 'Actions']}>
       {keys.map(({ key, expiresAt }) => (
@@ -119,7 +102,6 @@ function Keys({
               isDangerous
               command={() => ({ command: 'kv delete', arguments: [key, name] })}
               done="The key is deleted."
-              onChange={onChange}
             >
               <p>Functions and Redis clients lose this value at once. It cannot be restored.</p>
             </CommandButton>

@@ -5,10 +5,10 @@ import { useState } from 'preact/hooks'
 import type { SiteOverview } from '../../client/dashboard/network-overview.ts'
 import type { FileChange } from '../../client/publish/compare-versions.ts'
 import { CommandButton } from '../controls/command-button.tsx'
-import { Dialog } from '../controls/dialog.tsx'
+import { PlainDialog } from '../controls/dialog.tsx'
 import { Card, SiteLink, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
-import { Badge, Empty, Loading, Problem } from '../controls/states.tsx'
+import { Badge, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
 import { Read, useCommand } from '../wallet/use-command.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
@@ -20,7 +20,6 @@ const heads = ['Version', 'Published', 'Size:number optional', 'Actions']
 const changesShown = 500
 
 export function Versions(props: SiteProps) {
-  const { site, onChange } = props
   const { answer, problem } = useVersions(props)
   if (answer === undefined)
     return problem ? <Problem text={problem} /> : <Loading text="Reading the versions…" />
@@ -29,7 +28,7 @@ export function Versions(props: SiteProps) {
   const makeLive = (version: Version, isPreview: boolean) =>
     version.cid !== null &&
     version.cid !== live && (
-      <MakeLive name={site.name} version={version} live={live} isPreview={isPreview} onChange={onChange} />
+      <MakeLive name={props.site.name} version={version} live={live} isPreview={isPreview} />
     )
   return (
     <>
@@ -49,32 +48,25 @@ export function Versions(props: SiteProps) {
         </Card>
       )}
       <Card class="wide" title="Versions" note="The last ten stay online at addresses of their own.">
-        {versions.length === 0 ? (
-          <Empty title="Nothing was published yet" />
-        ) : (
-          <Table heads={heads} class="rows versions">
-            {versions.map((version, i) => (
-              <Row
-                key={`${version.block} ${version.cid}`}
-                version={version}
-                before={versions[i + 1]?.cid ?? undefined}
-                isLive={i === 0}
-              >
-                {makeLive(version, false)}
-              </Row>
-            ))}
-          </Table>
-        )}
+        <Table heads={heads} class="rows versions" empty="Nothing was published yet">
+          {versions.map((version, i) => (
+            <Row
+              key={`${version.block} ${version.cid}`}
+              version={version}
+              before={versions[i + 1]?.cid ?? undefined}
+              isLive={i === 0}
+            >
+              {makeLive(version, false)}
+            </Row>
+          ))}
+        </Table>
       </Card>
     </>
   )
 }
 
-export function VersionSource({
-  version: { cid, follows, message, commit, branch, isModified },
-}: {
-  readonly version: Version
-}) {
+export function VersionSource({ version }: { readonly version: Version }) {
+  const { cid, follows, message, commit, branch, isModified } = version
   if (cid === null)
     return (
       <span class={follows ? 'source' : 'soft'}>
@@ -128,21 +120,12 @@ function Row({ version, before, isLive, children }: RowProps) {
         {'branchUrl' in version && version.branchUrl && <SiteLink url={version.branchUrl}>Branch</SiteLink>}
         {url && <SiteLink url={url}>Open</SiteLink>}
         {isCompared && (
-          <Dialog
+          <PlainDialog
             title={`From ${versionText(before!)} to ${versionText(cid!)}`}
             onClose={() => compare(false)}
           >
-            {close => (
-              <div class="stack">
-                <Changes before={before!} after={cid!} />
-                <div class="buttons">
-                  <button type="button" onClick={close}>
-                    Close
-                  </button>
-                </div>
-              </div>
-            )}
-          </Dialog>
+            <Changes before={before!} after={cid!} />
+          </PlainDialog>
         )}
       </td>
     </tr>
@@ -171,14 +154,14 @@ function Changes({ before, after }: { readonly before: string; readonly after: s
   )
 }
 
-interface MakeLiveProps extends Pick<SiteProps, 'onChange'> {
+interface MakeLiveProps {
   readonly name: string
   readonly version: Version
   readonly live: string | undefined
   readonly isPreview: boolean
 }
 
-function MakeLive({ name, version, live, isPreview, onChange }: MakeLiveProps) {
+function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
   const cid = version.cid!
   const label = isPreview ? 'Promote' : 'Roll back'
   return (
@@ -188,7 +171,6 @@ function MakeLive({ name, version, live, isPreview, onChange }: MakeLiveProps) {
       title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}
       command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
       done={`Version ${versionText(cid)} is live.`}
-      onChange={onChange}
     >
       <p>All visitors of {name} get this version. Secrets, stored values and DNS records stay as they are.</p>
       <VersionSource version={version} />

@@ -12,23 +12,13 @@ interface Question {
   readonly answer: (isYes: boolean) => void
 }
 
-export interface ActionState {
-  readonly isRunning: boolean
-  readonly steps: readonly ProgressEvent[]
-  readonly warnings: readonly string[]
-  readonly question: Question | undefined
-  readonly problem: string
-  /** Resolves with undefined if the action failed. */
-  readonly run: <Result>(name: string, fields: object) => Promise<Result | undefined>
-  /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
-  readonly hasWarned: () => boolean
-}
+export type ActionState = ReturnType<typeof useAction>
 
 /** Returns the text of a line of standard error that is a warning. */
 export const warningIn = (note: string): string | undefined =>
   /^\s*warning: (.*)/s.exec(note)?.[1]?.replace(/\s+/g, ' ')
 
-export function useAction(): ActionState {
+export function useAction() {
   const { act, refresh } = useVisitor()
   const [isRunning, setRunning] = useState(false)
   const [steps, setSteps] = useState<readonly ProgressEvent[]>([])
@@ -49,14 +39,15 @@ export function useAction(): ActionState {
       const details = notes.current.splice(0).join('\n').replace(/^\n+/, '')
       setQuestion((open.current = { details, text, answer }))
     })
-  const run: ActionState['run'] = async (name, fields) => {
+  /** Resolves with undefined if the action failed. */
+  const run = async <Result,>(name: string, fields: object): Promise<Result | undefined> => {
     notes.current = []
     setRunning(true)
     setSteps([])
     setWarnings([])
     setProblem('')
     try {
-      return await act(name, fields, {
+      return await act<Result>(name, fields, {
         ask,
         onProgress: event => setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
         onNote(note) {
@@ -72,15 +63,9 @@ export function useAction(): ActionState {
       refresh()
     }
   }
-  return {
-    isRunning,
-    steps,
-    warnings,
-    question,
-    problem,
-    run,
-    hasWarned: () => notes.current.some(warningIn),
-  }
+  /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
+  const hasWarned = (): boolean => notes.current.some(warningIn)
+  return { isRunning, steps, warnings, question, problem, run, hasWarned }
 }
 
 const marks = { running: '', done: '✓', failed: '✕' } as const

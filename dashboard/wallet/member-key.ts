@@ -1,5 +1,7 @@
 // The key of a member of a private network who joined on this page. Only the storage of the browser has it.
 
+import { hexOf } from '../format-text.ts'
+
 export interface MemberKey {
   readonly version: 1
   readonly privateKey: string
@@ -15,10 +17,7 @@ export function readMemberKey(suffix: string): MemberKey | undefined {
 export function openMemberKey(suffix: string): MemberKey {
   const known = readMemberKey(suffix)
   if (known !== undefined) return known
-  const digits = [...crypto.getRandomValues(new Uint8Array(32))].map(byte =>
-    byte.toString(16).padStart(2, '0'),
-  )
-  const key = { version: 1, privateKey: `0x${digits.join('')}` } as const
+  const key = { version: 1, privateKey: hexOf(crypto.getRandomValues(new Uint8Array(32))) } as const
   localStorage.setItem(itemOf(suffix), JSON.stringify(key))
   void navigator.storage?.persist().catch(() => {})
   return key

@@ -3,8 +3,8 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { LocalWallet } from '../../client/dashboard/network-overview.ts'
-import { Dialog } from '../controls/dialog.tsx'
-import { Copyable, download, Field, type FormValues, valuesOf } from '../controls/fields.tsx'
+import { PlainDialog } from '../controls/dialog.tsx'
+import { Copyable, download, Field, submitting } from '../controls/fields.tsx'
 import { Loading, Problem } from '../controls/states.tsx'
 import { accountText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
@@ -15,11 +15,6 @@ import { forgetMemberKey, openMemberKey, parseMemberKey, readMemberKey } from '.
 import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
 
 type Attempt = (signIn: () => Promise<void>) => void
-
-const submitting = (use: (values: FormValues) => void) => (event: SubmitEvent) => {
-  event.preventDefault()
-  use(valuesOf(event.currentTarget as HTMLFormElement))
-}
 
 /** Shows its content to a visitor who has signed in, and the ways to sign in to any other. */
 export function SignedIn({ children }: { readonly children: ComponentChildren }) {
@@ -162,18 +157,9 @@ export function VisitorAccount() {
           Sign in
         </button>
         {opened === 'sign-in' && (
-          <Dialog title="Sign in" onClose={close}>
-            {dismiss => (
-              <div class="stack">
-                <SignInChoices />
-                <div class="buttons">
-                  <button type="button" onClick={dismiss}>
-                    Cancel
-                  </button>
-                </div>
-              </div>
-            )}
-          </Dialog>
+          <PlainDialog title="Sign in" closeLabel="Cancel" onClose={close}>
+            <SignInChoices />
+          </PlainDialog>
         )}
       </div>
     )
@@ -192,19 +178,10 @@ export function VisitorAccount() {
         Sign out
       </button>
       {opened === 'account' && (
-        <Dialog title="Your account" onClose={close}>
-          {dismiss => (
-            <div class="stack">
-              <Copyable text={visitor.address} />
-              <MemberKeyNotice canForget />
-              <div class="buttons">
-                <button type="button" onClick={dismiss}>
-                  Close
-                </button>
-              </div>
-            </div>
-          )}
-        </Dialog>
+        <PlainDialog title="Your account" onClose={close}>
+          <Copyable text={visitor.address} />
+          <MemberKeyNotice canForget />
+        </PlainDialog>
       )}
     </div>
   )

@@ -6,7 +6,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { CommandRequest } from '../../client/dashboard/action-events.ts'
-import { Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
+import { Card, type CardProps } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { Empty, Loading, Retry, Warnings } from '../controls/states.tsx'
+import { useRound } from '../use-polling.tsx'
 import { warningIn } from './action.tsx'
 import { type ActionError, hasBrowserWallet, useVisitor } from './visitor.tsx'
 
@@ -35,7 +38,7 @@ export function useCommand<Result>(
 ): Reading<Result> {
   const { act, visitor } = useVisitor()
   const key = `${visitor?.address} ${JSON.stringify(request)}`
-  const [round, setRound] = useState(0)
+  const [round, reload] = useRound()
   const [outcome, setOutcome] = useState<Outcome>()
   const isWanted = !(signs && hasBrowserWallet()) || round > 0
   useEffect(() => {
@@ -59,7 +62,7 @@ export function useCommand<Result>(
     error: own?.error,
     warnings: own?.warnings ?? [],
     isLocked: request !== undefined && !isWanted && result === undefined,
-    reload: () => setRound(before => before + 1),
+    reload,
   }
 }
 
@@ -87,20 +90,30 @@ export function Read<Result>({
   children,
 }: ReadProps<Result>) {
   if (isLocked) return <Locked what={what} unlock={reload} />
-  if (error !== undefined)
-    return (
-      <div class="stack">
-        <Problem text={error.message} />
-        <button type="button" onClick={reload}>
-          Try again
-        </button>
-      </div>
-    )
+  if (error !== undefined) return <Retry problem={error.message} reload={reload} />
   if (result === undefined) return <Loading text={`Reading the ${what}…`} />
   return (
     <>
       <Warnings texts={warnings} />
       {children(result)}
     </>
+  )
+}
+
+/** The command runs again after a button in the card has changed something. */
+export function ReadCard<Result>({
+  of,
+  what,
+  children,
+  ...card
+}: ReadProps<Result> & Omit<CardProps, 'children'>) {
+  return (
+    <OnChange reload={of.reload}>
+      <Card class="wide" {...card}>
+        <Read of={of} what={what}>
+          {children}
+        </Read>
+      </Card>
+    </OnChange>
   )
 }

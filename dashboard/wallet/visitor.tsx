@@ -6,7 +6,7 @@ import { type ActionEvent, consentMethod, type WalletRequest } from '../../clien
 import type { VisitorOverview } from '../../client/dashboard/network-overview.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import { ask, endedText, request, send, token } from '../api.ts'
-import { accountText } from '../format-text.ts'
+import { accountText, hexOf } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
 import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
 
@@ -25,20 +25,7 @@ export type ActionError = Error & { readonly code?: string | undefined }
 /** The server signs with the wallet file of its machine, or with a member's key from the browser or from a file. */
 type KeySource = 'local' | 'member' | 'file'
 
-export interface VisitorState {
-  readonly wallets: readonly BrowserWallet[]
-  /** It is undefined before the sign-in. */
-  readonly visitor: VisitorOverview | undefined
-  /** The page has just opened, and looks for an earlier sign-in. */
-  readonly isResuming: boolean
-  readonly signIn: (wallet: BrowserWallet) => Promise<void>
-  readonly signInWith: (source: KeySource, fields: object) => Promise<void>
-  readonly signOut: () => void
-  /** Reads balances and edges again. */
-  readonly refresh: () => void
-  /** Runs an action of the server, whose requests the wallet answers. Rejects with an ActionError. */
-  readonly act: <Result>(name: string, fields: object, listeners: ActionListeners) => Promise<Result>
-}
+type VisitorState = ReturnType<typeof useVisitorState>
 
 const sourceItem = 'inxt-wallet'
 const codeItem = 'inxt-code'
@@ -98,14 +85,16 @@ export function useAccountName(): (address: string) => string {
   return address => visitor?.members[address.toLowerCase()] || accountText(address)
 }
 
-export function useVisitorState(): VisitorState {
+export function useVisitorState() {
   const [wallets, setWallets] = useState<readonly BrowserWallet[]>([])
   const [visitor, setVisitor] = useState<VisitorOverview>()
+  // The page has just opened, and looks for an earlier sign-in.
   const [isResuming, setResuming] = useState(!isSite)
   const known = useRef(wallets)
   known.current = wallets
   useEffect(() => watchWallets(wallet => setWallets(all => [...all, wallet])), [])
 
+  /** Reads balances and edges again. */
   const refresh = async (): Promise<void> => {
     if (token.read() === null) return
     await ask<VisitorOverview>('/visitor').then(setVisitor, ({ code }: ActionError) => {
@@ -124,11 +113,14 @@ export function useVisitorState(): VisitorState {
   const signIn = async ({ info, provider }: BrowserWallet): Promise<void> => {
     const [address] = (await provider.request({ method: 'eth_requestAccounts' })) as string[]
     const { nonce, text } = await send<{ nonce: string; text: string }>('/sign-in/text', { address })
-    const signature = await provider.request({ method: 'personal_sign', params: [hexOf(text), address] })
+    const signature = await provider.request({
+      method: 'personal_sign',
+      params: [hexOf(new TextEncoder().encode(text)), address],
+    })
     await admit('/sign-in', { nonce, signature }, info.rdns)
   }
 
-  const signInWith: VisitorState['signInWith'] = (source, fields) =>
+  const signInWith = (source: KeySource, fields: object): Promise<void> =>
     admit(source === 'local' ? '/sign-in/local' : '/sign-in/member', fields, source)
 
   useEffect(() => {
@@ -161,7 +153,8 @@ export function useVisitorState(): VisitorState {
     await send('/wallet', { id, ...outcome })
   }
 
-  const act: VisitorState['act'] = async (name, fields, listeners) => {
+  /** Runs an action of the server, whose requests the wallet answers. Rejects with an ActionError. */
+  const act = async <Result,>(name: string, fields: object, listeners: ActionListeners): Promise<Result> => {
     const init = { method: 'POST', body: JSON.stringify(fields), signal: listeners.signal ?? null }
     const response = await request(`/do/${name}`, init).catch((error: ActionError) => {
       if (error.code === 'wallet/refused') void refresh()
@@ -173,7 +166,7 @@ export function useVisitorState(): VisitorState {
       else if ('output' in event) listeners.onOutput?.(event.output)
       else if ('note' in event) listeners.onNote?.(event.note)
       else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
-      else if ('result' in event) return event.result as never
+      else if ('result' in event) return event.result as Result
       else
         throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
     }
@@ -181,10 +174,6 @@ export function useVisitorState(): VisitorState {
     throw new Error(endedText)
   }
   return { wallets, visitor, isResuming, signIn, signInWith, signOut, refresh, act }
-}
-
-function hexOf(text: string): string {
-  return `0x${[...new TextEncoder().encode(text)].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
 }
 
 async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
