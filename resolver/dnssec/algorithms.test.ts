@@ -9,7 +9,7 @@ import { dataOctets } from '../wire/rdata.ts'
 import { readZone } from '../zone/parse-zone-file.ts'
 import { algorithms, algorithmText, canSign, privateKeyBytes } from './algorithms.ts'
 import { dataOf } from './canonical-form.ts'
-import { dnskeyBytes, readDnskey, signingKey } from './dnskey.ts'
+import { dnskeyBytes, readDnskey, signingKey, verifyWithKey } from './dnskey.ts'
 import { parsePrivateFile, privateFile, sealedFile } from './key-file.ts'
 import { validateZone } from './validate-zone.ts'
 
@@ -88,4 +88,16 @@ describe('algorithms', () => {
     assert(typeof sealed.secret === 'function')
     assert.deepEqual(Buffer.from(sealed.secret('correct horse')), Buffer.from(secret))
   })
+})
+
+test('data that a short RSA key has signed does not pass as the signature of a longer key', () => {
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 1024 })
+  const own = signingKey(apex, true, algorithms.RSASHA256, privateKeyBytes(privateKey))
+  const other = { ...own, bytes: Uint8Array.of(3, 1, 0, 1, ...new Uint8Array(384).fill(0xff)) }
+  const forged = Buffer.from('forged records')
+  const padding = new Uint8Array(384 - 128 - own.bytes.length)
+  const data = Buffer.concat([padding, other.bytes, forged])
+  const signature = own.sign(data)
+  assert.ok(verifyWithKey(own, data, signature))
+  assert.ok(!verifyWithKey(other, forged, Buffer.concat([signature, own.bytes, padding])))
 })

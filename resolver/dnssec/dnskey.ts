@@ -8,6 +8,7 @@ import { createHash, type KeyObject, sign as signBytes, verify as verifyBytes } 
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { foldCase, type Name } from '../wire/name.ts'
+import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import {
   type Algorithm,
   algorithmText,
@@ -29,6 +30,8 @@ export const digestTypes = { SHA256: 2, SHA384: 4 } as const
 /** The two flags mark a zone key and a secure entry point (RFC 4034 §2.1.1). */
 const zoneBit = 0x0100
 const entryPointBit = 0x0001
+/** A revoked key must not sign the zone (RFC 5011 §7). */
+const revokedBit = 0x0080
 const dnskeyProtocol = 3
 
 export interface PublicKey {
@@ -49,6 +52,9 @@ export function flagsOf(entryPoint: boolean): number {
   return zoneBit | (entryPoint ? entryPointBit : 0)
 }
 
+export const isEntryPoint = ({ flags }: PublicKey): boolean => (flags & entryPointBit) !== 0
+export const isRevoked = ({ flags }: PublicKey): boolean => (flags & revokedBit) !== 0
+
 /** Returns the RDATA of DNSKEY and of CDNSKEY (RFC 4034 §2.1, RFC 7344 §3.2). */
 export function dnskeyBytes(key: Omit<PublicKey, 'tag' | 'zone'>): Uint8Array {
   return concatBytes([
@@ -64,6 +70,11 @@ export function readDnskey(zone: Name, rdata: Uint8Array): PublicKey | undefined
   const bytes = rdata.subarray(4)
   if (!isSupported(algorithm) || !isPublicKey(algorithm, bytes)) return undefined
   return { zone: foldCase(zone), flags: (rdata[0]! << 8) | rdata[1]!, algorithm, bytes, tag: keyTag(rdata) }
+}
+
+/** Returns the keys of a DNSKEY set that `readDnskey` accepts. */
+export function keysIn(zone: Name, data: readonly RecordData[]): PublicKey[] {
+  return data.flatMap(one => readDnskey(zone, dataOctets(one)) ?? [])
 }
 
 /** Computes the key tag of a DNSKEY's RDATA (RFC 4034 Appendix B). */
@@ -149,7 +160,10 @@ const validBytesMax = 1500
 /** Verifies `signature` over `data`; false for any malformed input. */
 export function verifyWithKey(key: PublicKey, data: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== signatureBytes(key.algorithm, key.bytes)) return false
-  const id = `${key.algorithm} ${latin1(concatBytes([signature, key.bytes, data]))}`
+  const octets = Buffer.concat([signature, key.bytes, data]).toString('latin1')
+  // RSA keys differ in length. Without the lengths, data that a short key signed could pose as a longer key
+  // and its data.
+  const id = `${key.algorithm} ${key.bytes.length} ${signature.length} ${octets}`
   if (valid.has(id)) return true
   const object = publicObject(key)
   if (object === 'invalid') return false
@@ -158,8 +172,4 @@ export function verifyWithKey(key: PublicKey, data: Uint8Array, signature: Uint8
   if (valid.size >= validMax) valid.clear()
   if (id.length <= validBytesMax) valid.add(id)
   return true
-}
-
-function latin1(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 }
