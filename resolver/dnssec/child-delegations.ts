@@ -7,11 +7,11 @@
 
 import { types } from '../wire/codes.ts'
 import { type Name, parentOf } from '../wire/name.ts'
-import { dataOctets, type RecordData } from '../wire/rdata.ts'
+import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Cut, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
 import { dataOf } from './canonical-form.ts'
-import { digestTypes, dsBytes, readDnskey } from './dnskey.ts'
+import { digestTypes, dsBytes, isEntryPoint, keysIn } from './dnskey.ts'
 
 /** `children` is called for every query and returns the same array while the zones are the same. */
 export function withDelegations(zone: Zone, children: () => readonly Zone[]): Zone {
@@ -69,23 +69,12 @@ function setAt(node: ZoneNode | undefined, type: number): Rrset | undefined {
 
 function dsSet(name: Name, node: ZoneNode | undefined): Rrset | undefined {
   const [wanted, keys] = [setAt(node, types.CDS), setAt(node, types.DNSKEY)]
-  const octets =
-    wanted?.data.map(dataOctets) ?? keys?.data.flatMap(data => entryPoint(name, data)).map(digest) ?? []
+  const entryPoints = keysIn(name, keys?.data ?? []).filter(isEntryPoint)
+  const octets = wanted?.data.map(dataOctets) ?? entryPoints.map(key => dsBytes(key, digestTypes.SHA256))
   // Algorithm 0 requests that no DS is published (RFC 8078 §4).
   const data = octets.filter(rdata => rdata[2] !== 0).map(rdata => dataOf(types.DS, rdata))
   const ttlS = (wanted ?? keys)?.ttlS
   return ttlS === undefined || data.length === 0
     ? undefined
     : { name, type: types.DS, ttlS, data, signatures: [] }
-}
-
-type Key = NonNullable<ReturnType<typeof readDnskey>>
-
-function entryPoint(name: Name, data: RecordData): Key[] {
-  const key = readDnskey(name, dataOctets(data))
-  return key !== undefined && (key.flags & 1) === 1 ? [key] : []
-}
-
-function digest(key: Key): Uint8Array {
-  return dsBytes(key, digestTypes.SHA256)
 }

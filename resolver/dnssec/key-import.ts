@@ -4,7 +4,7 @@
 // validating resolver. The state of each key follows from the times that `dnssec-keygen` and `dnssec-settime` write.
 
 import type { Name } from '../wire/name.ts'
-import type { PublicKey } from './dnskey.ts'
+import { isEntryPoint, isRevoked, type PublicKey } from './dnskey.ts'
 import type { Keyring } from './keyring.ts'
 import { defaultMethod, type KeyState, type Role, type State, timingOfUnknownZone } from './rollover.ts'
 
@@ -14,32 +14,20 @@ export interface KeyFiles {
   readonly text: string
 }
 
-interface Times {
-  readonly Created?: number
-  readonly Publish?: number
-  readonly Activate?: number
-  readonly Inactive?: number
-  readonly Delete?: number
-}
-
-/** RFC 5011: a revoked key must not sign the zone. */
-const revokeBit = 0x0080
-const entryPointBit = 0x0001
+type Times = Partial<Record<'Created' | 'Publish' | 'Activate' | 'Inactive' | 'Delete', number>>
 
 /** Returns undefined if there is no key that is still in use. */
 export function importKeys(zone: Name, files: readonly KeyFiles[], nowS: number): Keyring | undefined {
   const found = files
-    .filter(({ key }) => (key.flags & revokeBit) === 0)
+    .filter(({ key }) => !isRevoked(key))
     .map(({ key, text }) => ({ key, ...stateAt(timesIn(text), nowS) }))
     .filter(({ state }) => state !== 'removed')
   const [first] = found
   if (first === undefined) return undefined
   const isActive = found.some(({ state }) => state === 'active')
   const keys = found.map(({ key, state, sinceS }): KeyState => {
-    const hasZoneKey = found.some(
-      other => other.key.algorithm === key.algorithm && (other.key.flags & entryPointBit) === 0,
-    )
-    const role: Role = (key.flags & entryPointBit) === 0 ? 'zsk' : hasZoneKey ? 'ksk' : 'csk'
+    const hasZoneKey = found.some(other => other.key.algorithm === key.algorithm && !isEntryPoint(other.key))
+    const role: Role = !isEntryPoint(key) ? 'zsk' : hasZoneKey ? 'ksk' : 'csk'
     const { tag, algorithm } = key
     // Keys without times were made to be used at once.
     return { tag, role, method: defaultMethod(role), state: isActive ? state : 'active', sinceS, algorithm }

@@ -4,10 +4,12 @@
 // that went back or jumped ahead would end a waiting period early, or produce signatures that validators reject.
 // The timing fields in BIND's key files are not used, because they cannot hold the states of a rollover.
 
-import { Fault } from '../../base/fault.ts'
+import * as v from 'valibot'
+import { Fault, isFault } from '../../base/fault.ts'
+import { parseJson } from '../../base/schema.ts'
 import { foldCase, type Name, nameText, parseName } from '../wire/name.ts'
 import { type Algorithm, isSupported } from './algorithms.ts'
-import type { KeyState, Method, Role, State, Timing } from './rollover.ts'
+import { type KeyState, methods, roles, states, type Timing } from './rollover.ts'
 
 export interface Keyring {
   readonly zone: Name
@@ -21,22 +23,33 @@ export interface Keyring {
   readonly usedAtS: number
 }
 
-const roles: readonly Role[] = ['csk', 'ksk', 'zsk']
-const methods: readonly Method[] = ['pre-publish', 'double-signature', 'double-ds', 'algorithm']
-const states: readonly State[] = [
-  'generated',
-  'signing',
-  'announced',
-  'published',
-  'ready',
-  'active',
-  'retired',
-  'removed',
-]
-const timings = ['dnskeyTtlS', 'zoneTtlMaxS', 'dsTtlS', 'propagationS', 'parentPropagationS'] as const
-const keysMax = 100
-const secondsMax = 2 ** 40
 const version = 1
+const keysMax = 100
+const below = (limit: number) => v.pipe(v.number(), v.integer(), v.minValue(0), v.ltValue(limit))
+const seconds = below(2 ** 40)
+const algorithm = v.custom<Algorithm>(isSupported)
+
+const keyState = v.object({
+  tag: below(2 ** 16),
+  role: v.picklist(roles),
+  method: v.picklist(methods),
+  state: v.picklist(states),
+  sinceS: seconds,
+  dsSeenAtS: v.exactOptional(seconds),
+  algorithm: v.exactOptional(algorithm),
+})
+
+const content = v.object({
+  version: v.literal(version),
+  zone: v.string(),
+  algorithm,
+  keys: v.pipe(v.array(keyState), v.maxLength(keysMax)),
+  timing: v.object(
+    v.entriesFromList(['dnskeyTtlS', 'zoneTtlMaxS', 'dsTtlS', 'propagationS', 'parentPropagationS'], seconds),
+  ),
+  serial: v.exactOptional(below(2 ** 32)),
+  usedAtS: seconds,
+})
 
 export function keyringText(ring: Keyring): string {
   return `${JSON.stringify({ version, ...ring, zone: nameText(ring.zone) }, null, 2)}\n`
@@ -44,54 +57,14 @@ export function keyringText(ring: Keyring): string {
 
 /** Throws Fault `state/broken`. */
 export function parseKeyring(text: string, file: string): Keyring {
-  const broken = (what: string): Fault =>
-    new Fault('state/broken', `${file}: ${what}`, {
-      hint: 'Restore the file from a backup. A rollover cannot continue without it.',
-    })
-  let value: Record<string, unknown>
   try {
-    value = record(JSON.parse(text))
-  } catch {
-    throw broken('is not valid JSON')
+    const { version: _, zone, ...ring } = parseJson(content, text, 'state/broken', file)
+    return { zone: foldCase(parseName(zone)), ...ring }
+  } catch (cause) {
+    if (!isFault(cause)) throw cause
+    const hint = 'Restore the file from a backup. A rollover cannot continue without it.'
+    throw new Fault('state/broken', cause.message, { hint, cause })
   }
-  const { zone, algorithm, keys, timing, serial, usedAtS } = value
-  if (value['version'] !== version) throw broken(`version ${value['version']} is not supported`)
-  if (typeof zone !== 'string' || !isSeconds(usedAtS)) throw broken('has no zone name or no time of last use')
-  if (!isSupported(algorithm)) throw broken('algorithm')
-  if (serial !== undefined && !(isSeconds(serial) && serial < 2 ** 32)) throw broken('serial')
-  if (!Array.isArray(keys) || keys.length > keysMax || !keys.every(isKeyState)) throw broken('keys')
-  const times = record(timing)
-  if (!timings.every(name => isSeconds(times[name]))) throw broken('timing')
-  return {
-    zone: foldCase(parseName(zone)),
-    algorithm,
-    keys,
-    timing: times as unknown as Timing,
-    ...(serial !== undefined && { serial }),
-    usedAtS,
-  }
-}
-
-function record(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
-}
-
-function isSeconds(value: unknown): value is number {
-  return Number.isInteger(value) && (value as number) >= 0 && (value as number) < secondsMax
-}
-
-function isKeyState(value: unknown): value is KeyState {
-  const { tag, role, method, state, sinceS, dsSeenAtS, algorithm } = record(value)
-  return (
-    isSeconds(tag) &&
-    tag <= 0xffff &&
-    roles.includes(role as Role) &&
-    methods.includes(method as Method) &&
-    states.includes(state as State) &&
-    isSeconds(sinceS) &&
-    (dsSeenAtS === undefined || isSeconds(dsSeenAtS)) &&
-    (algorithm === undefined || isSupported(algorithm))
-  )
 }
 
 export function algorithmOf(ring: Keyring, state: KeyState): Algorithm {

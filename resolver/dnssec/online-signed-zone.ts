@@ -7,7 +7,17 @@
 
 import { assert } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
-import { childOf, foldCase, labelsOf, type Name, nameBytesMax, parentOf, rootName } from '../wire/name.ts'
+import {
+  ancestorOf,
+  childOf,
+  foldCase,
+  labelCount,
+  labelsOf,
+  type Name,
+  nameBytesMax,
+  parentOf,
+  rootName,
+} from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import { type Denial, wildcardOf } from '../zone/denial-proofs.ts'
 import type { Rrset } from '../zone/rrset.ts'
@@ -159,10 +169,7 @@ function denialOf(
     const present = before === parentOf(name) ? presentAt(before) : []
     return options.signer.sign(nsecSet(before, nameBeyond(name), present, ttlS()), nowS())
   }
-  const nearer = (name: Name, encloser: Name): Name => {
-    const labels = labelsOf(name.slice(0, name.length - encloser.length) as Name)
-    return childOf(labels.at(-1)!, encloser)
-  }
+  const nearer = (name: Name, encloser: Name): Name => ancestorOf(name, labelCount(encloser) + 1)
   return {
     compact: denial === 'compact',
     nodata: (name, type) => {

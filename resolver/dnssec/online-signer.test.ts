@@ -91,7 +91,7 @@ describe('online signing', () => {
       data: [dataOf(types.SOA, rdata)],
     }
     assert.equal(negativeTtlS(soa), 256)
-    const signed = signer().negativeSoa(soa, nowS)
+    const signed = signer().sign({ ...soa, ttlS: negativeTtlS(soa) }, nowS)
     assert.equal(signed.ttlS, 256)
     assert.equal(readSignature(signed.signatures[0]!).originalTtlS, 256)
     assert.equal(verifySignature(signed, signed.signatures[0]!, key, nowS), 'valid')

@@ -8,7 +8,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { types } from '../wire/codes.ts'
-import { foldCase, type Name } from '../wire/name.ts'
+import { foldCase, type Name, nameBytesMax } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { SigningKey } from './dnskey.ts'
@@ -35,8 +35,6 @@ export interface OnlineSigner {
   sign(set: Rrset, nowS: number): Rrset
   /** Denies the name, or all types except `present` at it, by one signed NSEC (RFC 9824 §3). */
   deny(denial: Denial, nowS: number): Rrset
-  /** Returns the SOA for a negative answer, with the TTL of the denial (RFC 2308 §5, RFC 9077). */
-  negativeSoa(soa: Rrset, nowS: number): Rrset
   /** This many signatures were made, and this many are cached. */
   readonly counts: { readonly signed: number; readonly kept: number }
 }
@@ -84,7 +82,6 @@ export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
       const found = present === 'none' ? [types.NXNAME] : present
       return sign(nsecSet(name, nameAfter(name), found, ttlS), nowS)
     },
-    negativeSoa: (soa, nowS) => sign({ ...soa, ttlS: negativeTtlS(soa) }, nowS),
     get counts() {
       return { signed, kept: cache.size }
     },
@@ -116,8 +113,6 @@ function latin1(data: RecordData): string {
   const octets = dataOctets(data)
   return `${octets.length} ${Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('latin1')}`
 }
-
-const nameBytesMax = 254
 
 /** Returns the first name after `name` in canonical order: `\000.name` if that is not too long. */
 export function nameAfter(name: Name): Name {

@@ -15,6 +15,7 @@ import { Fault } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
 import { compareNames, foldCase, isWithin, type Name, nameOctets, readName } from '../wire/name.ts'
 import { malformed, Reader } from '../wire/reader.ts'
+import { octets16 } from '../wire/writer.ts'
 import { isSupported } from './algorithms.ts'
 import {
   type AddressType,
@@ -38,10 +39,6 @@ function addressBytes(type: AddressType): number {
   return type === types.A ? 4 : 16
 }
 
-function u16(value: number): Uint8Array {
-  return Uint8Array.of(value >>> 8, value & 0xff)
-}
-
 function u32(value: number): Uint8Array {
   return Uint8Array.of(value >>> 24, (value >>> 16) & 0xff, (value >>> 8) & 0xff, value & 0xff)
 }
@@ -57,17 +54,17 @@ export function encodePresignedAddresses(presigned: PresignedAddresses): Uint8Ar
   const isShort = (signatureBytes ?? shortSignatureBytes) === shortSignatureBytes
   const parts = [Uint8Array.of(isShort ? versions.short : versions.withLength), nameOctets(zone)]
   for (const value of [serial, ttlS, inceptionAtS, expirationAtS]) parts.push(u32(value))
-  parts.push(Uint8Array.of(algorithm), u16(tag))
-  if (!isShort) parts.push(u16(signatureBytes!))
+  parts.push(Uint8Array.of(algorithm), octets16(tag))
+  if (!isShort) parts.push(octets16(signatureBytes!))
   parts.push(Uint8Array.of(owners.length), ...owners.map(nameOctets))
   for (const type of addressTypes) {
     const { addresses, sets } = families[type]
-    parts.push(u16(addresses.length), ...addresses)
+    parts.push(octets16(addresses.length), ...addresses)
     for (const owner of owners.keys()) {
       const own = sets.filter(set => set.owner === owner)
       parts.push(u32(own.length))
       for (const { members, earlierS, signature } of own) {
-        parts.push(Uint8Array.of(members.length), ...members.map(u16), u16(earlierS), signature)
+        parts.push(Uint8Array.of(members.length), ...members.map(octets16), octets16(earlierS), signature)
       }
     }
   }

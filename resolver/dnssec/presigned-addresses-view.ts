@@ -4,6 +4,7 @@
 // set is found by binary search, and loading the file only skips over the sets. Rejected: a table of all sets,
 // which blocked the server while it was built.
 
+import { toHex } from '../../base/bytes.ts'
 import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import { Reader } from '../wire/reader.ts'
@@ -55,7 +56,7 @@ export function viewPresignedAddresses(octets: Uint8Array): AddressChooser {
       if (owner < 0) return undefined
       const { addresses, positions, runs } = families[type]
       const best = ranked
-        .map(address => positions.get(hexOf(address)))
+        .map(address => positions.get(toHex(address)))
         .filter(position => position !== undefined)
       for (const chosen of [...combinations(best.slice(0, membersMax)), [0]]) {
         const members = chosen.sort((a, b) => a - b)
@@ -77,7 +78,7 @@ export function viewPresignedAddresses(octets: Uint8Array): AddressChooser {
 
 function viewFamily(reader: Reader, type: AddressType, { owners, signatureBytes }: Head): FamilyView {
   const addresses = readAddresses(reader, type)
-  const positions = new Map(addresses.map((address, position) => [hexOf(address), position]))
+  const positions = new Map(addresses.map((address, position) => [toHex(address), position]))
   const runs = owners.map(() => readRuns(reader, signatureBytes))
   return { addresses, positions, runs }
 }
@@ -117,10 +118,6 @@ function findSet(
     else high = middle - 1
   }
   return undefined
-}
-
-function hexOf(address: Uint8Array): string {
-  return Buffer.from(address.buffer, address.byteOffset, address.length).toString('hex')
 }
 
 /** Returns all three, then the best with one other, then the best alone, then the others alone. */

@@ -16,8 +16,8 @@ import { dataOf } from './canonical-form.ts'
 import type { PublicKey, SigningKey } from './dnskey.ts'
 import {
   readSignature,
-  type SignatureStatus,
   signatureHead,
+  signedLabelCount,
   signSet,
   type Validity,
   verifySignature,
@@ -93,7 +93,7 @@ export function addressSets(edges: number, near: (edge: number) => readonly numb
 export interface PresignPlan {
   readonly owners: readonly Name[]
   readonly edges: readonly AdmittedEdge[]
-  /** `usefulSets` makes these. */
+  /** `addressSets` makes these. */
   readonly sets: readonly (readonly number[])[]
   readonly serial: number
   readonly ttlS: number
@@ -160,30 +160,19 @@ export function signedRrset(
   signed: SignedMembers,
 ): Rrset {
   const { owner, members, earlierS, signature } = signed
-  const { zone, ttlS, algorithm, tag, inceptionAtS } = presigned
-  const expirationAtS = presigned.expirationAtS - earlierS
+  const { zone, ttlS } = presigned
   const name = presigned.owners[owner]!
   const data = members.map(member => dataOf(type, addresses[member]!))
-  const labels = labelsIn(name)
   const fields = {
+    ...presigned,
     covers: type,
-    algorithm,
-    labels,
+    labels: signedLabelCount(name),
     originalTtlS: ttlS,
-    tag,
     signer: zone,
-    inceptionAtS,
-    expirationAtS,
+    expirationAtS: presigned.expirationAtS - earlierS,
   }
   const rrsig = dataOf(types.RRSIG, Buffer.concat([signatureHead(fields), signature]))
   return { name, type, ttlS, data, signatures: [rrsig] }
-}
-
-/** A leading `*` does not count, as in RRSIG. */
-function labelsIn(name: Name): number {
-  let count = 0
-  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) count++
-  return name.startsWith('\x01*') ? count - 1 : count
 }
 
 /**
@@ -203,16 +192,13 @@ export function presignedFindings(
     const { addresses, sets } = presigned.families[type]
     for (const members of sets) {
       if (findings.length >= 10) return findings
-      const status = statusOf(signedRrset(presigned, type, addresses, members), key, nowS)
+      const set = signedRrset(presigned, type, addresses, members)
+      const status = verifySignature(set, set.signatures[0]!, key, nowS)
       if (status !== 'valid')
         findings.push(`${nameText(presigned.owners[members.owner]!)} ${members.members}: ${status}`)
     }
   }
   return findings
-}
-
-function statusOf(set: Rrset, key: PublicKey, nowS: number): SignatureStatus {
-  return verifySignature(set, set.signatures[0]!, key, nowS)
 }
 
 export function firstExpirationS({ expirationAtS, families }: PresignedAddresses): number {

@@ -12,8 +12,10 @@ import type { Algorithm } from './algorithms.ts'
 import type { KeyUse } from './sign-zone.ts'
 
 /** A CSK is one key for both purposes. */
-export type Role = 'csk' | 'ksk' | 'zsk'
-export type Method = 'pre-publish' | 'double-signature' | 'double-ds' | 'algorithm'
+export const roles = ['csk', 'ksk', 'zsk'] as const
+export type Role = (typeof roles)[number]
+export const methods = ['pre-publish', 'double-signature', 'double-ds', 'algorithm'] as const
+export type Method = (typeof methods)[number]
 
 /**
  * `generated`: not yet in any version of the zone. `signing`: signs the zone but is not published (algorithm
@@ -21,15 +23,17 @@ export type Method = 'pre-publish' | 'double-signature' | 'double-ds' | 'algorit
  * all caches. `ready`: in all caches, waits for its DS. `active`: in use. `retired`: kept until caches have
  * expired. `removed`: no longer used.
  */
-export type State =
-  | 'generated'
-  | 'signing'
-  | 'announced'
-  | 'published'
-  | 'ready'
-  | 'active'
-  | 'retired'
-  | 'removed'
+export const states = [
+  'generated',
+  'signing',
+  'announced',
+  'published',
+  'ready',
+  'active',
+  'retired',
+  'removed',
+] as const
+export type State = (typeof states)[number]
 
 export interface KeyState {
   readonly tag: number

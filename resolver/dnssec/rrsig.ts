@@ -5,7 +5,7 @@
 
 import { concatBytes } from '../../base/bytes.ts'
 import { types } from '../wire/codes.ts'
-import { foldCase, labelsOf, type Name } from '../wire/name.ts'
+import { ancestorOf, foldCase, labelCount, type Name } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import { malformed } from '../wire/reader.ts'
 import type { ResourceRecord } from '../wire/record.ts'
@@ -35,9 +35,8 @@ export type Covered = Pick<Rrset, 'name' | 'type' | 'ttlS' | 'data'>
 const headBytes = 18
 
 /** The root and a leading `*` do not count (RFC 4034 §3.1.3). */
-function labelCount(owner: Name): number {
-  const labels = labelsOf(owner)
-  return labels[0] === '*' ? labels.length - 1 : labels.length
+export function signedLabelCount(owner: Name): number {
+  return labelCount(owner) - (owner.startsWith('\x01*') ? 1 : 0)
 }
 
 /** RRSIG RDATA without the signature, which is the first part of the signed octets. */
@@ -59,7 +58,7 @@ export function signSet(set: Covered, key: SigningKey, validity: Validity): Reco
     ...validity,
     covers: set.type,
     algorithm: key.algorithm,
-    labels: labelCount(set.name),
+    labels: signedLabelCount(set.name),
     originalTtlS: set.ttlS,
     tag: key.tag,
     signer: key.zone,
@@ -97,7 +96,7 @@ function nameEnd(octets: Uint8Array): number {
 }
 
 /** Returns whether `a` precedes `b` modulo 2^32 (RFC 1982). */
-function isBefore(a: number, b: number): boolean {
+export function isBefore(a: number, b: number): boolean {
   return ((a - b) | 0) < 0
 }
 
@@ -134,27 +133,14 @@ export function verifySignature(
  * Returns the owner name that was signed: the wildcard if the name has more labels than the signature covers (§5.3.2).
  */
 function signedOwner(name: Name, labels: number): Name | undefined {
-  const count = labelCount(name)
+  const count = signedLabelCount(name)
   if (count < labels) return undefined
-  if (count === labels) return name
-  let rest = name
-  for (let drop = labelsOf(name).length - labels; drop > 0; drop--)
-    rest = rest.slice(1 + rest.charCodeAt(0)) as Name
-  return `\x01*${rest}` as Name
+  return count === labels ? name : (`\x01*${ancestorOf(name, labels)}` as Name)
 }
 
 /** Returns the records of a set, then its signatures with the same TTL (RFC 4034 §3). */
 export function recordsOf(set: Rrset, classCode: number): ResourceRecord[] {
   const { name, type, ttlS } = set
-  const record = (type: number, data: RecordData): ResourceRecord => ({
-    name,
-    type,
-    class: classCode,
-    ttlS,
-    data,
-  })
-  return [
-    ...set.data.map(data => record(type, data)),
-    ...set.signatures.map(data => record(types.RRSIG, data)),
-  ]
+  const ofType = (type: number) => (data: RecordData) => ({ name, type, class: classCode, ttlS, data })
+  return [...set.data.map(ofType(type)), ...set.signatures.map(ofType(types.RRSIG))]
 }

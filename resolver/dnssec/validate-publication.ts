@@ -8,16 +8,14 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name, nameText, parseName } from '../wire/name.ts'
-import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import type { PackedZone } from '../zone/binary-zone.ts'
 import { packZone } from '../zone/build-zone.ts'
 import { readZone } from '../zone/parse-zone-file.ts'
-import { type PublicKey, readDnskey } from './dnskey.ts'
 import { firstExpirationS, type PresignedAddresses, presignedFindings } from './presigned-addresses.ts'
 import { decodePresignedAddresses } from './presigned-addresses-codec.ts'
-import type { Validity } from './rrsig.ts'
-import { mostUrgent, spansOf, validateZone } from './validate-zone.ts'
+import { isBefore, type Validity } from './rrsig.ts'
+import { keysOf, mostUrgent, spansOf, validateZone } from './validate-zone.ts'
 
 /** The published folder has files with these names. */
 export const zoneFileName = 'zone'
@@ -118,7 +116,6 @@ function validateRecords(
  * Reported before other errors, because time alone may make such a version valid, or have ended its validity.
  */
 function timingRefusal(spans: readonly Validity[], nowS: number): ValidationResult | undefined {
-  const isBefore = (a: number, b: number): boolean => ((a - b) | 0) < 0
   const ended = spans.find(({ expirationAtS }) => isBefore(expirationAtS, nowS))
   if (ended !== undefined) {
     const validAtS = spans.reduce((first, { expirationAtS }) => Math.min(first, expirationAtS), nowS) - 1
@@ -131,11 +128,4 @@ function timingRefusal(spans: readonly Validity[], nowS: number): ValidationResu
 
 function instant(atS: number): string {
   return new Date(atS * 1000).toISOString()
-}
-
-function keysOf(records: readonly ResourceRecord[], apex: Name): PublicKey[] {
-  return records
-    .filter(({ name, type }) => type === types.DNSKEY && foldCase(name) === apex)
-    .map(({ data }) => readDnskey(apex, dataOctets(data)))
-    .filter(key => key !== undefined)
 }

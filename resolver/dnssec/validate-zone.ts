@@ -13,7 +13,7 @@ import type { ResourceRecord } from '../wire/record.ts'
 import { type Rrset, rrsetsOf } from '../zone/rrset.ts'
 import { isSupported } from './algorithms.ts'
 import { canonicalSet } from './canonical-form.ts'
-import { type PublicKey, readDnskey } from './dnskey.ts'
+import { keysIn, type PublicKey } from './dnskey.ts'
 import { type Nsec3Options, nsec3Chain, nsecChain, optOutChain, optOutFlag } from './nsec.ts'
 import { lifeLeftS, readSignature, type SignatureStatus, type Validity, verifySignature } from './rrsig.ts'
 import { authority, chainNames } from './sign-zone.ts'
@@ -50,10 +50,7 @@ const ranks: readonly Freshness[] = ['fresh', 'warning', 'alarm', 'expired']
 /** `apex` is in lower case. */
 export function validateZone(records: readonly ResourceRecord[], apex: Name, nowS: number): ZoneReport {
   const sets = rrsetsOf(records)
-  const keys = sets
-    .filter(set => isAt(set, apex, types.DNSKEY))
-    .flatMap(({ data }) => data.map(one => readDnskey(apex, dataOctets(one))))
-    .filter(key => key !== undefined)
+  const keys = keysOf(records, apex)
   const signatures = sets.flatMap(set => set.signatures)
   if (keys.length === 0 && signatures.length === 0)
     return { isSigned: false, findings: [], endsAtS: Number.POSITIVE_INFINITY, freshness: 'fresh' }
@@ -65,7 +62,11 @@ export function validateZone(records: readonly ResourceRecord[], apex: Name, now
   return { isSigned: true, findings, ...lifetimeOf(validities(signatures), nowS) }
 }
 
-function isAt({ name, type }: Rrset, apex: Name, wanted: number): boolean {
+export function keysOf(records: readonly ResourceRecord[], apex: Name): PublicKey[] {
+  return records.flatMap(record => (isAt(record, apex, types.DNSKEY) ? keysIn(apex, [record.data]) : []))
+}
+
+function isAt({ name, type }: Rrset | ResourceRecord, apex: Name, wanted: number): boolean {
   return type === wanted && foldCase(name) === apex
 }
 

@@ -3,6 +3,7 @@
 // The HTTP server belongs to edge/io; daemon/dns/doh-server.ts connects the two.
 
 import type { RespondLater } from '../io/serve-options.ts'
+import { messageBytesMax } from '../wire/writer.ts'
 import {
   freshnessS,
   isRejection,
@@ -29,21 +30,15 @@ export interface DohResponse {
   readonly body: Uint8Array
 }
 
-export interface DohHandlerOptions {
-  readonly respond: RespondLater
-  readonly path?: string
-}
-
 /** Clients use the path of the examples in RFC 8484 by default. */
-export const defaultDohPath = '/dns-query'
-const messageBytesMax = 65_535
+const path = '/dns-query'
 
 interface DohQuery {
   readonly packet: Uint8Array | Rejection
   readonly media: typeof messageMedia | typeof jsonMedia
 }
 
-export function createDohHandler({ respond, path = defaultDohPath }: DohHandlerOptions) {
+export function createDohHandler({ respond }: { readonly respond: RespondLater }) {
   const responseOf = (message: Uint8Array | undefined, media: DohQuery['media']): DohResponse => {
     if (message === undefined) return rejected({ status: 400, reason: 'not a DNS query' })
     const body = media === jsonMedia ? Buffer.from(jsonView(message)) : message
@@ -63,13 +58,13 @@ export function createDohHandler({ respond, path = defaultDohPath }: DohHandlerO
     return responseOf(message, media)
   }
   return (request: DohRequest): DohResponse | Promise<DohResponse> => {
-    const query = queryFromHead(request, path)
+    const query = queryFromHead(request)
     if (query !== 'in body') return answer(query, request.client)
     return queryFromBody(request.body).then(packet => answer({ packet, media: messageMedia }, request.client))
   }
 }
 
-function queryFromHead({ method, target, contentType }: DohRequest, path: string): DohQuery | 'in body' {
+function queryFromHead({ method, target, contentType }: DohRequest): DohQuery | 'in body' {
   const reject = (status: Rejection['status'], reason: string): DohQuery => {
     return { packet: { status, reason }, media: messageMedia }
   }

@@ -66,13 +66,7 @@ function flagsOf({ dnssecOk, compactOk }: Pick<Edns, 'dnssecOk' | 'compactOk'>):
 }
 
 /** The OPT of an answer has version 0. */
-export interface EdnsReply {
-  readonly udpBytesMax: number
-  readonly dnssecOk: boolean
-  readonly compactOk: boolean
-  readonly rcodeHigh: number
-  readonly options: readonly EdnsOption[]
-}
+export type EdnsReply = Required<Omit<Edns, 'version'>>
 
 /** Writes OPT at `at`, where there must be room. `paddingBytes` adds an option of that many zeros (RFC 7830). */
 export function writeOpt(bytes: Uint8Array, at: number, opt: EdnsReply, paddingBytes?: number): void {

@@ -21,7 +21,7 @@ export interface Field {
    * Throws Fault `bytes/malformed`.
    */
   read(reader: Reader, end: number): Uint8Array
-  /** Formats `octets`, which `take` returned before, for a zone file. */
+  /** Formats `octets`, which `read` returned before, for a zone file. */
   text(octets: Uint8Array): string
   /** Parses the zone file format. Throws Fault `config/invalid` or `name/invalid`. */
   parse(words: Words): Uint8Array
@@ -29,10 +29,7 @@ export interface Field {
   readonly foldsCase?: boolean
 }
 
-function rest(reader: Reader, end: number): Uint8Array {
-  if (end < reader.at) throw malformed('record data runs past its end')
-  return reader.take(end - reader.at)
-}
+export const rest = (reader: Reader, end: number): Uint8Array => reader.takeTo(end)
 
 function someRest(reader: Reader, end: number): Uint8Array {
   const octets = rest(reader, end)
@@ -68,7 +65,7 @@ export const u16 = (what: string): Field => whole(what, 2)
 export const u32 = (what: string): Field => whole(what, 4)
 
 /** A number that zone files may also write as a mnemonic. It is written as a number. */
-function coded(what: string, count: number, words: Readonly<Record<string, number>>): Field {
+export function coded(what: string, count: number, words: Readonly<Record<string, number>>): Field {
   const number = whole(what, count)
   return {
     ...number,
@@ -136,12 +133,7 @@ export const certificateType = coded('a certificate type', 2, {
 export const typeField: Field = {
   read: reader => reader.take(2),
   text: octets => typeText(numberIn(octets)),
-  parse(words) {
-    const raw = words.next('a type')
-    const type = parseType(raw)
-    if (type === undefined) throw syntaxError(`not a type: ${shown(raw)}`)
-    return octetsOf(type, 2)
-  },
+  parse: words => octetsOf(words.parsed('a type', parseType), 2),
 }
 
 /** Parses seconds: a number, or numbers with units such as `1d12h` (a BIND extension that all servers read). */
@@ -191,14 +183,13 @@ export const instant: Field = {
   },
 }
 
-const anyName: Field = {
+/** The canonical form keeps the case of this name. */
+export const nameAsIs: Field = {
   read: reader => nameOctets(readName(reader)),
   text: octets => nameText(Buffer.from(octets).toString('latin1', 0, octets.length - 1) as Name),
   parse: words => nameOctets(words.name('a name')),
 }
-/** The canonical form keeps the case of this name. */
-export const nameAsIs = anyName
-export const name: Field = { ...anyName, foldsCase: true }
+export const name: Field = { ...nameAsIs, foldsCase: true }
 
 function lengthBefore(octets: Uint8Array): Uint8Array {
   if (octets.length > 255) throw syntaxError(`a string of ${octets.length} octets; 255 at most`)
@@ -345,12 +336,7 @@ function address(count: number, what: string, parse: (text: string) => Uint8Arra
   return {
     read: reader => reader.take(count),
     text: addressText,
-    parse(words) {
-      const raw = words.next(what)
-      const octets = parse(raw)
-      if (octets === undefined) throw syntaxError(`not ${what}: ${shown(raw)}`)
-      return octets
-    },
+    parse: words => words.parsed(what, parse),
   }
 }
 

@@ -95,6 +95,19 @@ export function labelsOf(name: Name): string[] {
   return labels
 }
 
+export function labelCount(name: Name): number {
+  let count = 0
+  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) count++
+  return count
+}
+
+/** Returns the ancestor of `name` with `count` labels. */
+export function ancestorOf(name: Name, count: number): Name {
+  let start = 0
+  for (let left = labelCount(name); left > count; left--) start += 1 + name.charCodeAt(start)
+  return name.slice(start) as Name
+}
+
 /** Converts A–Z to a–z. `toLowerCase` alone would also change octets above 127 (RFC 4343 §3). */
 export function foldCase(name: Name): Name {
   if (!hasCapital(name)) return name

@@ -3,39 +3,23 @@
 import { concatBytes, fromHex, toHex } from '../../base/bytes.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { parseType, typeText } from './codes.ts'
-import { base64, type Field, nameAsIs, string, u8 } from './fields.ts'
+import { base64, coded, type Field, hex, nameAsIs, rest, string } from './fields.ts'
 import { nameOctets, readName } from './name.ts'
 import { malformed, Reader } from './reader.ts'
 import { octets16 } from './writer.ts'
-import { shown, syntaxError, type Words } from './zone-file-words.ts'
+import { syntaxError, type Words } from './zone-file-words.ts'
 
 const none = new Uint8Array(0)
 
-function restOf(reader: Reader, end: number): Uint8Array {
-  if (end < reader.at) throw malformed('record data runs past its end')
-  return reader.take(end - reader.at)
-}
-
-/** Calls `parse` and reports undefined as an error about `what`. */
-function required<T>(what: string, raw: string, parse: (raw: string) => T | undefined): T {
-  const value = parse(raw)
-  if (value === undefined) throw syntaxError(`not ${what}: ${shown(raw)}`)
-  return value
-}
-
 /** The key of KEY and SINK, which may be missing. */
 export const optionalBase64: Field = {
-  read: restOf,
+  read: rest,
   text: octets => (octets.length === 0 ? '' : base64.text(octets)),
   parse: words => (words.left === 0 ? none : base64.parse(words)),
 }
 
 /** Identifiers of Nimrod (EID, NIMLOC): hexadecimal that may contain spaces. */
-export const plainHex: Field = {
-  read: restOf,
-  text: octets => toHex(octets).toUpperCase(),
-  parse: words => required('hexadecimal', words.joined('hexadecimal'), fromHex),
-}
+export const plainHex: Field = { ...hex, read: rest }
 
 /** An ISDN address may have a subaddress (RFC 1183 §3.2). */
 export const isdnAddress: Field = {
@@ -53,18 +37,18 @@ export const isdnAddress: Field = {
 
 /** An OSI address (RFC 1706 §5): `0x47.0005.80`, where dots have no meaning. */
 export const nsap: Field = {
-  read: restOf,
+  read: rest,
   text: octets => `0x${toHex(octets)}`,
-  parse(words) {
-    const parse = (raw: string) => (/^0x/i.test(raw) ? fromHex(raw.slice(2).replaceAll('.', '')) : undefined)
-    return required('an NSAP address', words.next('an NSAP address'), parse)
-  },
+  parse: words =>
+    words.parsed('an NSAP address', raw =>
+      /^0x/i.test(raw) ? fromHex(raw.slice(2).replaceAll('.', '')) : undefined,
+    ),
 }
 
 /** An ATM address is `+` and digits (E.164), or hexadecimal with optional dots (AESA). */
 export const atmAddress: Field = {
   read(reader, end) {
-    const octets = restOf(reader, end)
+    const octets = rest(reader, end)
     const isNumber = octets[0] === 1 && /^[0-9]+$/.test(Buffer.from(octets.subarray(1)).toString('latin1'))
     if (!isNumber && (octets[0] !== 0 || octets.length === 1))
       throw malformed('an ATM address has no valid format')
@@ -72,37 +56,39 @@ export const atmAddress: Field = {
   },
   text: octets =>
     octets[0] === 1 ? `+${Buffer.from(octets.subarray(1)).toString('latin1')}` : toHex(octets.subarray(1)),
-  parse(words) {
-    const raw = words.next('an ATM address')
-    if (/^\+[0-9]+$/.test(raw)) return concatBytes([Uint8Array.of(1), Buffer.from(raw.slice(1), 'latin1')])
-    const octets = required('an ATM address', raw, raw => fromHex(raw.replaceAll('.', '')))
-    return concatBytes([Uint8Array.of(0), octets])
-  },
+  parse: words =>
+    words.parsed('an ATM address', raw => {
+      if (/^\+[0-9]+$/.test(raw)) return concatBytes([Uint8Array.of(1), Buffer.from(raw.slice(1), 'latin1')])
+      const octets = fromHex(raw.replaceAll('.', ''))
+      return octets && concatBytes([Uint8Array.of(0), octets])
+    }),
+}
+
+/** Returns the numbers of the bits that are set, the highest bit of an octet first. */
+function setBits(octets: Uint8Array): number[] {
+  const all = Array.from({ length: 8 * octets.length }, (_, bit) => bit)
+  return all.filter(bit => (octets[bit >>> 3]! & (0x80 >>> (bit & 7))) !== 0)
+}
+
+/** Takes all words as numbers of bits, and returns the shortest octets in which these are set. */
+function parseBits(words: Words, what: string, parse: (raw: string) => number | undefined): Uint8Array {
+  const octets: number[] = []
+  while (words.left > 0) {
+    const bit = words.parsed(what, parse)
+    octets[bit >>> 3] = (octets[bit >>> 3] ?? 0) | (0x80 >>> (bit & 7))
+  }
+  return Uint8Array.from(octets)
 }
 
 /** NXT, the predecessor of NSEC, has one bit for each type below 128 (RFC 2535 §5.2). */
 export const oldBitmap: Field = {
-  read: restOf,
-  text(octets) {
-    const types = Array.from({ length: 8 * octets.length }, (_, type) => type)
-    return types
-      .filter(type => (octets[type >>> 3]! & (0x80 >>> (type & 7))) !== 0)
-      .map(typeText)
-      .join(' ')
-  },
-  parse(words) {
-    const bits = new Uint8Array(16)
-    let length = 0
-    while (words.left > 0) {
-      const type = required('a type below 128', words.next('a type'), raw => {
-        const type = parseType(raw)
-        return type !== undefined && type < 128 ? type : undefined
-      })
-      bits[type >>> 3]! |= 0x80 >>> (type & 7)
-      length = Math.max(length, (type >>> 3) + 1)
-    }
-    return bits.slice(0, length)
-  },
+  read: rest,
+  text: octets => setBits(octets).map(typeText).join(' '),
+  parse: words =>
+    parseBits(words, 'a type below 128', raw => {
+      const type = parseType(raw)
+      return type !== undefined && type < 128 ? type : undefined
+    }),
 }
 
 const protocols: Readonly<Record<string, number>> = { tcp: 6, udp: 17 }
@@ -135,24 +121,15 @@ const services: Readonly<Record<string, number>> = {
 
 /** WKS has a protocol and ports (RFC 1035 §3.4.2). */
 export const wellKnownServices: Field = {
-  read: restOf,
-  text(octets) {
-    const ports = Array.from({ length: 8 * (octets.length - 1) }, (_, port) => port)
-    const open = ports.filter(port => (octets[1 + (port >>> 3)]! & (0x80 >>> (port & 7))) !== 0)
-    return [octets[0]!, ...open].join(' ')
-  },
+  read: rest,
+  text: octets => [octets[0]!, ...setBits(octets.subarray(1))].join(' '),
   parse(words) {
     const code = (table: Readonly<Record<string, number>>, max: number) => (raw: string) => {
       const value = table[raw.toLowerCase()] ?? (/^[0-9]{1,5}$/.test(raw) ? Number(raw) : undefined)
       return value !== undefined && value <= max ? value : undefined
     }
-    const protocol = required('a protocol', words.next('a protocol'), code(protocols, 255))
-    const ports: number[] = []
-    while (words.left > 0) ports.push(required('a service', words.next(''), code(services, 65_535)))
-    const octets = new Uint8Array(ports.length === 0 ? 1 : 2 + (Math.max(...ports) >>> 3))
-    octets[0] = protocol
-    for (const port of ports) octets[1 + (port >>> 3)]! |= 0x80 >>> (port & 7)
-    return octets
+    const protocol = words.parsed('a protocol', code(protocols, 255))
+    return concatBytes([Uint8Array.of(protocol), parseBits(words, 'a service', code(services, 65_535))])
   },
 }
 
@@ -172,7 +149,7 @@ export const prefixedAddress: Field = {
   },
   parse(words) {
     const length = words.number('a prefix length', 128)
-    const suffix = length === 128 ? none : required('an IPv6 address', words.next('a suffix'), parseIpv6)
+    const suffix = length === 128 ? none : words.parsed('an IPv6 address', parseIpv6)
     const bytes = suffix.slice(length >>> 3)
     if (bytes.length > 0) bytes[0]! &= 0xff >>> (length & 7)
     return concatBytes([Uint8Array.of(length), bytes, length > 0 ? nameAsIs.parse(words) : none])
@@ -202,7 +179,7 @@ export const addressPrefixes: Field = {
   },
   parse(words) {
     const items: Uint8Array[] = []
-    while (words.left > 0) items.push(required('an address prefix', words.next(''), parsePrefix))
+    while (words.left > 0) items.push(words.parsed('an address prefix', parsePrefix))
     return concatBytes(items)
   },
 }
@@ -228,9 +205,8 @@ const gateway = {
     type === 0 ? '.' : type === 3 ? nameAsIs.text(octets) : addressText(octets),
   parse(words: Words, type: number): Uint8Array {
     if (type === 3) return nameAsIs.parse(words)
-    const raw = words.next('a gateway')
-    if (type === 0) return required('"."', raw, raw => (raw === '.' ? none : undefined))
-    return required('a gateway', raw, type === 1 ? parseIpv4 : parseIpv6)
+    if (type === 0) return words.parsed('"."', raw => (raw === '.' ? none : undefined))
+    return words.parsed('a gateway', type === 1 ? parseIpv4 : parseIpv6)
   },
 }
 
@@ -238,7 +214,7 @@ const gateway = {
 export const ipsecKey: Field = {
   read(reader, end) {
     const head = reader.take(3)
-    return concatBytes([head, gateway.read(reader, head[1]!), restOf(reader, end)])
+    return concatBytes([head, gateway.read(reader, head[1]!), rest(reader, end)])
   },
   text(octets) {
     const reader = new Reader(octets)
@@ -293,7 +269,7 @@ export const hostIdentity: Field = {
   },
   parse(words) {
     const algorithm = words.number('an algorithm', 255)
-    const tag = required('a host identity tag', words.next('a host identity tag'), fromHex)
+    const tag = words.parsed('a host identity tag', fromHex)
     const key = Buffer.from(words.next('a public key'), 'base64')
     if (tag.length > 255 || key.length === 0) throw syntaxError('HIP needs a tag and a public key')
     const servers: Uint8Array[] = []
@@ -307,7 +283,7 @@ export const locator: Field = {
   read: reader => reader.take(8),
   text: octets => [0, 2, 4, 6].map(i => ((octets[i]! << 8) | octets[i + 1]!).toString(16)).join(':'),
   parse: words =>
-    required('four groups of hexadecimal digits', words.next('a locator'), raw => {
+    words.parsed('four groups of hexadecimal digits', raw => {
       const groups = raw.split(':')
       if (groups.length !== 4 || !groups.every(group => /^[0-9a-f]{1,4}$/i.test(group))) return undefined
       return concatBytes(groups.map(group => octets16(Number.parseInt(group, 16))))
@@ -316,7 +292,7 @@ export const locator: Field = {
 
 /** DOA without data is written as `-`. */
 export const dashedBase64: Field = {
-  read: restOf,
+  read: rest,
   text: octets => (octets.length === 0 ? '-' : base64.text(octets)),
   parse(words) {
     if (words.peek() !== '-') return base64.parse(words)
@@ -326,11 +302,4 @@ export const dashedBase64: Field = {
 }
 
 /** RFC 9859 §2.1 defines the schemes of DSYNC. */
-export const syncScheme: Field = {
-  ...u8('a scheme'),
-  parse(words) {
-    if (words.peek()?.toUpperCase() !== 'NOTIFY') return u8('a scheme').parse(words)
-    words.next('a scheme')
-    return Uint8Array.of(1)
-  },
-}
+export const syncScheme = coded('a scheme', 1, { NOTIFY: 1 })

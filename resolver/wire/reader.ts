@@ -55,6 +55,12 @@ export class Reader {
     return bytes
   }
 
+  /** Takes the rest of record data that ends at `end`. */
+  takeTo(end: number): Uint8Array {
+    if (end < this.at) throw malformed('record data runs past its end')
+    return this.take(end - this.at)
+  }
+
   private need(count: number): void {
     if (count > this.left) throw malformed(`${count} octets needed at offset ${this.at}, ${this.left} left`)
   }

@@ -230,8 +230,7 @@ export function paramsText(octets: Uint8Array): string {
 
 /** Reads the parameters up to `end`. Throws Fault `bytes/malformed`. */
 export function takeParams(reader: Reader, end: number): Uint8Array {
-  if (end < reader.at) throw malformed('record data runs past its end')
-  const octets = reader.take(end - reader.at)
+  const octets = reader.takeTo(end)
   const fault = findError(octets)
   if (fault !== undefined) throw malformed(`SVCB: ${fault}`)
   return octets

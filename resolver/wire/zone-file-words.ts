@@ -66,6 +66,14 @@ export class Words {
     return value
   }
 
+  /** Takes a word and returns what `parse` makes of it, which is undefined for a word that is not `what`. */
+  parsed<T>(what: string, parse: (raw: string) => T | undefined): T {
+    const raw = this.next(what)
+    const value = parse(raw)
+    if (value === undefined) throw syntaxError(`not ${what}: ${shown(raw)}`)
+    return value
+  }
+
   /** Takes all remaining words. */
   rest(): readonly Word[] {
     const rest = this.words.slice(this.at)

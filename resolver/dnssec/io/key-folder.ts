@@ -4,11 +4,10 @@
 // private key file that other users can read is rejected, as ssh does.
 
 import { generateKeyPair, type KeyObject, randomBytes } from 'node:crypto'
-import { chmod, mkdir, open, readdir, readFile, stat } from 'node:fs/promises'
+import { chmod, mkdir, open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { unreadable, unwritten, writeWhole } from '../../../base/io/file.ts'
+import { readOptionalText, readTextFile, unreadable, unwritten, writeWhole } from '../../../base/io/file.ts'
 import type { Name } from '../../wire/name.ts'
 import { type Algorithm, keyPairOptions, privateKeyBytes } from '../algorithms.ts'
 import { type PublicKey, type SigningKey, signingKey } from '../dnskey.ts'
@@ -26,26 +25,6 @@ import { importKeys, type KeyFiles } from '../key-import.ts'
 import { algorithmOf, type Keyring, keyringText, parseKeyring } from '../keyring.ts'
 import type { KeyState, Role } from '../rollover.ts'
 
-export interface KeyFolder {
-  readonly folder: string
-  /**
-   * Builds the ring from the key files of another signer if there is none. Returns undefined if the zone has no keys
-   * yet. Faults: state/broken, config/unreadable, config/invalid.
-   */
-  readRing(): Promise<Keyring | undefined>
-  /** File names of keys that `ring` does not list. */
-  unlistedKeys(ring: Keyring): Promise<readonly string[]>
-  writeRing(ring: Keyring): Promise<void>
-  /** Generates a key whose tag is not in `tags`. */
-  makeKey(algorithm: Algorithm, role: Role, ttlS: number, tags: readonly number[]): Promise<SigningKey>
-  /** Needs no passphrase. Faults: config/unreadable, config/invalid. */
-  readPublic(algorithm: Algorithm, tag: number): Promise<PublicKey>
-  /** Faults: config/unreadable, config/invalid, wallet/locked. */
-  readKey(algorithm: Algorithm, role: Role, tag: number): Promise<SigningKey>
-  /** Returns the private key as `signingKey` takes it. Throws the Faults of `readKey`. */
-  readSecret(algorithm: Algorithm, tag: number): Promise<Uint8Array>
-}
-
 /**
  * These are called when an encrypted key is read, and when a key is generated. Undefined stores that key without
  * encryption.
@@ -58,7 +37,9 @@ export interface Passphrases {
 const ringBytesMax = 1024 * 1024
 const publicFileBytesMax = 4096
 
-export function openKeyFolder(folder: string, zone: Name, passphrases: Passphrases): KeyFolder {
+export type KeyFolder = ReturnType<typeof openKeyFolder>
+
+export function openKeyFolder(folder: string, zone: Name, passphrases: Passphrases) {
   const ringFile = join(folder, `${fileNameOf(zone)}keyring.json`)
   const openKey = async (algorithm: Algorithm, tag: number) => {
     const file = join(folder, `${keyFileName(zone, algorithm, tag)}.private`)
@@ -71,24 +52,31 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
   }
   return {
     folder,
-    readSecret: async (algorithm, tag) => (await openKey(algorithm, tag)).open,
-    async readRing() {
-      const text = await readIfThere(ringFile, ringBytesMax)
+    /** Returns the private key as `signingKey` takes it. Throws the Faults of `readKey`. */
+    readSecret: async (algorithm: Algorithm, tag: number) => (await openKey(algorithm, tag)).open,
+    /**
+     * Builds the ring from the key files of another signer if there is none. Returns undefined if the zone has no keys
+     * yet. Faults: state/broken, config/unreadable, config/invalid.
+     */
+    async readRing(): Promise<Keyring | undefined> {
+      const text = await readOptionalText(ringFile, ringBytesMax)
       if (text !== undefined) return parseKeyring(text, ringFile)
       const files = await Promise.all(
         (await listKeys(folder, zone)).map(name => readKeyFiles(folder, zone, name)),
       )
       return importKeys(zone, files, Math.floor(Date.now() / 1000))
     },
-    async unlistedKeys(ring) {
+    /** Returns the file names of keys that `ring` does not list. */
+    async unlistedKeys(ring: Keyring): Promise<readonly string[]> {
       const listed = ring.keys.map(key => keyFileName(zone, algorithmOf(ring, key), key.tag))
       return (await listKeys(folder, zone)).filter(name => !listed.includes(name))
     },
-    async writeRing(ring) {
+    async writeRing(ring: Keyring): Promise<void> {
       await ensureFolder(folder)
       await writeWhole(ringFile, keyringText(ring), { file: 0o600 })
     },
-    async makeKey(algorithm, role, ttlS, tags) {
+    /** Generates a key whose tag is not in `tags`. */
+    async makeKey(algorithm: Algorithm, role: Role, ttlS: number, tags: readonly number[]) {
       await ensureFolder(folder)
       const passphrase = await passphrases.forSealing()
       for (;;) {
@@ -107,13 +95,14 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
         return key
       }
     },
-    async readPublic(algorithm, tag) {
+    /** Needs no passphrase. Faults: config/unreadable, config/invalid. */
+    async readPublic(algorithm: Algorithm, tag: number): Promise<PublicKey> {
       const file = join(folder, `${keyFileName(zone, algorithm, tag)}.key`)
-      const text = await readIfThere(file, publicFileBytesMax)
-      if (text === undefined) throw unreadable(file, new Error('there is no such file'))
+      const text = await readTextFile(file, publicFileBytesMax)
       return requireTag(parsePublicFile(text, zone, file), algorithm, tag, file)
     },
-    async readKey(algorithm, role, tag) {
+    /** Faults: config/unreadable, config/invalid, wallet/locked. */
+    async readKey(algorithm: Algorithm, role: Role, tag: number): Promise<SigningKey> {
       const { file, own, open } = await openKey(algorithm, tag)
       return requireTag(signingKey(zone, role !== 'zsk', own, open), algorithm, tag, file)
     },
@@ -137,8 +126,8 @@ async function listKeys(folder: string, zone: Name): Promise<string[]> {
 
 async function readKeyFiles(folder: string, zone: Name, name: string): Promise<KeyFiles> {
   const file = join(folder, `${name}.key`)
-  const text = (await readIfThere(file, publicFileBytesMax)) ?? ''
-  const privateText = (await readIfThere(join(folder, `${name}.private`), privateFileBytesMax)) ?? ''
+  const text = (await readOptionalText(file, publicFileBytesMax)) ?? ''
+  const privateText = (await readOptionalText(join(folder, `${name}.private`), privateFileBytesMax)) ?? ''
   return { key: parsePublicFile(text, zone, file), text: `${text}\n${privateText}` }
 }
 
@@ -192,8 +181,7 @@ async function writeNew(file: string, text: string): Promise<void> {
 }
 
 async function readPrivate(file: string): Promise<string> {
-  const text = await readIfThere(file, privateFileBytesMax)
-  if (text === undefined) throw unreadable(file, new Error('there is no such file'))
+  const text = await readTextFile(file, privateFileBytesMax)
   const { mode } = await stat(file)
   if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
     throw new Fault('config/unreadable', `other users can read ${file}`, {
@@ -201,15 +189,4 @@ async function readPrivate(file: string): Promise<string> {
     })
   }
   return text
-}
-
-async function readIfThere(file: string, bytesMax: number): Promise<string | undefined> {
-  try {
-    const { size } = await stat(file)
-    if (size > bytesMax) throw new Error(`has ${size} octets; the limit is ${bytesMax}`)
-    return fileText(await readFile(file))
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw unreadable(file, cause)
-  }
 }

@@ -8,10 +8,10 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { versionText } from '../../../base/io/version.ts'
-import { lifeLeftS } from '../rrsig.ts'
+import { isBefore, lifeLeftS } from '../rrsig.ts'
 import type { PublishedFiles, ValidatedZone } from '../validate-publication.ts'
 import type { ValidateZone } from './validation-workers.ts'
 
@@ -35,7 +35,7 @@ function nameOf({ zone, addresses }: PublishedFiles): string {
 }
 
 function isCurrent({ spans }: ValidatedZone, nowS: number): boolean {
-  return spans.every(span => lifeLeftS(span, nowS) > 0 && ((span.inceptionAtS - nowS) | 0) <= 0)
+  return spans.every(span => lifeLeftS(span, nowS) > 0 && !isBefore(nowS, span.inceptionAtS))
 }
 
 /** Returns undefined for a missing or damaged file. */
@@ -51,9 +51,7 @@ async function read(file: string): Promise<ValidatedZone | undefined> {
 async function write(file: string, zone: ValidatedZone): Promise<void> {
   const body = serialize(zone)
   const bytes = Buffer.concat([createHash('sha256').update(body).digest(), body])
-  await writeWhole(file, bytes, { folder: 0o700 }).catch(error => {
-    if (!isFault(error)) throw error
-  })
+  await writeWhole(file, bytes, { folder: 0o700 }).catch(withoutFault)
 }
 
 async function prune(folder: string, bytesMax: number): Promise<void> {

@@ -6,6 +6,7 @@
 // more starts again in the slow queue, so it delays only other slow zones.
 
 import { Worker } from 'node:worker_threads'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import type { PublishedFiles, ValidationResult } from '../validate-publication.ts'
 
 export interface QueueChoice {
@@ -38,34 +39,22 @@ export function createZoneValidator(
   signal: AbortSignal,
   { quickMs, slowMs, slowMax }: QueueLimits = defaultLimits,
 ): ValidateZone {
-  const [quick, slow] = [createQueue(), createQueue()]
+  const inTurn = createKeyedMutex()
+  let slowCount = 0
   return async (files, nowS, { isSlow, onSlow } = defaultChoice) => {
     const within = (ms: number) => () => validateInWorker({ files, nowS }, ms, signal)
-    const result = isSlow ? undefined : await quick.run(within(quickMs))
+    const result = isSlow ? undefined : await inTurn('quick', within(quickMs))
     if (result !== undefined) return result
-    if (slow.length() >= slowMax) return tooSlow('too many slow zones wait for validation')
+    if (slowCount >= slowMax) return tooSlow('too many slow zones wait for validation')
     onSlow()
-    return (await slow.run(within(slowMs))) ?? tooSlow(`validation took longer than ${slowMs / 1000} s`)
+    slowCount++
+    const late = await inTurn('slow', within(slowMs)).finally(() => slowCount--)
+    return late ?? tooSlow(`validation took longer than ${slowMs / 1000} s`)
   }
 }
 
 function tooSlow(why: string): ValidationResult {
   return { refusal: 'too slow', why }
-}
-
-/** Runs tasks one after the other. */
-function createQueue() {
-  let last: Promise<unknown> = Promise.resolve()
-  let length = 0
-  return {
-    run<T>(task: () => Promise<T>): Promise<T> {
-      length++
-      const next = last.then(task).finally(() => length--)
-      last = next
-      return next
-    },
-    length: (): number => length,
-  }
 }
 
 /** Returns undefined if it takes longer than `timeoutMs`. */
