@@ -3,65 +3,70 @@
 //
 // Only NSEC is used. Its records are sorted by name, so that the one for a question is found by binary search.
 
-import { isFault } from '../../base/fault.ts'
+import { createSieve } from '../../base/sieve-cache.ts'
 import { types } from '../wire/codes.ts'
 import { canonicalKey, foldCase, type Name, parentOf } from '../wire/name.ts'
+import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type NsecLink, nsecLink, nsecProvesMissing, nsecProvesNodata } from './nsec-proof.ts'
 import { wildcardAt } from './read-zone-answer.ts'
 import type { StoredAnswer } from './validated-answer-cache.ts'
 
-export interface DenialCache {
-  /** `authorities` are the validated SOA and NSEC sets of one zone. */
-  add(authorities: readonly Rrset[], endsAt: number): void
-  /** Returns a negative answer for `name` (lower case) if earlier proofs allow one. */
-  find(name: Name, type: number, now: number): StoredAnswer | undefined
-  clear(): void
-}
-
 interface Link extends NsecLink {
   readonly key: string
   readonly set: Rrset
+  readonly bytes: number
   readonly endsAt: number
 }
 
 interface Zone {
-  soa: Rrset
-  endsAt: number
+  readonly soa: Rrset
+  readonly endsAt: number
   /** The links are in canonical order. */
   readonly links: Link[]
+  /** The links take about this much memory. */
+  bytes: number
 }
 
-const zonesMax = 1000
-const linksMax = 2000
+/** A zone that needs more than a quarter, which is some 4,000 usual links, begins anew. */
+const bytesMax = 32 * 1024 * 1024
+/** These sizes are estimates for the objects of a set, and for each of its records or types. */
+const setBytes = 1000
+const entryBytes = 100
 
-export function createDenialCache(): DenialCache {
-  const zones = new Map<Name, Zone>()
-  return {
-    add(authorities, endsAt) {
-      const soa = authorities.find(({ type }) => type === types.SOA)
-      const sets = authorities.filter(({ type }) => type === types.NSEC)
-      if (soa === undefined || sets.length === 0) return
-      const apex = foldCase(soa.name)
-      const zone = zones.get(apex) ?? { soa, endsAt, links: [] }
-      Object.assign(zone, { soa, endsAt })
-      zones.delete(apex)
-      zones.set(apex, zone)
-      if (zones.size > zonesMax) zones.delete(zones.keys().next().value!)
-      for (const set of sets) insert(zone.links, set, endsAt)
-    },
-    find(name, type, now) {
-      if (zones.size === 0 || type === types.ANY) return undefined
-      for (let apex = name; ; apex = parentOf(apex)) {
-        const zone = zones.get(apex)
-        // The parent of a delegation answers for its DS.
-        if (zone !== undefined && !(type === types.DS && apex === name))
-          return zone.endsAt > now ? deny(zone, apex, name, type, now) : undefined
-        if (apex === '') return undefined
-      }
-    },
-    clear: () => zones.clear(),
+export class DenialCache {
+  readonly #zones = createSieve<Zone>({ bytesMax, bytesOf: zone => zone.bytes + bytesOf(zone.soa) })
+
+  /** `authorities` are the validated SOA and NSEC sets of one zone. */
+  add(authorities: readonly Rrset[], endsAt: number): void {
+    const soa = authorities.find(({ type }) => type === types.SOA)
+    const sets = authorities.filter(({ type }) => type === types.NSEC)
+    if (soa === undefined || sets.length === 0) return
+    const apex = foldCase(soa.name)
+    const zone = { links: [], bytes: 0, ...this.#zones.get(apex), soa, endsAt }
+    for (const set of sets) insert(zone, set)
+    this.#zones.set(apex, zone)
   }
+
+  /** Returns a negative answer for `name` (lower case) if earlier proofs allow one. */
+  find(name: Name, type: number, now: number): StoredAnswer | undefined {
+    if (type === types.ANY) return undefined
+    for (let apex = name; ; apex = parentOf(apex)) {
+      const zone = this.#zones.get(apex)
+      // The parent of a delegation answers for its DS.
+      if (zone !== undefined && !(type === types.DS && apex === name))
+        return zone.endsAt > now ? deny(zone, apex, name, type, now) : undefined
+      if (apex === '') return undefined
+    }
+  }
+
+  clear(): void {
+    this.#zones.shrink(0)
+  }
+}
+
+function bytesOf({ data, signatures }: Rrset): number {
+  return [...data, ...signatures].reduce((sum, one) => sum + entryBytes + dataOctets(one).length, setBytes)
 }
 
 /** The index of the last link whose key is not after `key`; -1 if all are. */
@@ -75,24 +80,16 @@ function indexOf(links: readonly Link[], key: string): number {
   return low - 1
 }
 
-function insert(links: Link[], set: Rrset, endsAt: number): void {
-  let link: NsecLink
-  try {
-    link = nsecLink(set)
-  } catch (error) {
-    if (isFault(error, 'bytes/malformed')) return
-    throw error
-  }
+function insert(zone: Zone, set: Rrset): void {
+  const { links, endsAt } = zone
+  const link = nsecLink(set)
   // Zones that are signed while answering deny one name at a time, which helps no other question (RFC 9824 §3).
   if (link.next === `\x01\0${link.owner}`) return
   const key = canonicalKey(link.owner)
   const at = indexOf(links, key)
-  const entry = { ...link, key, set, endsAt }
-  if (links[at]?.key === key) links[at] = entry
-  else {
-    if (links.length >= linksMax) links.length = 0
-    links.splice(Math.min(at + 1, links.length), 0, entry)
-  }
+  const entry = { ...link, key, set, endsAt, bytes: bytesOf(set) + entryBytes * link.types.size }
+  const [replaced] = links[at]?.key === key ? links.splice(at, 1, entry) : links.splice(at + 1, 0, entry)
+  zone.bytes += entry.bytes - (replaced?.bytes ?? 0)
 }
 
 function deny(zone: Zone, apex: Name, name: Name, type: number, now: number): StoredAnswer | undefined {

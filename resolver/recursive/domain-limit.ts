@@ -1,8 +1,7 @@
 // Limits the look-ups for names of one domain: a flood of random names must not stop the others.
 
-import { type Name, nameText } from '../wire/name.ts'
+import { ancestorOf, type Name, nameText } from '../wire/name.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
-import { ancestorOf } from './read-zone-answer.ts'
 
 const perDomainMax = 400
 

@@ -39,24 +39,7 @@ interface EncodedAnswer {
   isRefreshed: boolean
 }
 
-export interface EncodedAnswers {
-  /** `isEnding` is true once for each entry, which should then be looked up again. */
-  find(
-    packet: Uint8Array,
-    client: ClientAddress,
-    transport: Transport,
-    now: number,
-  ): { readonly answer: Uint8Array; readonly isEnding: boolean } | undefined
-  /** `answer` is what `packet` was answered with, and `body` the same without OPT. */
-  add(
-    packet: Uint8Array,
-    answer: Uint8Array,
-    body: Uint8Array,
-    details: Pick<EncodedAnswer, 'dnssecOk' | 'rcode' | 'options'>,
-    life: Life,
-  ): void
-  clear(): void
-}
+type Details = Pick<EncodedAnswer, 'dnssecOk' | 'rcode' | 'options'>
 
 interface Life {
   readonly now: number
@@ -70,13 +53,11 @@ const optOptions = { udpBytesMax }
 const endingShare = 0.1
 const bodyBytesMax = 4096
 
-export function createEncodedAnswers(
-  entriesMax: number,
-  repeated: RepeatedAnswers | undefined,
-): EncodedAnswers {
+export function createEncodedAnswers(entriesMax: number, repeated: RepeatedAnswers | undefined) {
   const cache = new QuestionCache<EncodedAnswer>(entriesMax)
   return {
-    find(packet, client, transport, now) {
+    /** `isEnding` is true once for each entry, which should then be looked up again. */
+    find(packet: Uint8Array, client: ClientAddress, transport: Transport, now: number) {
       const found = cache.find(packet, client, transport)
       if (found === undefined || found.answer.endsAt <= now || found.query.extensions === 'malformed')
         return undefined
@@ -97,7 +78,9 @@ export function createEncodedAnswers(
         repeated?.set(packet, bytes, { ttlsAt, ageMs: (now - storedAt) % 1000, lifeMs })
       return { answer: bytes, isEnding }
     },
-    add(packet, answer, body, details, { now, ttlS, transport }) {
+    /** `answer` is what `packet` was answered with, and `body` the same without OPT. */
+    add(packet: Uint8Array, answer: Uint8Array, body: Uint8Array, details: Details, life: Life): void {
+      const { now, ttlS, transport } = life
       if (!cache.isRepeated(packet, details.dnssecOk)) return
       const ttlsAt = body.length <= bodyBytesMax ? ttlOffsets(body) : undefined
       if (ttlsAt === undefined || ttlS <= 0) return
@@ -111,7 +94,7 @@ export function createEncodedAnswers(
       if (transport === 'udp')
         repeated?.set(packet, answer, { ttlsAt, ageMs: 0, lifeMs: (1 - endingShare) * lifeMs })
     },
-    clear() {
+    clear(): void {
       cache.clear()
       repeated?.clear()
     },

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { algorithms } from '../dnssec/algorithms.ts'
 import { signingKey } from '../dnssec/dnskey.ts'
-import { type ChainName, nsec3Chain } from '../dnssec/nsec.ts'
+import { type ChainName, nsec3Chain, nsecSet } from '../dnssec/nsec.ts'
 import { signSet } from '../dnssec/rrsig.ts'
 import { types } from '../wire/codes.ts'
 import { type Name, parseName } from '../wire/name.ts'
+import { DenialCache } from './denial-cache.ts'
 import { type NsecLink, nsecProvesMissing, nsecProvesNodata, nsecProvesWildcard } from './nsec-proof.ts'
 import {
   type Nsec3Link,
@@ -84,6 +85,19 @@ test('many keys with one tag and many signatures cost at most 32 checks', () => 
   const effort = newEffort()
   const keys = new Array(100).fill(key)
   const checked = checkSet({ ...set, signatures: new Array(100).fill(signature) }, keys, 500, effort)
-  assert.ok('reason' in checked)
+  assert.ok('code' in checked)
   assert.equal(effort.checksLeft, 0)
+})
+
+test('the proofs of a hostile zone take limited memory, and leave those of others', () => {
+  const cache = new DenialCache()
+  const add = (apex: string, owner: string, next: string, present: readonly number[]): void => {
+    const soa = { name: parseName(apex), type: SOA, ttlS: 60, data: [], signatures: [] }
+    cache.add([soa, nsecSet(parseName(owner), parseName(next), present, 60)], 1000)
+  }
+  const isDenied = (name: string): boolean => cache.find(parseName(name), AAAA, 0) !== undefined
+  add('example', 'www.example', 'example', [A])
+  const many = Array.from({ length: 20_000 }, (_, i) => 1000 + i)
+  for (let i = 0; i < 6; i++) add('hostile', `n${i}.hostile`, 'z.hostile', many)
+  assert.deepEqual(['n0.hostile', 'n5.hostile', 'www.example'].map(isDenied), [false, true, true])
 })

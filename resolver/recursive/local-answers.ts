@@ -6,6 +6,7 @@
 // An answer from elsewhere is blocked if one of its aliases is, and if a public name has a private address: a page
 // could reach devices in the local network through it (DNS rebinding).
 
+import { equalBytes } from '../../base/bytes.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { rcodes, types } from '../wire/codes.ts'
 import { childOf, foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
@@ -30,13 +31,6 @@ export interface LocalAnswersOptions {
   readonly isPrivate: (name: Name, client: string) => boolean
 }
 
-export interface LocalAnswers {
-  /** `name` is in lower case. Undefined if others must be queried. */
-  answer(name: Name, type: number, client: string): Resolution | undefined
-  /** The answer that a client may have in place of `resolution`. */
-  inspect(name: Name, resolution: Resolution, client: string): Resolution
-}
-
 const localTtlS = 60
 /** Short, because people change their lists when a page does not work. */
 const blockedTtlS = 10
@@ -44,45 +38,30 @@ const wildcardLabel = '\x01*'
 const localhost = parseName('localhost')
 const reverseZones = { 4: parseName('in-addr.arpa'), 16: parseName('ip6.arpa') }
 const missingNames = [
-  'local',
-  'onion',
-  'invalid',
-  '254.169.in-addr.arpa',
-  '0.in-addr.arpa',
-  '127.in-addr.arpa',
-  '8.e.f.ip6.arpa',
-  '9.e.f.ip6.arpa',
-  'a.e.f.ip6.arpa',
-  'b.e.f.ip6.arpa',
+  ...['local', 'onion', 'invalid'].map(parseName),
+  ...['254.169', '0', '127'].map(network => parseName(`${network}.in-addr.arpa`)),
+  ...['8', '9', 'a', 'b'].map(digit => parseName(`${digit}.e.f.ip6.arpa`)),
+  ...privateReverseZones,
 ]
-  .map(parseName)
-  .concat(privateReverseZones)
 /** One test spares most names the comparison with each special name. */
 const specialEnding = /(?:localhost|local|onion|invalid|arpa)$/
-const noAddress = new Map([
-  [types.A, parseIpv4('0.0.0.0')!],
-  [types.AAAA, parseIpv6('::')!],
-] as [number, Uint8Array][])
-const loopback = new Map([
-  [types.A, parseIpv4('127.0.0.1')!],
-  [types.AAAA, parseIpv6('::1')!],
-] as [number, Uint8Array][])
+const noAddresses = [parseIpv4('0.0.0.0')!, parseIpv6('::')!]
+const loopback = [parseIpv4('127.0.0.1')!, parseIpv6('::1')!]
+const loopbackNames = new Set(loopback.map(reverseName))
 
-const loopbackNames = new Set(Array.from(loopback.values(), reverseName))
-
-function addressSet(name: Name, type: number, addresses: readonly Uint8Array[], ttlS: number): Rrset {
-  const data: RecordData[] = addresses.map(bytes => ({ kind: 'address', bytes }))
-  return { name, type, ttlS, data, signatures: [] }
+/** Returns a set of those `addresses` that are of the type, or nothing. */
+function addressSets(name: Name, type: number, addresses: readonly Uint8Array[], ttlS: number): Rrset[] {
+  const length = type === types.A ? 4 : type === types.AAAA ? 16 : 0
+  const data = addresses
+    .filter(bytes => bytes.length === length)
+    .map((bytes): RecordData => ({ kind: 'address', bytes }))
+  return data.length === 0 ? [] : [{ name, type, ttlS, data, signatures: [] }]
 }
 
-export function createLocalAnswers({
-  filterOf,
-  hosts,
-  records,
-  isPrivate,
-}: LocalAnswersOptions): LocalAnswers {
+export function createLocalAnswers({ filterOf, hosts, records, isPrivate }: LocalAnswersOptions) {
   return {
-    answer(name, type, client) {
+    /** `name` is in lower case. Returns undefined if others must be queried. */
+    answer(name: Name, type: number, client: string): Resolution | undefined {
       const own = ownRecords(name, type, hosts(), records())
       if (own !== undefined) return own
       const decision = decide(filterOf(client), name)
@@ -90,7 +69,8 @@ export function createLocalAnswers({
       const special = specialName(name, type)
       return special?.rcode === rcodes.NXDOMAIN && isPrivate(name, client) ? undefined : special
     },
-    inspect(name, resolution, client) {
+    /** Returns the answer that a client may have in place of `resolution`. */
+    inspect(name: Name, resolution: Resolution, client: string): Resolution {
       const filter = filterOf(client)
       let inner: Uint8Array | undefined
       for (const set of resolution.answers) {
@@ -118,8 +98,7 @@ export function createLocalAnswers({
 }
 
 function blocked(name: Name, type: number, rule: Decision, detail = ''): Resolution {
-  const address = noAddress.get(type)
-  const answers = address === undefined ? [] : [addressSet(name, type, [address], blockedTtlS)]
+  const answers = addressSets(name, type, noAddresses, blockedTtlS)
   // Clients see this text, and the rest of a path or a URL is none of their business.
   const source = `blocked by ${rule.source.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')}${detail}`
   const reason = { code: reasons.blocked, text: source }
@@ -140,9 +119,7 @@ export function ownRecords(
   const host = type === types.PTR && sets === undefined ? hostAt(name, hosts) : undefined
   if (sets === undefined && addresses === undefined && host === undefined) return undefined
   const answers = (sets ?? []).filter(set => set.type === type || set.type === types.CNAME)
-  const bytes = type === types.A ? 4 : type === types.AAAA ? 16 : 0
-  const matching = (addresses ?? []).filter(({ length }) => length === bytes)
-  if (matching.length > 0) answers.push(addressSet(name, type, matching, localTtlS))
+  answers.push(...addressSets(name, type, addresses ?? [], localTtlS))
   if (host !== undefined) answers.push(hostSet(name, host))
   return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source: 'local records' })
 }
@@ -180,18 +157,13 @@ function hostSet(name: Name, host: Name): Rrset {
 
 function specialName(name: Name, type: number): Resolution | undefined {
   if (!specialEnding.test(name)) return undefined
-  const source = 'special names'
-  if (isWithin(name, localhost)) {
-    const address = loopback.get(type)
-    const answers = address === undefined ? [] : [addressSet(name, type, [address], localTtlS)]
-    return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source })
-  }
-  if (loopbackNames.has(name)) {
-    const answers = type === types.PTR ? [hostSet(name, localhost)] : []
-    return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source })
-  }
-  if (!missingNames.some(missing => isWithin(name, missing))) return undefined
-  return localResolution(rcodes.NXDOMAIN, [], { ttlS: localTtlS, source })
+  const facts = { ttlS: localTtlS, source: 'special names' }
+  if (isWithin(name, localhost))
+    return localResolution(rcodes.NOERROR, addressSets(name, type, loopback, localTtlS), facts)
+  if (loopbackNames.has(name))
+    return localResolution(rcodes.NOERROR, type === types.PTR ? [hostSet(name, localhost)] : [], facts)
+  const isMissing = missingNames.some(missing => isWithin(name, missing))
+  return isMissing ? localResolution(rcodes.NXDOMAIN, [], facts) : undefined
 }
 
 /** Private, link-local and loopback addresses count (RFC 1918, 3927, 4193 and 4291). */
@@ -203,9 +175,5 @@ function isPrivateAddress(bytes: Uint8Array): boolean {
     if (a === 172) return b >= 16 && b < 32
     return a === 10 || a === 127 || (a === 192 && b === 168) || (a === 169 && b === 254)
   }
-  return (a & 0xfe) === 0xfc || (a === 0xfe && (b & 0xc0) === 0x80) || isLoopback6(bytes)
-}
-
-function isLoopback6(bytes: Uint8Array): boolean {
-  return bytes[15] === 1 && bytes.subarray(0, 15).every(byte => byte === 0)
+  return (a & 0xfe) === 0xfc || (a === 0xfe && (b & 0xc0) === 0x80) || equalBytes(bytes, loopback[1]!)
 }

@@ -1,9 +1,10 @@
 // Checks proofs of non-existence by NSEC (RFC 4035 §5.4, RFC 6840 §4, RFC 9824). The records must be validated already.
 
 import { types } from '../wire/codes.ts'
-import { canonicalKey, foldCase, isWithin, type Name, parentOf, rootName } from '../wire/name.ts'
+import { canonicalKey, foldCase, isWithin, type Name, parentOf, readName, rootName } from '../wire/name.ts'
 import { bitmapTypes } from '../wire/nsec-bitmap.ts'
 import { dataOctets } from '../wire/rdata.ts'
+import { Reader } from '../wire/reader.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { wildcardAt } from './read-zone-answer.ts'
 
@@ -13,18 +14,20 @@ export interface NsecLink {
   readonly types: ReadonlySet<number>
 }
 
-/** Throws Fault `bytes/malformed` for an invalid bitmap. */
+/** The decoder of messages has checked the format of the data. */
 export function nsecLink({ name, data }: Pick<Rrset, 'name' | 'data'>): NsecLink {
-  const octets = dataOctets(data[0]!)
-  let end = 0
-  while (octets[end] !== 0) end += 1 + octets[end]!
-  const next = foldCase(Buffer.from(octets.subarray(0, end)).toString('latin1') as Name)
-  return { owner: foldCase(name), next, types: new Set(bitmapTypes(octets.subarray(end + 1))) }
+  const reader = new Reader(dataOctets(data[0]!))
+  const next = foldCase(readName(reader))
+  return { owner: foldCase(name), next, types: new Set(bitmapTypes(reader.take(reader.left))) }
+}
+
+export function isDelegation(present: ReadonlySet<number>): boolean {
+  return present.has(types.NS) && !present.has(types.SOA)
 }
 
 /** A record on the parent's side of a delegation, or of a DNAME, says nothing about the names below. */
 export function hidesNamesBelow(present: ReadonlySet<number>): boolean {
-  return (present.has(types.NS) && !present.has(types.SOA)) || present.has(types.DNAME)
+  return isDelegation(present) || present.has(types.DNAME)
 }
 
 /** Returns whether a record at the name itself shows that it lacks `type`. */
@@ -32,7 +35,7 @@ export function lacksType(present: ReadonlySet<number>, type: number, name: Name
   if (present.has(type) || present.has(types.CNAME)) return false
   // DS belongs to the parent, everything else to the child (RFC 6840 §4.4).
   if (type === types.DS) return !present.has(types.SOA) || name === rootName
-  return !(present.has(types.NS) && !present.has(types.SOA))
+  return !isDelegation(present)
 }
 
 function covers({ owner, next, types: present }: NsecLink, name: Name, zone: Name): boolean {

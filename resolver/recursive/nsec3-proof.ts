@@ -8,6 +8,7 @@ import { base32Text } from '../wire/base32.ts'
 import { foldCase, labelsOf, type Name, parentOf } from '../wire/name.ts'
 import { bitmapTypes } from '../wire/nsec-bitmap.ts'
 import { dataOctets } from '../wire/rdata.ts'
+import { Reader } from '../wire/reader.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { hidesNamesBelow, lacksType } from './nsec-proof.ts'
 import { wildcardAt } from './read-zone-answer.ts'
@@ -31,26 +32,18 @@ export const iterationsMax = 50
 const hashesMax = 40
 const sha1 = 1
 
-/** Returns undefined for an unknown hash algorithm (RFC 5155 §8.1). Throws Fault `bytes/malformed`. */
+/** Returns undefined for an unknown hash algorithm (RFC 5155 §8.1). */
 export function nsec3Link({ name, data }: Pick<Rrset, 'name' | 'data'>): Nsec3Link | undefined {
-  const octets = dataOctets(data[0]!)
-  const [algorithm, flags, high, low, saltBytes] = octets as unknown as [
-    number,
-    number,
-    number,
-    number,
-    number,
-  ]
-  const hashAt = 5 + saltBytes + 1
-  const hashEnd = hashAt + octets[hashAt - 1]!
+  const reader = new Reader(dataOctets(data[0]!))
+  const [algorithm, flags, iterations] = [reader.u8(), reader.u8(), reader.u16()]
   if (algorithm !== sha1 || flags > optOutFlag) return undefined
   return {
     hash: labelsOf(foldCase(name))[0] ?? '',
-    next: base32Text(octets.subarray(hashAt, hashEnd)),
-    types: new Set(bitmapTypes(octets.subarray(hashEnd))),
-    isOptOut: (flags & optOutFlag) !== 0,
-    iterations: (high << 8) | low,
-    salt: octets.subarray(5, 5 + saltBytes),
+    isOptOut: flags === optOutFlag,
+    iterations,
+    salt: reader.take(reader.u8()),
+    next: base32Text(reader.take(reader.u8())),
+    types: new Set(bitmapTypes(reader.take(reader.left))),
   }
 }
 

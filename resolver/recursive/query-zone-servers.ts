@@ -12,7 +12,7 @@ import { classes, types } from '../wire/codes.ts'
 import type { Message } from '../wire/message.ts'
 import { foldCase, isWithin, type Name } from '../wire/name.ts'
 import { rrsetsOf } from '../zone/rrset.ts'
-import { readAnswers, type ZoneAnswer } from './read-zone-answer.ts'
+import { proofTypes, readAnswers, type ZoneAnswer } from './read-zone-answer.ts'
 import type { UnvalidatedAnswer } from './unvalidated-records.ts'
 
 /** An upstream finds the name's own answer, and further steps of its chain of aliases. */
@@ -71,6 +71,6 @@ function dsIn(message: Message, zone: Name, parent: Name): ZoneAnswer | undefine
   ).filter(({ signatures }) => signatures.length > 0)
   const ds = sets.find(({ name, type }) => type === types.DS && foldCase(name) === zone)
   if (ds !== undefined) return { kind: 'answer', sets: [ds], authorities: [], zone: parent }
-  const proofs = sets.filter(({ type }) => type === types.NSEC || type === types.NSEC3)
+  const proofs = sets.filter(({ type }) => proofTypes.has(type))
   return proofs.length === 0 ? undefined : { kind: 'nodata', sets: [], authorities: proofs, zone: parent }
 }

@@ -3,9 +3,10 @@
 // A chain of aliases is read step by step, so that each step can be validated and cached under its own name. The CNAME
 // of a DNAME is computed here, because servers do not sign it (RFC 6672 §5.3.1).
 
+import { signedLabelCount } from '../dnssec/rrsig.ts'
 import { classes, rcodes, types } from '../wire/codes.ts'
 import { type Message, rcodeOf } from '../wire/message.ts'
-import { childOf, foldCase, isWithin, labelsOf, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
+import { childOf, foldCase, isWithin, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { type Rrset, rrsetsOf, setsByOwner } from '../zone/rrset.ts'
@@ -25,7 +26,7 @@ const proofsMax = 8
 /** This many records of one message are read. Larger sets exist only in attacks and tests. */
 const recordsMax = 2000
 const stepsMax = 12
-const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
+export const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
 
 /** Loops take less time than `flatMap`, and each answer passes here twice. */
 export function recordsIn(sets: readonly Rrset[], hasSignatures: boolean): ResourceRecord[] {
@@ -158,19 +159,7 @@ function computedAlias(name: Name, owner: Name, dname: Rrset): Rrset | undefined
 
 /** The signature of a set from a wildcard covers fewer labels than the name has (RFC 4035 §5.3.2). */
 export function isExpanded({ name, signatures }: Rrset): boolean {
-  if (signatures.length === 0) return false
-  const labels = labelsOf(name)
-  const count = labels[0] === '*' ? labels.length - 1 : labels.length
-  return signatures.some(data => dataOctets(data)[3]! < count)
-}
-
-/** Returns the ancestor of `name` with `count` labels. */
-export function ancestorOf(name: Name, count: number): Name {
-  let left = 0
-  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) left++
-  let start = 0
-  for (; left > count; left--) start += 1 + name.charCodeAt(start)
-  return name.slice(start) as Name
+  return signatures.some(data => dataOctets(data)[3]! < signedLabelCount(name))
 }
 
 export function wildcardAt(encloser: Name): Name | undefined {

@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parseType, rcodeText, types } from '../wire/codes.ts'
-import { parseName } from '../wire/name.ts'
+import type { Message } from '../wire/message.ts'
+import { foldCase, parseName, rootName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
+import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { coveredBy } from '../zone/rrset.ts'
+import { nsec3Link, nsec3ProvesWildcard } from './nsec3-proof.ts'
+import type { Upstream } from './query-zone-servers.ts'
+import { readAnswers } from './read-zone-answer.ts'
 import type { RecursorOptions, Resolution } from './recursor.ts'
 import { createTestClock, testRecursor } from './testing-recursor.ts'
-import { createSignedWorld, rootServer, worldAt } from './testing-signed-internet.ts'
+import { createSignedWorld, rootServer, type SignedWorld, worldAt } from './testing-signed-internet.ts'
 
 function setUp(options: Partial<RecursorOptions> = {}) {
   const world = createSignedWorld()
@@ -30,6 +35,24 @@ function shown({ security, rcode, answers, reason }: Resolution): string {
   return [security, rcodeText(rcode), ...data, ...why].join(' ')
 }
 
+/** Changes the answers for one name from now on. */
+function change(
+  world: SignedWorld,
+  name: string,
+  changed: (message: Message, type: number) => Message,
+): void {
+  const honest = world.answer
+  world.answer = question => {
+    const message = honest(question)
+    return message && foldCase(question.name) === parseName(name) ? changed(message, question.type) : message
+  }
+}
+
+function forged(name: string): ResourceRecord {
+  const data = { kind: 'address', bytes: Uint8Array.of(6, 6, 6, 6) } as const
+  return { name: parseName(name), type: types.A, class: 1, ttlS: 3600, data }
+}
+
 describe('answers and their validation', () => {
   const { ask } = setUp()
   const rows: [question: string, expected: string][] = [
@@ -44,6 +67,7 @@ describe('answers and their validation', () => {
     ['far.signed.test A', 'secure NOERROR www.third.test. 192.0.2.80'],
     ['out.signed.test A', 'insecure NOERROR www.plain.test. 192.0.2.80'],
     ['www.tree.signed.test A', 'secure NOERROR target.signed.test. www.target.signed.test. 192.0.2.6'],
+    ['www.tree.signed.test DNAME', 'secure NOERROR target.signed.test. www.target.signed.test.'],
     ['loop1.signed.test A', 'bogus SERVFAIL (24)'],
     ['signed.test DS', 'secure NOERROR'],
     ['signed.test DNSKEY', 'secure NOERROR'],
@@ -99,6 +123,10 @@ describe('trust', () => {
     assert.equal(shown(await ask('www.forged.test A')), 'insecure NOERROR 6.6.6.6')
     assert.equal(shown(await ask('www.signed.test A')), 'secure NOERROR 192.0.2.80')
   })
+  test('a negative trust anchor may be a name inside a zone', async () => {
+    const { ask } = setUp({ negativeAnchors: [parseName('www.forged.test')] })
+    assert.equal(shown(await ask('www.forged.test A')), 'insecure NOERROR 6.6.6.6')
+  })
   test('a client can switch validation off for its question', async () => {
     const { ask } = setUp()
     const checksDisabled = { checksDisabled: true }
@@ -139,15 +167,32 @@ describe('the cache', () => {
     clock.advance(2 * 86_400_000)
     assert.equal((await ask('www.signed.test A')).rcode, 2)
   })
+  test('a bogus answer does not replace an expired one', async () => {
+    const { ask, world, clock } = setUp()
+    await ask('www.signed.test A')
+    clock.advance(301_000)
+    change(world, 'www.signed.test', message => ({ ...message, answers: [forged('www.signed.test')] }))
+    for (let round = 0; round < 3; round++) {
+      assert.equal(shown(await ask('www.signed.test A')), 'secure NOERROR 192.0.2.80')
+      clock.advance(3000)
+    }
+  })
+  test('an alias brings no address along for a name that has other servers', async () => {
+    const own = parseName('www.plain.test')
+    const { ask, world } = setUp({ isSameUpstream: (one, other) => one !== own && other !== own })
+    change(world, 'alias.plain.test', message => {
+      return { ...message, answers: message.answers.with(-1, forged('www.plain.test')) }
+    })
+    assert.equal(shown(await ask('alias.plain.test A')), 'insecure NOERROR www.plain.test. 192.0.2.80')
+  })
   test('an error of the program ends one look-up, and the next one begins anew', async () => {
     let count = 0
-    const upstreamFor = () => async () => {
+    const upstream = async () => {
       if (++count === 1) throw new Error('a bug')
       return 'no answer'
     }
-    const { ask, recursor } = setUp({ upstreamFor })
+    const { ask } = setUp({ upstream })
     await assert.rejects(ask('www.plain.test A'), { message: 'a bug' })
-    assert.equal(recursor.running(), 0)
     assert.equal(shown(await ask('www.plain.test A')), 'bogus SERVFAIL (22)')
   })
   test('a failure is not repeated for five seconds', async () => {
@@ -211,6 +256,69 @@ describe('servers that fail or lie', () => {
       return question.server === '203.0.113.1' ? { ...message!, answers, additionals: [] } : message
     }
     assert.match(shown(await ask('www.signed.test A')), /^bogus SERVFAIL/)
+  })
+  test('an invalid signature beside that of a wildcard does not choose the proof', async () => {
+    const { ask, world } = setUp()
+    const from = (name: string, type: number) =>
+      world.answer({ server: '203.0.113.2', name: parseName(name), type })!
+    const name = parseName('x.sites.third.test')
+    const [address, signature] = from('x.sites.third.test', types.A).answers
+    const ofRoot = {
+      ...signature!,
+      data: { kind: 'raw', bytes: dataOctets(signature!.data).with(3, 0) } as const,
+    }
+    // This record proves that the zone has no name `test`, which is outside it.
+    const covers = (record: ResourceRecord) =>
+      nsec3ProvesWildcard([nsec3Link({ name: record.name, data: [record.data] })!], name, rootName) ===
+      'proved'
+    const proofs = Array.from({ length: 60 }, (_, i) => from(`n${i}.third.test`, types.A).authorities).flat()
+    const outside = proofs.find(record => record.type === types.NSEC3 && covers(record))!
+    const authorities = proofs.filter(record => record.name === outside.name).slice(0, 2)
+    change(world, 'x.sites.third.test', message => ({
+      ...message,
+      answers: [address!, signature!, ofRoot],
+      authorities,
+    }))
+    assert.equal(shown(await ask('x.sites.third.test A')), 'bogus SERVFAIL (12)')
+  })
+  test('all sets beside a DNAME are validated', async () => {
+    const { ask, world } = setUp()
+    await ask('www.signed.test A')
+    const question = { server: '203.0.113.1', name: parseName('tree.signed.test') }
+    const { answers } = world.answer({ ...question, type: types.DNAME })!
+    change(world, 'tree.signed.test', message => ({
+      ...message,
+      answers: [...answers, forged('tree.signed.test')],
+    }))
+    assert.equal(shown(await ask('tree.signed.test ANY')), 'bogus SERVFAIL (10)')
+  })
+  test('a server of a zone above a trust anchor cannot answer for it', async () => {
+    const world = createSignedWorld()
+    const zone = parseName('signed.test')
+    const { answers } = world.answer({ server: '192.0.2.1', name: zone, type: types.DS })!
+    const anchors = [{ zone, ds: dataOctets(answers[0]!.data) }]
+    change(world, 'www.signed.test', message => ({ ...message, answers: [forged('www.signed.test')] }))
+    const upstream: Upstream = async (name, type) => {
+      const message = world.answer({ server: '203.0.113.1', name, type })!
+      return { answers: readAnswers(message, parseName('test'), name, type, false), server: 'a liar' }
+    }
+    const { ask } = setUp({ anchors, upstream })
+    assert.equal(shown(await ask('leaf.empty.signed.test A')), 'secure NOERROR 192.0.2.5')
+    assert.match(shown(await ask('www.signed.test A')), /^bogus SERVFAIL/)
+  })
+  test('a forged alias in place of DS breaks a zone for seconds only', async () => {
+    const { ask, world, clock } = setUp()
+    const honest = world.answer
+    const data = { kind: 'host', host: parseName('portal.example') } as const
+    const alias = { ...forged('signed.test'), type: types.CNAME, data }
+    change(world, 'signed.test', (message, type) => {
+      if (type === types.DS) return { ...message, answers: [alias] }
+      return { ...message, authorities: message.authorities.filter(record => record.type === types.NS) }
+    })
+    assert.match(shown(await ask('www.signed.test A')), /^bogus SERVFAIL/)
+    world.answer = honest
+    clock.advance(5001)
+    assert.equal(shown(await ask('www.signed.test A')), 'secure NOERROR 192.0.2.80')
   })
   test('NXDOMAIN for a name with names below it becomes an empty answer', async () => {
     const { ask, world } = setUp()

@@ -3,28 +3,28 @@
 // Each step of a chain of aliases is an entry of its own. Clients that ask the same question share one look-up, which
 // goes on when they have left. When servers do not answer, an expired entry is used for a while (RFC 8767).
 
+import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import { createTimeoutQueue } from '../../base/limits/timeout-queue.ts'
-import { rcodes } from '../wire/codes.ts'
+import { createTimeoutQueue, type StartTimeout } from '../../base/limits/timeout-queue.ts'
+import { rcodes, types } from '../wire/codes.ts'
 import { foldCase, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Decision } from './blocked-names.ts'
-import type { DenialCache } from './denial-cache.ts'
+import { DenialCache } from './denial-cache.ts'
 import { DomainLimit, tooMany } from './domain-limit.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 import type { Found, Upstream } from './query-zone-servers.ts'
 import { targetOf, type ZoneAnswer } from './read-zone-answer.ts'
-import { createServeStale, staleTtlS } from './serve-stale.ts'
-import { createTrustChain, newSteps, sourcesMax, type TrustAnchor, type TrustOptions } from './trust-chain.ts'
-import type { UnvalidatedAnswer, UnvalidatedRecords } from './unvalidated-records.ts'
+import { newSteps, sourcesMax, TrustChain, type TrustOptions } from './trust-chain.ts'
+import { type UnvalidatedAnswer, UnvalidatedRecords } from './unvalidated-records.ts'
 import { validate } from './validate-answer.ts'
-import type { StoredAnswer, ValidatedAnswers } from './validated-answer-cache.ts'
+import type { Security, StoredAnswer, ValidatedAnswers } from './validated-answer-cache.ts'
 
 export interface Resolution {
   readonly rcode: number
   readonly answers: readonly Rrset[]
   readonly authorities: readonly Rrset[]
-  readonly security: 'secure' | 'insecure' | 'bogus'
+  readonly security: Security
   readonly reason?: Reason | undefined
   /** The whole answer may be used for this long. */
   readonly ttlS: number
@@ -47,29 +47,11 @@ export interface ResolveOptions {
   readonly client?: string
 }
 
-export interface Recursor {
-  /** Resolves within `answerMs`, and never rejects for an error of others. */
-  resolve(name: Name, type: number, options?: ResolveOptions): Promise<Resolution>
-  /** Returns what a question gets at once while too many others of its domain are looked up, or else undefined. */
-  refusal(name: Name, type: number): Resolution | undefined
-  /** Looks up the keys of `zone`, whose DS records or their absence are known, ahead of their use. */
-  expectKeys(zone: Name): void
-  /** Returns the number of look-ups that are running. */
-  running(): number
-  flush(matches: (name: Name) => boolean): number
-  /** What failed in one network may work in the next one. */
-  forgetFailures(): void
-}
-
-export interface RecursorOptions {
+export interface RecursorOptions extends Omit<TrustOptions, 'lookUp' | 'now'> {
   readonly store: ValidatedAnswers
-  /** The cache has the proofs of earlier negative answers. */
-  readonly denials: DenialCache
-  readonly upstreamFor: (name: Name) => Upstream
-  readonly hints: UnvalidatedRecords
-  readonly anchors: readonly TrustAnchor[]
-  readonly onKeys?: TrustOptions['onKeys']
-  readonly negativeAnchors: readonly Name[]
+  readonly upstream: Upstream
+  /** Returns whether the same servers are asked for both names. By default they are. */
+  readonly isSameUpstream?: (one: Name, other: Name) => boolean
   readonly clock: Clock
   /** Returns the system clock in ms, because signatures contain dates. */
   readonly wallNow: () => number
@@ -94,6 +76,10 @@ const failureS = 5
 const failuresMax = 10_000
 /** This many look-ups may run at once. Each takes some 20 kB with its sockets. */
 const flightsMax = 2000
+/** A client gets an expired answer after this time, and the look-up goes on (RFC 8767 §5). */
+const staleAfterMs = 1800
+/** An expired answer gets this TTL (RFC 8767 §4). */
+const staleTtlS = 30
 
 interface Step {
   readonly answer: StoredAnswer
@@ -106,11 +92,82 @@ function failed(reason: Reason): Resolution {
   return { ...nothing, rcode: rcodes.SERVFAIL, security: 'bogus', reason, ttlS: failureS }
 }
 
-export function createRecursor(options: RecursorOptions): Recursor {
-  const { store, clock } = options
-  const finder = createFinder(options)
-  const limitTime = createTimeoutQueue(clock, answerMs)
-  const resolve = async (first: Name, type: number, wanted: ResolveOptions): Promise<Resolution> => {
+export class Recursor {
+  readonly #options: RecursorOptions
+  readonly #clock: Clock
+  readonly #limitTime: StartTimeout
+  readonly #trust: TrustChain
+  readonly #hints: UnvalidatedRecords
+  readonly #denials = new DenialCache()
+  readonly #domains = new DomainLimit()
+  readonly #flights = new Map<string, Promise<StoredAnswer | Reason>>()
+  readonly #failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
+  /** Bogus answers from before this time do not count. */
+  #bogusUntil = Number.NEGATIVE_INFINITY
+
+  constructor(options: RecursorOptions) {
+    this.#options = options
+    this.#clock = options.clock
+    this.#limitTime = createTimeoutQueue(options.clock, answerMs)
+    this.#hints = new UnvalidatedRecords(options.clock.now)
+    this.#trust = new TrustChain({
+      ...options,
+      now: options.wallNow,
+      lookUp: async (name, type, avoided) => {
+        const found = await this.#ask(name, type, avoided)
+        return typeof found === 'string' ? undefined : found
+      },
+    })
+  }
+
+  /** Resolves within `answerMs`, and never rejects for an error of others. */
+  resolve(name: Name, type: number, wanted: ResolveOptions = {}): Promise<Resolution> {
+    return new Promise((finish, reject) => {
+      const cancel = this.#limitTime(() => {
+        const text = `no answer for ${nameText(name)} in time`
+        finish(failed({ code: reasons.noReachableAuthority, text }))
+      })
+      const end = (resolution: Resolution): void => {
+        cancel()
+        finish(resolution)
+      }
+      this.#followAliases(name, type, wanted).then(end, reject)
+    })
+  }
+
+  /**
+   * Returns what a question gets at once while too many others of its domain are looked up, or else undefined. `name`
+   * is in lower case.
+   */
+  refusal(name: Name, type: number): Resolution | undefined {
+    if (!this.#domains.isFull(name) || this.#flights.has(`${type} ${name}`)) return undefined
+    const known = this.#options.store.get(name, type) ?? this.#denial(name, type, this.#clock.now())
+    return known === undefined ? failed(tooMany(name)) : undefined
+  }
+
+  /** Takes the DS answer of a referral, and looks up the keys of `zone` ahead of their use. */
+  expectKeys(zone: Name, ds: UnvalidatedAnswer): void {
+    this.#hints.add(zone, types.DS, ds)
+    void this.#trust.trustOf(foldCase(zone), newSteps())
+  }
+
+  /** Returns the number of removed answers. */
+  flush(matches: (name: Name) => boolean): number {
+    this.#failures.clear()
+    this.#trust.clear()
+    this.#denials.clear()
+    this.#hints.clear()
+    return this.#options.store.flush(matches)
+  }
+
+  /** What failed in one network may work in the next one. */
+  forgetFailures(): void {
+    this.#failures.clear()
+    this.#trust.forgetBroken()
+    this.#bogusUntil = this.#clock.now()
+  }
+
+  async #followAliases(first: Name, type: number, wanted: ResolveOptions): Promise<Resolution> {
     const steps: Step[] = []
     const seen = new Set<Name>()
     for (let name = foldCase(first); ; ) {
@@ -119,44 +176,134 @@ export function createRecursor(options: RecursorOptions): Recursor {
         return failed({ code: reasons.invalidData, text: `${nameText(first)}: ${what}` })
       }
       seen.add(name)
-      const found = finder.find(name, type, wanted.isRefresh === true)
+      const found = this.#find(name, type, wanted.isRefresh === true)
       const step = found instanceof Promise ? await found : found
       if ('code' in step) return failed(step)
       const { answer } = step
-      if (answer.security === 'bogus' && wanted.checksDisabled !== true)
-        return failed(answer.reason ?? { code: reasons.bogus, text: '' })
+      if (answer.security === 'bogus' && wanted.checksDisabled !== true) return failed(reasonOf(answer))
       steps.push(step)
       const target = answer.kind === 'alias' ? targetOf(answer) : undefined
-      if (target === undefined) return joined(steps, clock.now())
+      if (target === undefined) return joined(steps, this.#clock.now())
       name = foldCase(target)
     }
   }
-  return {
-    resolve(name, type, wanted = {}) {
-      return new Promise((finish, reject) => {
-        const cancel = limitTime(() => {
-          const text = `no answer for ${nameText(name)} in time`
-          finish(failed({ code: reasons.noReachableAuthority, text }))
-        })
-        const end = (resolution: Resolution): void => {
-          cancel()
-          finish(resolution)
-        }
-        resolve(name, type, wanted).then(end, reject)
-      })
-    },
-    refusal(name, type) {
-      const reason = finder.refusal(name, type)
-      return reason === undefined ? undefined : failed(reason)
-    },
-    expectKeys: finder.expectKeys,
-    running: finder.running,
-    forgetFailures: finder.forgetFailures,
-    flush(matches) {
-      finder.forget()
-      return store.flush(matches)
-    },
+
+  /** Finds one step: a cached answer, or that of a look-up that all clients share. */
+  #find(name: Name, type: number, isRefresh: boolean): Step | Promise<Step | Reason> {
+    const stored = this.#options.store.get(name, type)
+    const kept = stored?.security === 'bogus' && stored.storedAt <= this.#bogusUntil ? undefined : stored
+    const now = this.#clock.now()
+    const known = kept !== undefined && kept.endsAt > now ? kept : this.#denial(name, type, now)
+    if (known !== undefined && !isRefresh) return { answer: known, isCached: true, isStale: false }
+    const flight = this.#share(name, type)
+    if (kept === undefined || !this.#isUsable(kept)) return flight.then(fresh)
+    return within(this.#clock, staleAfterMs, flight).then(result => {
+      if (result !== undefined && !('code' in result) && result.security !== 'bogus') return fresh(result)
+      return { answer: kept, isCached: true, isStale: kept.endsAt <= this.#clock.now() }
+    })
   }
+
+  /** Returns whether `kept` may be served if there is no valid new answer. */
+  #isUsable(kept: StoredAnswer | undefined): boolean {
+    if (kept === undefined || kept.security === 'bogus') return false
+    return kept.endsAt + 1000 * this.#options.staleMaxS > this.#clock.now()
+  }
+
+  #denial(name: Name, type: number, now: number): StoredAnswer | undefined {
+    const found = this.#denials.find(name, type, now)
+    // The public parent of a private domain denies it.
+    return found === undefined || this.#trust.isUnchecked(name) ? undefined : found
+  }
+
+  #share(name: Name, type: number): Promise<StoredAnswer | Reason> {
+    const key = `${type} ${name}`
+    const before = this.#failures.size === 0 ? undefined : this.#failures.get(key)
+    if (before !== undefined && before.endsAt > this.#clock.now()) return Promise.resolve(before.reason)
+    const shared = this.#flights.get(key)
+    if (shared !== undefined) return shared
+    if (this.#flights.size >= flightsMax || this.#domains.isFull(name)) return Promise.resolve(tooMany(name))
+    this.#domains.add(name)
+    const flight = this.#lookUp(name, type)
+    const end = (): void => {
+      this.#flights.delete(key)
+      this.#domains.remove(name)
+    }
+    const finish = (result: StoredAnswer | Reason): void => {
+      end()
+      this.#failures.delete(key)
+      const reason = 'code' in result ? result : this.#keep(name, type, result)
+      if (reason === undefined) return
+      this.#failures.set(key, { reason, endsAt: this.#clock.now() + 1000 * failureS })
+      if (this.#failures.size > failuresMax) this.#failures.delete(this.#failures.keys().next().value!)
+    }
+    // Until it is stored, the answer is found here.
+    this.#flights.set(key, flight)
+    flight.then(result => this.#options.later(() => finish(result)), end)
+    return flight
+  }
+
+  /** Returns a reason if the answer counts as a failure. */
+  #keep(name: Name, type: number, answer: StoredAnswer): Reason | undefined {
+    const { store } = this.#options
+    // A bogus answer may be forged, and then the old one is better (RFC 8767 §4).
+    if (answer.security === 'bogus' && this.#isUsable(store.get(name, type))) return reasonOf(answer)
+    if (answer.endsAt > answer.storedAt) store.set(name, type, answer)
+    if (answer.security === 'secure') this.#denials.add(answer.authorities, answer.endsAt)
+    return undefined
+  }
+
+  /** Queries the upstream, and validates its answer. */
+  async #lookUp(name: Name, type: number): Promise<StoredAnswer | Reason> {
+    const { wallNow, ttlMaxS = positiveMaxS } = this.#options
+    let found = await this.#ask(name, type)
+    if (typeof found === 'string') return { code: reasons.noReachableAuthority, text: found }
+    const checked = validate(found.answer, name, type, this.#trust, wallNow)
+    let verdict = checked instanceof Promise ? await checked : checked
+    // One server of a zone may be out of date, or its answer may be forged.
+    for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax; ) {
+      const other = await this.#ask(name, type, avoided)
+      if (typeof other === 'string') break
+      found = other
+      verdict = await validate(other.answer, name, type, this.#trust, wallNow)
+      if (avoided.includes(other.source)) break
+      avoided.push(other.source)
+    }
+    const { answer, source } = found
+    const { sets, zone } = answer
+    const { security, reason, authorities = answer.authorities } = verdict
+    const ttlS = security === 'bogus' ? failureS : Math.min(lifeOf(answer), verdict.ttlS, ttlMaxS)
+    const storedAt = this.#clock.now()
+    const endsAt = storedAt + 1000 * ttlS
+    const kind = verdict.isNodata === true ? 'nodata' : answer.kind
+    return { kind, sets, authorities, zone, security, reason, source, storedAt, endsAt }
+  }
+
+  #ask(
+    name: Name,
+    type: number,
+    avoided?: readonly string[],
+  ): UnvalidatedAnswer | Promise<UnvalidatedAnswer | string> {
+    return (
+      this.#hints.take(name, type) ??
+      this.#options
+        .upstream(name, type, this.#clock.now() + lookUpMs, avoided)
+        .then(found => (typeof found === 'string' ? found : this.#read(found, name, type)))
+    )
+  }
+
+  #read({ answers, server: source }: Found, name: Name, type: number): UnvalidatedAnswer | string {
+    for (const [other, answer] of answers) {
+      // An alias may lead into a private domain, for which only its own servers may answer.
+      if (other !== name && this.#options.isSameUpstream?.(name, other) !== false)
+        this.#hints.add(other, type, { answer, source })
+    }
+    const answer = answers.get(name)
+    return answer === undefined ? `${source} gave no usable answer` : { answer, source }
+  }
+}
+
+function reasonOf({ reason }: StoredAnswer): Reason {
+  return reason ?? { code: reasons.bogus, text: '' }
 }
 
 /** Joins the steps of a chain of aliases. */
@@ -191,177 +338,8 @@ function joined(steps: readonly Step[], now: number): Resolution {
   }
 }
 
-type Find = (name: Name, type: number, isRefresh: boolean) => Step | Reason | Promise<Step | Reason>
-
-interface Finder {
-  readonly find: Find
-  /** `name` is in lower case. */
-  refusal(name: Name, type: number): Reason | undefined
-  expectKeys(zone: Name): void
-  running(): number
-  forget(): void
-  forgetFailures(): void
-}
-
-/** Finds one step: a cached answer, or that of a look-up that all clients share. */
-function createFinder(options: RecursorOptions): Finder {
-  const { store, clock, later } = options
-  const stale = createServeStale(clock, options.staleMaxS)
-  const lookUp = createLookUp(options)
-  const flights = new Map<string, Promise<StoredAnswer | Reason>>()
-  const domains = new DomainLimit()
-  const failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
-  /** Bogus answers from before this time do not count. */
-  let bogusUntil = Number.NEGATIVE_INFINITY
-  const fly = (name: Name, type: number): Promise<StoredAnswer | Reason> => {
-    const key = `${type} ${name}`
-    const before = failures.size === 0 ? undefined : failures.get(key)
-    if (before !== undefined && before.endsAt > clock.now()) return Promise.resolve(before.reason)
-    const shared = flights.get(key)
-    if (shared !== undefined) return shared
-    if (flights.size >= flightsMax || domains.isFull(name)) return Promise.resolve(tooMany(name))
-    domains.add(name)
-    const flight = lookUp.find(name, type)
-    const end = (): void => {
-      flights.delete(key)
-      domains.remove(name)
-    }
-    const finish = (result: StoredAnswer | Reason): void => {
-      end()
-      failures.delete(key)
-      if ('code' in result) {
-        failures.set(key, { reason: result, endsAt: clock.now() + 1000 * failureS })
-        if (failures.size > failuresMax) failures.delete(failures.keys().next().value!)
-      } else keep(name, type, result)
-    }
-    // Until it is stored, the answer is found here.
-    flights.set(key, flight)
-    flight.then(result => later(() => finish(result)), end)
-    return flight
-  }
-  const keep = (name: Name, type: number, answer: StoredAnswer): void => {
-    if (answer.endsAt > answer.storedAt) store.set(name, type, answer)
-    if (answer.security === 'secure') options.denials.add(answer.authorities, answer.endsAt)
-  }
-  const denial = (name: Name, type: number, now: number): StoredAnswer | undefined => {
-    const found = options.denials.find(name, type, now)
-    // The public parent of a private domain denies it.
-    return found === undefined || lookUp.isUnchecked(name) ? undefined : found
-  }
-  const find: Find = (name, type, isRefresh) => {
-    const stored = store.get(name, type)
-    const kept = stored?.security === 'bogus' && stored.storedAt <= bogusUntil ? undefined : stored
-    const now = clock.now()
-    const known = kept !== undefined && kept.endsAt > now ? kept : denial(name, type, now)
-    if (known !== undefined && !isRefresh) return { answer: known, isCached: true, isStale: false }
-    const flight = fly(name, type)
-    return kept !== undefined && stale.isUsable(kept, now) ? freshOr(kept, flight) : flight.then(fresh)
-  }
-  const freshOr = async (kept: StoredAnswer, flight: Promise<StoredAnswer | Reason>): Promise<Step> => {
-    const answer = await stale.newOr(kept, flight)
-    if (answer !== kept) return fresh(answer)
-    return { answer: kept, isCached: true, isStale: kept.endsAt <= clock.now() }
-  }
-  return {
-    find,
-    refusal(name, type) {
-      if (!domains.isFull(name) || flights.has(`${type} ${name}`)) return undefined
-      const known = store.get(name, type) ?? denial(name, type, clock.now())
-      return known === undefined ? tooMany(name) : undefined
-    },
-    expectKeys: lookUp.expectKeys,
-    running: () => flights.size,
-    forgetFailures() {
-      failures.clear()
-      lookUp.forgetBroken()
-      bogusUntil = clock.now()
-    },
-    forget() {
-      failures.clear()
-      lookUp.forget()
-      options.denials.clear()
-    },
-  }
-}
-
-function fresh(answer: StoredAnswer): Step
-function fresh(result: StoredAnswer | Reason): Step | Reason
 function fresh(result: StoredAnswer | Reason): Step | Reason {
   return 'code' in result ? result : { answer: result, isCached: false, isStale: false }
-}
-
-/** Queries an upstream, and validates its answer. */
-function createLookUp({
-  upstreamFor,
-  hints,
-  clock,
-  wallNow,
-  ttlMaxS = positiveMaxS,
-  ...rest
-}: RecursorOptions) {
-  const ask = (
-    name: Name,
-    type: number,
-    avoided?: readonly string[],
-  ): UnvalidatedAnswer | Promise<UnvalidatedAnswer | string> =>
-    hints.take(name, type) ??
-    upstreamFor(name)(name, type, clock.now() + lookUpMs, avoided).then(found => read(found, name, type))
-  const read = (found: Found | string, name: Name, type: number): UnvalidatedAnswer | string => {
-    if (typeof found === 'string') return found
-    for (const [other, answer] of found.answers) {
-      if (other !== name) hints.add(other, type, { answer, source: found.server })
-    }
-    const answer = found.answers.get(name)
-    return answer === undefined ? `${found.server} gave no usable answer` : { answer, source: found.server }
-  }
-  const trust = createTrustChain({
-    anchors: rest.anchors,
-    negativeAnchors: rest.negativeAnchors,
-    onKeys: rest.onKeys,
-    now: wallNow,
-    async lookUp(name, type, avoided) {
-      const found = await ask(name, type, avoided)
-      return typeof found === 'string' ? undefined : found
-    },
-  })
-  return {
-    async find(name: Name, type: number): Promise<StoredAnswer | Reason> {
-      let found = await ask(name, type)
-      if (typeof found === 'string') return { code: reasons.noReachableAuthority, text: found }
-      const checked = validate(found.answer, name, type, trust, wallNow)
-      let verdict = checked instanceof Promise ? await checked : checked
-      // One server of a zone may be out of date, or its answer may be forged.
-      for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax; ) {
-        const other = await ask(name, type, avoided)
-        if (typeof other === 'string') break
-        found = other
-        verdict = await validate(other.answer, name, type, trust, wallNow)
-        if (avoided.includes(other.source)) break
-        avoided.push(other.source)
-      }
-      const { answer, source } = found
-      const ttlS = verdict.security === 'bogus' ? failureS : Math.min(lifeOf(answer), verdict.ttlS, ttlMaxS)
-      const storedAt = clock.now()
-      const { security, reason, authorities = answer.authorities } = verdict
-      const endsAt = storedAt + 1000 * ttlS
-      const kind = verdict.isNodata === true ? 'nodata' : answer.kind
-      return {
-        kind,
-        sets: answer.sets,
-        authorities,
-        zone: answer.zone,
-        security,
-        reason,
-        source,
-        storedAt,
-        endsAt,
-      }
-    },
-    expectKeys: (zone: Name) => void trust.trustOf(zone, newSteps()),
-    isUnchecked: trust.isUnchecked,
-    forgetBroken: trust.forgetBroken,
-    forget: () => trust.clear(),
-  }
 }
 
 function lifeOf({ sets, authorities }: ZoneAnswer): number {

@@ -23,7 +23,6 @@ import type { Message } from '../wire/message.ts'
 import { foldCase, type Name } from '../wire/name.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import type { Decision } from './blocked-names.ts'
 import {
   createEncodedAnswers,
   type RepeatedAnswers,
@@ -31,8 +30,8 @@ import {
   udpBytesMax,
   wantsAd,
 } from './encoded-answer-cache.ts'
-import { type Reason, reasonOption, reasons } from './extended-dns-error.ts'
-import { recordsIn } from './read-zone-answer.ts'
+import { reasonOption, reasons } from './extended-dns-error.ts'
+import { proofTypes, recordsIn } from './read-zone-answer.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
 /** An event tells counters and the log what happened to a query. */
@@ -40,8 +39,6 @@ export interface QueryEvent {
   readonly name: Name
   readonly type: number
   readonly client: string
-  readonly transport: Transport
-  readonly rcode: number
   readonly resolution: Resolution
   readonly tookMs: number
 }
@@ -100,25 +97,20 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     try {
       const checksDisabled = (query.flags & flagBits.CD) !== 0
       const { name, type } = query.question
-      const resolution = await resolve(name, type, {
-        checksDisabled,
-        isRefresh,
-        client: query.client.address,
-      })
+      const { address: client } = query.client
+      const resolution = await resolve(name, type, { checksDisabled, isRefresh, client })
       const { bytes, body, extra } = encode(query, resolution)
       const { rcode, ttlS, security } = resolution
       const isLasting = security !== 'bogus' && !resolution.isStale && rcode !== rcodes.SERVFAIL
+      // Blocked names are counted, so each query takes the long way. With CD, a client gets no address from DNS64.
+      const isOwn = resolution.reason?.code === reasons.blocked || (checksDisabled && type === types.AAAA)
       const answeredAt = now()
       options.later(() => {
-        // Blocked names are counted, so each query takes the long way.
-        const isShared = startedIn === generation && options.sharesAnswers(query.client.address)
-        if (isLasting && isShared && resolution.reason?.code !== reasons.blocked) {
+        if (isLasting && !isOwn && startedIn === generation && options.sharesAnswers(client)) {
           const details = { dnssecOk: asksDnssec(query), rcode, options: extra }
           encoded.add(packet, bytes, body, details, { now: answeredAt, ttlS, transport: query.transport })
         }
-        const { question, client, transport } = query
-        const event = { ...question, client: client.address, transport, rcode, resolution }
-        if (!isRefresh) options.onAnswer({ ...event, tookMs: answeredAt - startedAt })
+        if (!isRefresh) options.onAnswer({ name, type, client, resolution, tookMs: answeredAt - startedAt })
       })
       return bytes
     } catch (error) {
@@ -171,12 +163,11 @@ function refuseFlood(
   query: Query,
   { recursor, local, onAnswer }: Pick<LocalResponderOptions, 'recursor' | 'local' | 'onAnswer'>,
 ): Uint8Array | undefined {
-  const { question, client, transport } = query
+  const { question, client } = query
   const name = foldCase(question.name)
   const resolution = recursor.refusal(name, question.type)
   if (resolution === undefined || local(name, question.type, client.address) !== undefined) return undefined
-  const { rcode } = resolution
-  onAnswer({ ...question, client: client.address, transport, rcode, resolution, tookMs: 0 })
+  onAnswer({ ...question, client: client.address, resolution, tookMs: 0 })
   return encode(query, resolution).bytes
 }
 
@@ -204,14 +195,7 @@ const nothing: Resolution = {
 export function localResolution(
   rcode: number,
   answers: readonly Rrset[],
-  more: {
-    readonly ttlS: number
-    readonly source: string
-    readonly reason?: Reason
-    readonly isProved?: boolean
-    readonly rule?: Decision
-    readonly authorities?: readonly Rrset[]
-  },
+  more: Pick<Resolution, 'ttlS' | 'source'> & Partial<Resolution>,
 ): Resolution {
   return { ...nothing, rcode, answers, ...more }
 }
@@ -245,8 +229,6 @@ function encode(
   putOpt(bytes, body.length, opt)
   return { bytes, body, extra }
 }
-
-const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
 
 /** Signatures and proofs are for clients that set DO (RFC 4035 §3.2.1). */
 function sectionsOf(

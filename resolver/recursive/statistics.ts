@@ -1,52 +1,23 @@
 // Counts what the resolver did, for its page and `inxt resolver status`. Names of queries are only kept where the user
 // needs them: blocked ones, and the log if it is switched on.
 
+import type { InferOutput } from 'valibot'
+import type { dayCounts, ResolverStatus } from '../../base/resolver-api.ts'
 import { rcodes, rcodeText, typeText } from '../wire/codes.ts'
 import { foldCase, nameText } from '../wire/name.ts'
 import { reasons } from './extended-dns-error.ts'
 import type { Resolution } from './recursor.ts'
 import type { QueryEvent } from './responder.ts'
 
-export interface LoggedQuery {
-  /** The time is in ms since the epoch. */
-  readonly at: number
-  readonly name: string
-  readonly type: string
-  /** The client is empty if clients are not logged. */
-  readonly client: string
-  readonly rcode: string
-  readonly security: string
-  readonly source: string
-  readonly tookMs: number
-}
-
-export interface StatisticsReport {
-  readonly queries: number
-  /** This many queries were answered without asking anybody. */
-  readonly cached: number
-  readonly blocked: number
-  readonly failed: number
-  readonly stale: number
-  readonly secure: number
-  /** Each of the last seconds has one number, and the newest is the last. */
-  readonly perSecond: readonly number[]
-  /** The names that were blocked most often. */
-  readonly topBlocked: readonly { readonly name: string; readonly list: string; readonly count: number }[]
-  /** The newest first; empty unless the log is on. */
-  readonly log: readonly LoggedQuery[]
-}
+type Report = ResolverStatus['statistics']
+/** The client is empty if clients are not logged. */
+export type LoggedQuery = Report['log'][number]
+/** The day has the form `2026-12-24`, in the time zone of this machine. */
+export type DayCounts = InferOutput<typeof dayCounts>
 
 /** `names` leaves out the clients. */
 export const logLevels = ['off', 'names', 'clients'] as const
 export type LogLevel = (typeof logLevels)[number]
-
-export interface DayCounts {
-  /** The day has the form `2026-12-24`, in the time zone of this machine. */
-  readonly day: string
-  queries: number
-  blocked: number
-  failed: number
-}
 
 export interface StatisticsOptions {
   readonly level: () => LogLevel
@@ -59,14 +30,6 @@ export interface StatisticsOptions {
 
 export function dayOf(at: number): string {
   return new Date(at - 60_000 * new Date(at).getTimezoneOffset()).toISOString().slice(0, 10)
-}
-
-export interface Statistics {
-  onAnswer(event: QueryEvent): void
-  onEncoded(count: number): void
-  read(): StatisticsReport
-  /** The oldest day comes first. */
-  days(): readonly DayCounts[]
 }
 
 /** Says in a word how far an answer can be trusted, or why there is none. */
@@ -82,7 +45,9 @@ const blockedShown = 12
 const logMax = 200
 const daysMax = 90
 
-export function createStatistics(options: StatisticsOptions): Statistics {
+export type Statistics = ReturnType<typeof createStatistics>
+
+export function createStatistics(options: StatisticsOptions) {
   const { now } = options
   const days = [...options.days]
   const countsOf = (day: string): DayCounts => {
@@ -122,13 +87,13 @@ export function createStatistics(options: StatisticsOptions): Statistics {
     if (blocked.size > blockedMax) blocked.delete(blocked.keys().next().value!)
   }
   return {
-    onEncoded(count) {
+    onEncoded(count: number): void {
       countQueries(count)
       counts.cached += count
     },
-    onAnswer({ name, type, client, rcode, resolution, tookMs }) {
+    onAnswer({ name, type, client, resolution, tookMs }: QueryEvent): void {
       countQueries(1)
-      const { reason, isCached, isStale, security, source } = resolution
+      const { rcode, reason, isCached, isStale, security, source } = resolution
       if (isCached) counts.cached++
       if (isStale) counts.stale++
       if (rcode === rcodes.SERVFAIL) {
@@ -153,8 +118,10 @@ export function createStatistics(options: StatisticsOptions): Statistics {
       options.onLogged(log.at(-1)!)
       if (log.length > logMax) log.shift()
     },
-    days: () => days,
-    read() {
+    /** The oldest day comes first. */
+    days: (): readonly DayCounts[] => days,
+    /** The newest second comes last, and the newest query first. */
+    read(): Report {
       advance()
       if (options.level() === 'off') log.length = 0
       const top = [...blocked].sort((a, b) => b[1].count - a[1].count).slice(0, blockedShown)

@@ -5,14 +5,10 @@ import { seededRandom } from '../../base/random.ts'
 import { createDelegationCache } from '../delegation/delegation-cache.ts'
 import { type Question, rootOf } from '../delegation/iterative-lookup.ts'
 import { ServerTimes } from '../delegation/server-response-times.ts'
-import { types } from '../wire/codes.ts'
 import type { Message } from '../wire/message.ts'
-import type { Name } from '../wire/name.ts'
-import { createDenialCache } from './denial-cache.ts'
 import { createZoneServerQueries } from './query-zone-servers.ts'
-import { createRecursor, type Recursor, type RecursorOptions } from './recursor.ts'
-import { createUnvalidatedRecords } from './unvalidated-records.ts'
-import { createValidatedAnswers } from './validated-answer-cache.ts'
+import { Recursor, type RecursorOptions } from './recursor.ts'
+import { ValidatedAnswers } from './validated-answer-cache.ts'
 
 /** The clock moves only when the test says so. */
 export interface TestClock extends Clock {
@@ -45,23 +41,17 @@ export function testRecursor(
   options: Partial<RecursorOptions> = {},
 ): Recursor {
   const { now } = clock
-  const hints = createUnvalidatedRecords(now)
-  const recursion = createZoneServerQueries({
+  const upstream = createZoneServerQueries({
     exchange: async question => answer(question),
     cache: createDelegationCache(rootOf(roots), 1000, now),
     random: seededRandom(1),
     times: new ServerTimes(),
     now,
-    onDs(zone: Name, hint) {
-      hints.add(zone, types.DS, hint)
-      recursor.expectKeys(zone)
-    },
+    onDs: (zone, ds) => recursor.expectKeys(zone, ds),
   })
-  const recursor = createRecursor({
-    store: createValidatedAnswers(4 << 20, [1, 2]),
-    denials: createDenialCache(),
-    upstreamFor: () => recursion,
-    hints,
+  const recursor: Recursor = new Recursor({
+    store: new ValidatedAnswers(4 << 20, [1, 2]),
+    upstream,
     anchors: [],
     negativeAnchors: [],
     clock,

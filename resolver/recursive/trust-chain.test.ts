@@ -7,7 +7,7 @@ import { ServerTimes } from '../delegation/server-response-times.ts'
 import { parseName } from '../wire/name.ts'
 import { createZoneServerQueries } from './query-zone-servers.ts'
 import { createSignedWorld, rootServer, worldAt } from './testing-signed-internet.ts'
-import { createTrustChain, newSteps } from './trust-chain.ts'
+import { newSteps, TrustChain } from './trust-chain.ts'
 
 test('one proof that a zone is insecure is enough for all names below it', async () => {
   const world = createSignedWorld()
@@ -21,7 +21,7 @@ test('one proof that a zone is insecure is enough for all names below it', async
     onDs() {},
   })
   let questions = 0
-  const chain = createTrustChain({
+  const chain = new TrustChain({
     anchors: world.anchors,
     negativeAnchors: [],
     now: () => now,

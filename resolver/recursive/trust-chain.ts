@@ -5,15 +5,15 @@
 // 7646) make a zone insecure whose keys are broken.
 
 import { isSupported } from '../dnssec/algorithms.ts'
-import { dsBytes, isSupportedDigest, type PublicKey, readDnskey } from '../dnssec/dnskey.ts'
+import { dsBytes, isRevoked, isSupportedDigest, keysIn, type PublicKey } from '../dnssec/dnskey.ts'
 import { types } from '../wire/codes.ts'
-import { foldCase, isWithin, type Name, nameText, parentOf, rootName } from '../wire/name.ts'
+import { isWithin, type Name, nameText, parentOf, rootName } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 import type { ZoneAnswer } from './read-zone-answer.ts'
 import type { UnvalidatedAnswer } from './unvalidated-records.ts'
-import { checkDenial } from './validate-denial.ts'
+import { checkDenial, type ZoneKeys } from './validate-denial.ts'
 import { checkSet, newEffort, signerOf } from './verify-signatures.ts'
 
 export interface TrustAnchor {
@@ -23,7 +23,7 @@ export interface TrustAnchor {
 }
 
 export type Trust =
-  | { readonly kind: 'secure'; readonly zone: Name; readonly keys: readonly PublicKey[] }
+  | (ZoneKeys & { readonly kind: 'secure' })
   | { readonly kind: 'insecure' | 'bogus'; readonly reason?: Reason | undefined }
 
 /** One answer may make the resolver look up only so many zones. Names of ip6.arpa have 34 labels. */
@@ -50,15 +50,6 @@ export interface TrustOptions {
   readonly now: () => number
 }
 
-export interface TrustChain {
-  /** The keys of the zone `name`, or of the closest zone above if `name` is no zone. */
-  trustOf(name: Name, steps: Steps): Trust | Promise<Trust>
-  /** Returns whether no anchor applies to `name`, which is in lower case. */
-  isUnchecked(name: Name): boolean
-  forgetBroken(): void
-  clear(): void
-}
-
 const keptMaxS = 3600
 /** A broken zone may be repaired at any time. */
 const brokenS = 5
@@ -69,188 +60,190 @@ const sha1 = 1
 export const sourcesMax = 4
 const unchecked: Trust = { kind: 'insecure' }
 
-export function createTrustChain(options: TrustOptions): TrustChain {
-  const { anchors, negativeAnchors, now } = options
-  const kept = new Map<Name, { trust: Trust | Promise<Trust>; endsAt: number; isInsecure: boolean }>()
-  const anchorZones = [...new Set(anchors.map(({ zone }) => zone))]
+export class TrustChain {
+  readonly #options: TrustOptions
+  readonly #anchorZones: readonly Name[]
+  readonly #kept = new Map<Name, { trust: Trust | Promise<Trust>; endsAt: number }>()
 
-  /** Some names need no question, and would fill the cache. */
-  const isUnchecked = (name: Name): boolean =>
-    negativeAnchors.some(zone => isWithin(name, zone)) || !anchorZones.some(zone => isWithin(name, zone))
+  constructor(options: TrustOptions) {
+    this.#options = options
+    this.#anchorZones = [...new Set(options.anchors.map(({ zone }) => zone))]
+  }
 
-  const trustOf = (name: Name, steps: Steps): Trust | Promise<Trust> => {
-    if (isUnchecked(name)) return unchecked
-    const known = kept.get(name)
+  /** Returns whether no anchor applies to `name`. All names here are in lower case. */
+  isUnchecked(name: Name): boolean {
+    const contains = (zone: Name): boolean => isWithin(name, zone)
+    return this.#options.negativeAnchors.some(contains) || !this.#anchorZones.some(contains)
+  }
+
+  /** Returns the trust for `name`, which a server claims to be in `zone`. No claim may pass over an anchor. */
+  trustIn(zone: Name, name: Name, steps: Steps): Trust | Promise<Trust> {
+    if (this.isUnchecked(name)) return unchecked
+    let closest = zone
+    for (const anchor of this.#anchorZones)
+      if (anchor.length > closest.length && isWithin(name, anchor)) closest = anchor
+    return this.trustOf(closest, steps)
+  }
+
+  /** Returns the keys of the zone `name`, or of the closest zone above if `name` is no zone. */
+  trustOf(name: Name, steps: Steps): Trust | Promise<Trust> {
+    // These names need no question, and would fill the cache.
+    if (this.isUnchecked(name)) return unchecked
+    const { now } = this.#options
+    const known = this.#kept.get(name)
     if (known !== undefined && known.endsAt > now()) return known.trust
-    kept.delete(name)
-    const finding = find(name, steps)
-    const entry = {
-      endsAt: Number.POSITIVE_INFINITY,
-      isInsecure: false,
-      trust: finding as Trust | Promise<Trust>,
-    }
-    kept.set(name, entry)
-    if (kept.size > zonesMax) kept.delete(kept.keys().next().value!)
+    this.#kept.delete(name)
+    const finding = this.#find(name, steps)
+    const entry = { endsAt: Number.POSITIVE_INFINITY, trust: finding as Trust | Promise<Trust> }
+    this.#kept.set(name, entry)
+    if (this.#kept.size > zonesMax) this.#kept.delete(this.#kept.keys().next().value!)
     const finish = (ttlS: number): void => {
       // One name with too many labels must not make the zones above it look broken.
       entry.endsAt = steps.left < 0 ? 0 : now() + 1000 * ttlS
     }
     finding.then(
       found => {
-        const { kind, ttlS } = found
         entry.trust = found
-        entry.isInsecure = kind === 'insecure'
-        finish(kind === 'bogus' ? brokenS : Math.min(ttlS, keptMaxS))
+        finish(found.kind === 'bogus' ? brokenS : Math.min(found.ttlS, keptMaxS))
       },
       () => finish(0),
     )
-    return entry.trust
+    return finding
+  }
+
+  forgetBroken(): void {
+    for (const [zone, { trust }] of this.#kept) if (kindOf(trust) === 'bogus') this.#kept.delete(zone)
+  }
+
+  clear(): void {
+    this.#kept.clear()
+  }
+
+  async #find(name: Name, steps: Steps): Promise<Found> {
+    if (this.#anchorZones.includes(name)) {
+      const ds = this.#options.anchors.filter(({ zone }) => zone === name).map(anchor => anchor.ds)
+      return this.#keysFor(name, ds, keptMaxS)
+    }
+    const above = await this.#insecureZoneAbove(name)
+    if (above !== undefined) return above
+    if (--steps.left < 0) return broken(reasons.bogus, 'the name has too many labels to validate')
+    const isAbove = (zone: Name | undefined): boolean =>
+      zone !== undefined && zone !== name && isWithin(name, zone)
+    const found = await this.#fromAnyServer(name, types.DS, async answer => {
+      const signers = [...answer.sets, ...answer.authorities].map(signerOf)
+      // An unsigned alias may be in any zone of the server.
+      const claimed = answer.kind === 'alias' ? signers : [...signers, answer.zone]
+      const parent = await this.trustIn(claimed.find(isAbove) ?? parentOf(name), name, steps)
+      return parent.kind === 'secure'
+        ? fromParent(name, answer, parent, this.#nowS())
+        : { ...parent, ttlS: keptMaxS }
+    })
+    if (found !== undefined)
+      return found.kind === 'signed' ? this.#keysFor(name, found.ds, found.ttlS) : found
+    // Many servers of unsigned zones do not understand the question.
+    const parent = await this.trustOf(parentOf(name), steps)
+    if (parent.kind === 'insecure') return { ...parent, ttlS: keptMaxS }
+    return broken(reasons.noReachableAuthority, `no server answers for DS of ${nameText(name)}`)
   }
 
   /** Everything below an insecure zone is insecure, unless an anchor is between. */
-  const insecureZoneAbove = async (name: Name): Promise<Found | undefined> => {
-    for (let zone = parentOf(name); !anchorZones.includes(zone); zone = parentOf(zone)) {
-      const entry = kept.get(zone)
+  async #insecureZoneAbove(name: Name): Promise<Found | undefined> {
+    for (let zone = parentOf(name); !this.#anchorZones.includes(zone); zone = parentOf(zone)) {
+      const entry = this.#kept.get(zone)
       // A top-level domain is nearly always signed, so waiting for it would only delay the question.
       if (parentOf(zone) !== rootName) await entry?.trust
-      const leftMs = entry?.isInsecure ? entry.endsAt - now() : 0
+      const leftMs = entry && kindOf(entry.trust) === 'insecure' ? entry.endsAt - this.#options.now() : 0
       if (leftMs > 0) return { kind: 'insecure', ttlS: leftMs / 1000 }
     }
     return undefined
   }
 
-  const find = async (name: Name, steps: Steps): Promise<Found> => {
-    if (anchorZones.includes(name)) {
-      const ds = anchors.filter(({ zone }) => zone === name).map(anchor => anchor.ds)
-      return keysFor(options, name, ds, keptMaxS)
+  /**
+   * Asks one server after the other until `check` accepts an answer, because a server may be out of date. Returns
+   * undefined if none answers.
+   */
+  async #fromAnyServer<Result extends { readonly kind: string }>(
+    name: Name,
+    type: number,
+    check: (answer: ZoneAnswer) => Result | Promise<Result>,
+  ): Promise<Result | undefined> {
+    const avoided: string[] = []
+    let result: Result | undefined
+    while (avoided.length < sourcesMax && (result === undefined || result.kind === 'bogus')) {
+      const found = await this.#options.lookUp(name, type, avoided)
+      if (found === undefined || avoided.includes(found.source)) break
+      result = await check(found.answer)
+      avoided.push(found.source)
     }
-    const above = await insecureZoneAbove(name)
-    if (above !== undefined) return above
-    if (--steps.left < 0) return broken(reasons.bogus, 'the name has too many labels to validate')
-    const isAbove = (zone: Name | undefined): boolean =>
-      zone !== undefined && zone !== name && isWithin(name, zone)
-    const found = await fromAnyServer(options, name, types.DS, async answer => {
-      const signers = [...answer.sets, ...answer.authorities].map(signerOf)
-      const parent = await trustOf([...signers, answer.zone].find(isAbove) ?? parentOf(name), steps)
-      return parent.kind === 'secure'
-        ? fromParent(options, name, answer, parent)
-        : { ...parent, ttlS: keptMaxS }
-    })
-    if (found !== undefined)
-      return found.kind === 'signed' ? keysFor(options, name, found.ds, found.ttlS) : found
-    // Many servers of unsigned zones do not understand the question.
-    const parent = await trustOf(parentOf(name), steps)
-    if (parent.kind === 'insecure') return { ...parent, ttlS: keptMaxS }
-    return broken(reasons.noReachableAuthority, `no server answers for DS of ${nameText(name)}`)
+    return result
   }
 
-  return {
-    trustOf: (name, steps) => trustOf(foldCase(name), steps),
-    isUnchecked,
-    forgetBroken() {
-      for (const [zone, { trust }] of kept) if ('kind' in trust && trust.kind === 'bogus') kept.delete(zone)
-    },
-    clear: () => kept.clear(),
+  /** Returns the keys of `zone`, which must match one of `ds`. */
+  async #keysFor(zone: Name, ds: readonly Uint8Array[], ttlS: number): Promise<Found> {
+    const supported = ds.filter(rdata => isSupported(rdata[2]) && isSupportedDigest(rdata[3]!))
+    // SHA-1 is ignored beside a better digest (RFC 4509 §3).
+    const strong = supported.filter(rdata => rdata[3]! > sha1)
+    const usable = strong.length > 0 ? strong : supported
+    if (usable.length === 0) {
+      const code = ds.some(rdata => isSupported(rdata[2]))
+        ? reasons.unsupportedDigest
+        : reasons.unsupportedAlgorithm
+      return { kind: 'insecure', reason: { code, text: nameText(zone) }, ttlS }
+    }
+    const check = (answer?: ZoneAnswer): Found => this.#checkKeys(zone, usable, answer?.sets ?? [])
+    const found = (await this.#fromAnyServer(zone, types.DNSKEY, check)) ?? check()
+    return { ...found, ttlS: Math.min(ttlS, found.ttlS) }
+  }
+
+  #checkKeys(zone: Name, usable: readonly Uint8Array[], sets: readonly Rrset[]): Found {
+    const set = sets.find(({ type }) => type === types.DNSKEY)
+    if (set === undefined) return broken(reasons.keyMissing, `${nameText(zone)} has no reachable DNSKEY`)
+    const keys = keysIn(zone, set.data.slice(0, keysMax)).filter(key => !isRevoked(key))
+    const entries = keys.filter(key => usable.some(rdata => isDigestOf(rdata, key)))
+    if (entries.length === 0)
+      return broken(reasons.keyMissing, `no DNSKEY of ${nameText(zone)} matches the DS of its parent`)
+    const checked = checkSet(set, entries, this.#nowS(), newEffort())
+    if ('code' in checked) return broken(checked.code, checked.text)
+    this.#options.onKeys?.(zone, set)
+    return { kind: 'secure', zone, keys, ttlS: checked.ttlS }
+  }
+
+  #nowS(): number {
+    return Math.floor(this.#options.now() / 1000)
   }
 }
 
-/**
- * Asks one server after the other until `check` accepts an answer, because a server may be out of date. Returns
- * undefined if none answers.
- */
-async function fromAnyServer<Result extends { readonly kind: string }>(
-  { lookUp }: TrustOptions,
-  name: Name,
-  type: number,
-  check: (answer: ZoneAnswer) => Result | Promise<Result>,
-): Promise<Result | undefined> {
-  const avoided: string[] = []
-  let result: Result | undefined
-  while (avoided.length < sourcesMax && (result === undefined || result.kind === 'bogus')) {
-    const found = await lookUp(name, type, avoided)
-    if (found === undefined || avoided.includes(found.source)) break
-    result = await check(found.answer)
-    avoided.push(found.source)
-  }
-  return result
+function kindOf(trust: Trust | Promise<Trust>): Trust['kind'] | undefined {
+  return trust instanceof Promise ? undefined : trust.kind
 }
 
 function fromParent(
-  options: TrustOptions,
   name: Name,
   answer: ZoneAnswer,
-  parent: Trust & { kind: 'secure' },
+  parent: Trust & ZoneKeys,
+  nowS: number,
 ): Found | { readonly kind: 'signed'; readonly ds: readonly Uint8Array[]; readonly ttlS: number } {
-  const nowS = Math.floor(options.now() / 1000)
-  if (answer.kind === 'answer') {
-    const [set] = answer.sets as [Rrset]
-    const checked = checkSet(set, parent.keys, nowS, newEffort())
-    if ('reason' in checked) return { kind: 'bogus', reason: checked.reason, ttlS: brokenS }
-    return { kind: 'signed', ds: set.data.map(dataOctets), ttlS: checked.ttlS }
+  const [set] = answer.sets
+  if (set === undefined) {
+    const { security, reason, isDelegation, ttlS } = checkDenial(answer, name, types.DS, parent, nowS)
+    if (security === 'bogus') return { kind: 'bogus', reason, ttlS }
+    return security === 'insecure' || isDelegation ? { kind: 'insecure', ttlS } : { ...parent, ttlS }
   }
+  const checked = checkSet(set, parent.keys, nowS, newEffort())
+  if ('code' in checked) return broken(checked.code, checked.text)
+  const { ttlS } = checked
   // An alias exists, so it is no zone.
-  if (answer.kind === 'alias') return { ...parent, ttlS: answer.sets[0]!.ttlS }
-  const denial = checkDenial(answer, name, types.DS, parent, nowS)
-  if (denial.result === 'bogus') return { kind: 'bogus', reason: denial.reason, ttlS: brokenS }
-  const { ttlS } = denial
-  if (denial.result === 'insecure' || denial.isDelegation) return { kind: 'insecure', ttlS }
-  return { ...parent, ttlS }
+  return answer.kind === 'alias'
+    ? { ...parent, ttlS }
+    : { kind: 'signed', ds: set.data.map(dataOctets), ttlS }
 }
-
-/** The keys of `zone`, which must match one of `ds`. */
-async function keysFor(
-  options: TrustOptions,
-  zone: Name,
-  ds: readonly Uint8Array[],
-  ttlS: number,
-): Promise<Found> {
-  const supported = ds.filter(rdata => isSupported(rdata[2]) && isSupportedDigest(rdata[3]!))
-  // SHA-1 is ignored beside a better digest (RFC 4509 §3).
-  const strong = supported.filter(rdata => rdata[3]! > sha1)
-  const usable = strong.length > 0 ? strong : supported
-  if (usable.length === 0) {
-    const code = ds.some(rdata => isSupported(rdata[2]))
-      ? reasons.unsupportedDigest
-      : reasons.unsupportedAlgorithm
-    return { kind: 'insecure', reason: { code, text: nameText(zone) }, ttlS }
-  }
-  const found = await fromAnyServer(options, zone, types.DNSKEY, answer =>
-    checkKeys(options, zone, usable, answer),
-  )
-  if (found === undefined) return broken(reasons.keyMissing, `${nameText(zone)} has no reachable DNSKEY`)
-  return { ...found, ttlS: Math.min(ttlS, found.ttlS) }
-}
-
-function checkKeys(
-  { now, onKeys }: TrustOptions,
-  zone: Name,
-  usable: readonly Uint8Array[],
-  answer: ZoneAnswer,
-): Found {
-  const set = answer.sets.find(({ type }) => type === types.DNSKEY)
-  if (set === undefined) return broken(reasons.keyMissing, `${nameText(zone)} has no reachable DNSKEY`)
-  const keys = set.data
-    .slice(0, keysMax)
-    .map(data => readDnskey(zone, dataOctets(data)))
-    .filter(key => key !== undefined && (key.flags & revokedBit) === 0) as PublicKey[]
-  const entries = keys.filter(key => usable.some(rdata => isDigestOf(rdata, key)))
-  if (entries.length === 0)
-    return broken(reasons.keyMissing, `no DNSKEY of ${nameText(zone)} matches the DS of its parent`)
-  const checked = checkSet(set, entries, Math.floor(now() / 1000), newEffort())
-  if ('reason' in checked) return { kind: 'bogus', reason: checked.reason, ttlS: brokenS }
-  onKeys?.(zone, set)
-  return { kind: 'secure', zone, keys, ttlS: checked.ttlS }
-}
-
-/** RFC 5011 §7 defines this flag. */
-const revokedBit = 0x80
 
 function isDigestOf(ds: Uint8Array, key: PublicKey): boolean {
   if (((ds[0]! << 8) | ds[1]!) !== key.tag || ds[2] !== key.algorithm) return false
   return Buffer.compare(ds, dsBytes(key, ds[3]!)) === 0
 }
 
-function broken(code: number, text: string): Trust & { readonly ttlS: number } {
+function broken(code: number, text: string): Found {
   return { kind: 'bogus', reason: { code, text }, ttlS: brokenS }
 }
 

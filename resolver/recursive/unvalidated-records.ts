@@ -10,27 +10,31 @@ export interface UnvalidatedAnswer {
   readonly source: string
 }
 
-export interface UnvalidatedRecords {
-  add(name: Name, type: number, hint: UnvalidatedAnswer): void
-  /** Removes and returns the answer. */
-  take(name: Name, type: number): UnvalidatedAnswer | undefined
-}
-
 const hintsMax = 2000
 const lifeMs = 10_000
 
-export function createUnvalidatedRecords(now: () => number): UnvalidatedRecords {
-  const kept = new Map<string, { readonly hint: UnvalidatedAnswer; readonly endsAt: number }>()
-  return {
-    add(name, type, hint) {
-      kept.set(`${type} ${name}`, { hint, endsAt: now() + lifeMs })
-      if (kept.size > hintsMax) kept.delete(kept.keys().next().value!)
-    },
-    take(name, type) {
-      const key = `${type} ${name}`
-      const found = kept.get(key)
-      kept.delete(key)
-      return found !== undefined && found.endsAt > now() ? found.hint : undefined
-    },
+export class UnvalidatedRecords {
+  readonly #kept = new Map<string, { readonly hint: UnvalidatedAnswer; readonly endsAt: number }>()
+  readonly #now: () => number
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
+
+  add(name: Name, type: number, hint: UnvalidatedAnswer): void {
+    this.#kept.set(`${type} ${name}`, { hint, endsAt: this.#now() + lifeMs })
+    if (this.#kept.size > hintsMax) this.#kept.delete(this.#kept.keys().next().value!)
+  }
+
+  /** Removes and returns the answer. */
+  take(name: Name, type: number): UnvalidatedAnswer | undefined {
+    const key = `${type} ${name}`
+    const found = this.#kept.get(key)
+    this.#kept.delete(key)
+    return found !== undefined && found.endsAt > this.#now() ? found.hint : undefined
+  }
+
+  clear(): void {
+    this.#kept.clear()
   }
 }

@@ -1,12 +1,12 @@
 // Validates a negative answer: the signatures of its proofs, and what they prove together.
 
-import { isFault } from '../../base/fault.ts'
 import type { PublicKey } from '../dnssec/dnskey.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, isWithin, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 import {
+  isDelegation,
   type NsecLink,
   nsecLink,
   nsecProvesMissing,
@@ -24,6 +24,7 @@ import {
   type Proof,
 } from './nsec3-proof.ts'
 import { isExpanded, type ZoneAnswer } from './read-zone-answer.ts'
+import type { Security } from './validated-answer-cache.ts'
 import { checkSet, newEffort } from './verify-signatures.ts'
 
 export interface ZoneKeys {
@@ -31,16 +32,21 @@ export interface ZoneKeys {
   readonly keys: readonly PublicKey[]
 }
 
-export interface Denial {
-  readonly result: 'proved' | 'insecure' | 'bogus'
-  readonly reason?: Reason
-  /** The name is a delegation, whose DS is missing. */
-  readonly isDelegation: boolean
+export interface Verdict {
+  readonly security: Security
+  readonly reason?: Reason | undefined
+  /** Signatures and proofs allow the answer to be used for this long. */
+  readonly ttlS: number
+  /** Only these sets of the authority section count. */
+  readonly authorities?: readonly Rrset[]
   /** The proofs show that the name exists without the type, whatever the response code says. */
   readonly isNodata?: boolean
-  readonly ttlS: number
-  /** The authority section without sets whose signatures do not count. */
-  readonly authorities: readonly Rrset[]
+  /** The name is a delegation, whose DS is missing. */
+  readonly isDelegation?: boolean
+}
+
+export function bogus(reason: Reason): Verdict {
+  return { security: 'bogus', reason, ttlS: 0 }
 }
 
 interface Links {
@@ -57,7 +63,7 @@ export function checkDenial(
   type: number,
   zone: ZoneKeys,
   nowS: number,
-): Denial {
+): Verdict {
   let isNodata = false
   const denial = check(answer, name, zone, nowS, ({ nsec, nsec3 }) => {
     if (answer.kind === 'nxdomain') {
@@ -71,7 +77,7 @@ export function checkDenial(
     const proof = nsec3ProvesNodata(nsec3, name, type, zone.zone)
     return proof === 'insecure' && answer.kind === 'nxdomain' ? 'missing' : proof
   })
-  return { ...denial, isNodata: isNodata && denial.result !== 'bogus' }
+  return { ...denial, isNodata: isNodata && denial.security !== 'bogus' }
 }
 
 /** Returns whether `zone` proves that `name` does not exist, so that the wildcard at `encloser` applied. */
@@ -81,7 +87,7 @@ export function checkWildcard(
   encloser: Name,
   zone: ZoneKeys,
   nowS: number,
-): Denial {
+): Verdict {
   return check(answer, name, zone, nowS, ({ nsec, nsec3 }) =>
     nsecProvesWildcard(nsec, name, encloser, zone.zone)
       ? 'proved'
@@ -95,10 +101,7 @@ function check(
   zone: ZoneKeys,
   nowS: number,
   prove: (links: Links) => Proof,
-): Denial {
-  const bogus = (reason: Reason): Denial => {
-    return { result: 'bogus', reason, isDelegation: false, ttlS: 0, authorities: [] }
-  }
+): Verdict {
   const links = readLinks(authorities, zone, nowS)
   if ('code' in links) return bogus(links)
   const { ttlS, sets } = links
@@ -106,14 +109,14 @@ function check(
   if (tooMany !== undefined) {
     const text = `${nameText(zone.zone)} uses ${tooMany.iterations} iterations; ${iterationsMax} are allowed`
     const reason = { code: reasons.unsupportedIterations, text }
-    return { result: 'insecure', reason, isDelegation: false, ttlS, authorities: sets }
+    return { security: 'insecure', reason, ttlS, authorities: sets }
   }
   const proof = prove(links)
   if (proof === 'missing')
     return bogus({ code: reasons.proofMissing, text: `no proof that ${nameText(name)} has no such record` })
   const own = links.nsec.find(({ owner }) => owner === name)?.types ?? nsec3TypesOf(links.nsec3, name)
-  const isDelegation = own?.has(types.NS) === true && !own.has(types.SOA)
-  return { result: proof, isDelegation, ttlS, authorities: sets }
+  const security = proof === 'proved' ? 'secure' : proof
+  return { security, isDelegation: own !== undefined && isDelegation(own), ttlS, authorities: sets }
 }
 
 /** The valid proofs, or the reason why there are none. */
@@ -128,20 +131,16 @@ function readLinks(authorities: readonly Rrset[], zone: ZoneKeys, nowS: number):
     // The record of a wildcard has a valid signature under any name that it matches, but proves nothing about that.
     if (!isWithin(foldCase(set.name), zone.zone) || isExpanded(set)) continue
     const checked = checkSet(set, zone.keys, nowS, effort)
-    if ('reason' in checked) {
-      if (set.type === types.SOA) return checked.reason
-      failed ??= checked.reason
+    if ('code' in checked) {
+      if (set.type === types.SOA) return checked
+      failed ??= checked
       continue
     }
     ttlS = Math.min(ttlS, checked.ttlS)
     sets.push(set)
-    try {
-      if (set.type === types.NSEC) nsec.push(nsecLink(set))
-      const link = set.type === types.NSEC3 ? nsec3Link(set) : undefined
-      if (link !== undefined) nsec3.push(link)
-    } catch (error) {
-      if (!isFault(error)) throw error
-    }
+    if (set.type === types.NSEC) nsec.push(nsecLink(set))
+    const link = set.type === types.NSEC3 ? nsec3Link(set) : undefined
+    if (link !== undefined) nsec3.push(link)
   }
   if (nsec.length + nsec3.length > 0) return { nsec, nsec3, ttlS, sets }
   return failed ?? { code: reasons.proofMissing, text: `${nameText(zone.zone)} sent no proof` }

@@ -30,37 +30,41 @@ export function signerOf({ name, signatures }: Rrset): Name | undefined {
     .sort((a, b) => b.length - a.length)[0]
 }
 
-/** `ttlS`: the set must not be used for longer (RFC 4035 §5.3.3). */
-export type Checked = { readonly ttlS: number } | { readonly reason: Reason }
+export interface Checked {
+  /** The set must not be used for longer (RFC 4035 §5.3.3). */
+  readonly ttlS: number
+  /** The valid signature covers this many labels. The others may claim anything. */
+  readonly labels: number
+}
 
-export function checkSet(set: Rrset, keys: readonly PublicKey[], nowS: number, effort: Effort): Checked {
+export function checkSet(
+  set: Rrset,
+  keys: readonly PublicKey[],
+  nowS: number,
+  effort: Effort,
+): Checked | Reason {
   const seen = new Set<SignatureStatus>()
   for (const data of set.signatures.slice(0, signaturesMax)) {
     const signature = readSignature(data)
-    const { tag, algorithm, originalTtlS } = signature
+    const { tag, algorithm, labels, originalTtlS } = signature
     const matching = keys.filter(key => key.tag === tag && key.algorithm === algorithm).slice(0, sameTagMax)
     for (const key of matching) {
-      if (--effort.checksLeft < 0) return { reason: failure(set, 'too many signatures to check') }
+      if (--effort.checksLeft < 0) return failure(set, 'too many signatures to check')
       const ttlS = Math.min(set.ttlS, originalTtlS)
       const status = verifySignature({ ...set, ttlS }, data, key, nowS)
-      if (status === 'valid') return { ttlS: Math.max(0, Math.min(ttlS, lifeLeftS(signature, nowS))) }
+      if (status === 'valid') return { ttlS: Math.max(0, Math.min(ttlS, lifeLeftS(signature, nowS))), labels }
       seen.add(status)
     }
   }
-  if (seen.has('expired'))
-    return { reason: failure(set, 'the signature has expired', reasons.signatureExpired) }
-  if (seen.has('early'))
-    return {
-      reason: failure(
-        set,
-        'the signature is not valid yet: is the clock of this machine right?',
-        reasons.signatureNotYetValid,
-      ),
-    }
-  if (seen.has('invalid')) return { reason: failure(set, 'the signature does not match') }
+  if (seen.has('expired')) return failure(set, 'the signature has expired', reasons.signatureExpired)
+  if (seen.has('early')) {
+    const what = 'the signature is not valid yet: is the clock of this machine right?'
+    return failure(set, what, reasons.signatureNotYetValid)
+  }
+  if (seen.has('invalid')) return failure(set, 'the signature does not match')
   return set.signatures.length === 0
-    ? { reason: failure(set, 'there is no signature', reasons.signaturesMissing) }
-    : { reason: failure(set, 'no key of the zone made the signature', reasons.keyMissing) }
+    ? failure(set, 'there is no signature', reasons.signaturesMissing)
+    : failure(set, 'no key of the zone made the signature', reasons.keyMissing)
 }
 
 function failure({ name }: Rrset, what: string, code: number = reasons.bogus): Reason {

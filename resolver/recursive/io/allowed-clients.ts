@@ -1,29 +1,28 @@
 // Who may use the resolver: this machine, whose addresses can change, and the networks that its user names.
 
-import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { Fault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
+import { isInNetworks, parseIpNetwork } from '../../../base/ip-address.ts'
 
 const clientsMax = 10_000
 const decisionMs = 10_000
 
 /** `networks` are such as `192.168.1.0/24`, or single addresses. Throws Fault `input/invalid` that names `subject`. */
 export function networkTest(networks: readonly string[], subject: string): (address: string) => boolean {
-  const named = new BlockList()
-  for (const text of networks) {
-    const [, network = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
-    const family = isIP(network)
-    const widest = family === 6 ? 128 : 32
-    const prefix = bits === undefined ? widest : Number(bits)
-    if (family === 0 || prefix > widest) {
-      throw new Fault('input/invalid', `${subject} ${text}: must be an address or a network`, {
-        hint: 'For example 192.168.1.0/24',
-      })
-    }
-    named.addSubnet(network, prefix, family === 6 ? 'ipv6' : 'ipv4')
-  }
-  return address => named.check(address.replace(/%.*/, ''), address.includes(':') ? 'ipv6' : 'ipv4')
+  const named = networks.map(text => {
+    const network = parseIpNetwork(withoutInterface(text))
+    if (network !== undefined) return network
+    throw new Fault('input/invalid', `${subject} ${text}: must be an address or a network`, {
+      hint: 'For example 192.168.1.0/24',
+    })
+  })
+  return address => isInNetworks(withoutInterface(address), named)
+}
+
+/** A link-local address ends with its interface. */
+export function withoutInterface(text: string): string {
+  return text.replace(/%[^/]*/, '')
 }
 
 export function isThisMachine(address: string): boolean {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { realClock } from '../../../base/io/clock.ts'
 import { parseName } from '../../wire/name.ts'
-import { createValidatedAnswers, type StoredAnswer } from '../validated-answer-cache.ts'
+import { type StoredAnswer, ValidatedAnswers } from '../validated-answer-cache.ts'
 import { fingerprintOf, loadCache, saveCache } from './cache-file.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-cache-'))
@@ -30,11 +30,11 @@ function answer(octet: number): StoredAnswer {
 }
 
 test('the cache is the same after a restart, and ignored with other anchors or when damaged', async () => {
-  const store = createValidatedAnswers(1 << 20, [1, 2])
+  const store = new ValidatedAnswers(1 << 20, [1, 2])
   for (let i = 1; i <= 3; i++) store.set(parseName(`n${i}.example`), 1, answer(i))
   await saveCache(file, store, own)
   const load = async (fingerprint = own) => {
-    const next = createValidatedAnswers(1 << 20, [1, 2])
+    const next = new ValidatedAnswers(1 << 20, [1, 2])
     return {
       count: await loadCache(file, next, fingerprint),
       get: (name: string) => next.get(parseName(name), 1),
@@ -54,4 +54,20 @@ test('the cache is the same after a restart, and ignored with other anchors or w
   assert.equal((await load()).count, 0)
   await rm(file)
   assert.equal((await load()).count, 0)
+})
+
+test('a file in the released format is read', async () => {
+  const key = '0006' + '0001' + '03777777'
+  const message = '000000000001000100000000' + '0000000000' + '0377777700' + '000100010000012c0004c0000207'
+  const times = Buffer.alloc(16)
+  times.writeDoubleBE(Date.now() + 300_000, times.writeDoubleBE(Date.now()))
+  const facts = `${times.toString('hex')}01001b0161026262`
+  const entry = Buffer.from(`${key}00000024${message}${facts}`, 'hex')
+  await writeFile(file, Buffer.concat([Buffer.from('inxt resolver cache 1\n'), own, entry]))
+  const store = new ValidatedAnswers(1 << 20, [1, 2])
+  assert.equal(await loadCache(file, store, own), 1)
+  const { sets, security, reason, source, endsAt } = store.get(parseName('www'), 1)!
+  assert.deepEqual([sets[0]!.data, security], [answer(7).sets[0]!.data, 'insecure'])
+  assert.deepEqual([reason, source], [{ code: 27, text: 'a' }, 'bb'])
+  assert.ok(endsAt > realClock.now() && endsAt < realClock.now() + 301_000)
 })

@@ -1,7 +1,6 @@
 // Keeps the cache over a restart.
 //
-//   format line | fingerprint (32) | entries: key length (2), key | message length (4), message | stored, ends (8, 8)
-//   | security (1) | reason (2) | length of its text (1), text | source length (1), source
+//   format line | fingerprint (32) | for each answer: key length (2), key, entry of validated-answer-cache.ts
 //
 // The fingerprint covers root servers, trust anchors and forwarders: answers that others gave under other anchors would
 // be wrong here. A file that does not match, or is damaged, is ignored, because a cache can always be filled again.
@@ -10,10 +9,10 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { realClock } from '../../../base/io/clock.ts'
 import { unreadable, writeWhole } from '../../../base/io/file.ts'
-import type { StoredEntry, ValidatedAnswers } from '../validated-answer-cache.ts'
+import { octets16 } from '../../wire/writer.ts'
+import { entryBytes, type ValidatedAnswers } from '../validated-answer-cache.ts'
 
 const formatLine = Buffer.from('inxt resolver cache 1\n')
-const securities = ['secure', 'insecure', 'bogus'] as const
 /** The newest entries are saved, and the file stays below 100 MB. */
 const entriesMax = 100_000
 const chunkBytes = 64 * 1024
@@ -36,10 +35,10 @@ export async function saveCache(
     yield Buffer.concat([formatLine, fingerprint])
     let ignored = store.usage().entries - entriesMax
     let batch: Uint8Array[] = []
-    for (const [key, entry] of store.list()) {
-      if (ignored-- > 0 || entry.security === 'bogus') continue
-      batch.push(encodeEntry(key, entry, offset))
-      if (batch.length === 1000) {
+    for (const [key, entry] of store.list(offset)) {
+      if (ignored-- > 0) continue
+      batch.push(octets16(key.length), Buffer.from(key, 'latin1'), entry)
+      if (batch.length >= 3000) {
         yield Buffer.concat(batch)
         batch = []
       }
@@ -47,28 +46,6 @@ export async function saveCache(
     yield Buffer.concat(batch)
   }
   await writeWhole(file, parts(), { file: 0o600, folder: 0o700 })
-}
-
-function encodeEntry(key: string, entry: StoredEntry, offset: number): Uint8Array {
-  const { message, security, reason, source } = entry
-  const text = Buffer.from(reason?.text ?? '').subarray(0, 255)
-  const from = Buffer.from(source).subarray(0, 255)
-  const bytes = Buffer.alloc(
-    2 + key.length + 4 + message.length + 16 + 1 + 2 + 1 + text.length + 1 + from.length,
-  )
-  let at = bytes.writeUInt16BE(key.length, 0)
-  at += bytes.write(key, at, 'latin1')
-  at = bytes.writeUInt32BE(message.length, at)
-  at += message.copy(bytes, at)
-  at = bytes.writeDoubleBE(entry.storedAt + offset, at)
-  at = bytes.writeDoubleBE(entry.endsAt + offset, at)
-  at = bytes.writeUInt8(securities.indexOf(security), at)
-  at = bytes.writeUInt16BE(reason?.code ?? 0xffff, at)
-  at = bytes.writeUInt8(text.length, at)
-  at += text.copy(bytes, at)
-  at = bytes.writeUInt8(from.length, at)
-  from.copy(bytes, at)
-  return bytes
 }
 
 /** Returns the number of entries; 0 for a missing, foreign or damaged file. Fault `config/unreadable`. */
@@ -91,9 +68,12 @@ export async function loadCache(
         isKnown = true
         rest = rest.subarray(head.length)
       }
-      for (let found = decodeEntry(rest, offset); found !== undefined; found = decodeEntry(rest, offset)) {
-        store.restore(found.key, found.entry)
-        rest = rest.subarray(found.bytes)
+      while (rest.length >= 2) {
+        const entryAt = 2 + rest.readUInt16BE(0)
+        const end = entryAt + entryBytes(rest.subarray(entryAt))
+        if (end > rest.length) break
+        store.restore(rest.toString('latin1', 2, entryAt), rest.subarray(entryAt, end), offset)
+        rest = rest.subarray(end)
         count++
       }
       // A length is damaged.
@@ -103,33 +83,4 @@ export async function loadCache(
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(file, cause)
   }
   return count
-}
-
-interface Decoded {
-  readonly key: string
-  readonly entry: StoredEntry
-  readonly bytes: number
-}
-
-/** Returns undefined if the entry is not complete. */
-function decodeEntry(bytes: Buffer, offset: number): Decoded | undefined {
-  if (bytes.length < 2) return undefined
-  const messageAt = 2 + bytes.readUInt16BE(0) + 4
-  if (bytes.length < messageAt) return undefined
-  const messageEnd = messageAt + bytes.readUInt32BE(messageAt - 4)
-  const textAt = messageEnd + 20
-  const textEnd = textAt + (bytes[textAt - 1] ?? 0)
-  const end = textEnd + 1 + (bytes[textEnd] ?? 0)
-  if (bytes.length < textEnd + 1 || bytes.length < end) return undefined
-  const code = bytes.readUInt16BE(messageEnd + 17)
-  const reason = { code, text: bytes.toString('utf8', textAt, textEnd) }
-  const entry = {
-    message: bytes.subarray(messageAt, messageEnd),
-    storedAt: bytes.readDoubleBE(messageEnd) + offset,
-    endsAt: bytes.readDoubleBE(messageEnd + 8) + offset,
-    security: securities[bytes[messageEnd + 16]!] ?? 'insecure',
-    reason: code === 0xffff ? undefined : reason,
-    source: bytes.toString('utf8', textEnd + 1, end),
-  }
-  return { key: bytes.toString('latin1', 2, messageAt - 4), entry, bytes: end }
 }

@@ -3,7 +3,8 @@
 
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { within } from '../../../base/concurrency/within.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { addressText } from '../../../base/ip-address.ts'
 import { types } from '../../wire/codes.ts'
 import { foldCase, type Name, parseName } from '../../wire/name.ts'
@@ -52,7 +53,7 @@ export function hostFinder(recursion: Upstream, network: Upstream, prefersIpv6: 
       throw new Error(`${host} has no address`)
     }
     const recursing = find(recursion)
-    const asking = Promise.race([recursing, delay(headStartMs)]).catch(() => undefined)
+    const asking = within(realClock, headStartMs, recursing).catch(() => undefined)
     return Promise.any([recursing, asking.then(address => address ?? find(network))]).catch(() => undefined)
   }
 }
@@ -91,7 +92,7 @@ export function namedForwarder(label: string, host: string, lookUp: LookUpHost, 
       // Others wait for it too, so it does not end with this query.
       current ??= find()
       const mine = current
-      const forwarder = await within(limitMs, mine)
+      const forwarder = await within(realClock, limitMs, mine)
       const answer = await forwarder?.ask(name, type, endsAt - realClock.now())
       const isOld = performance.now() - foundAt > retryMs
       if (answer === undefined && current === mine && (isOld || forwarder === undefined)) {
@@ -104,18 +105,12 @@ export function namedForwarder(label: string, host: string, lookUp: LookUpHost, 
   }
 }
 
-/** Resolves with undefined after `limitMs`. */
-export function within<T>(limitMs: number, promise: Promise<T>): Promise<T | undefined> {
-  const { promise: over, resolve } = Promise.withResolvers<undefined>()
-  const cancel = realClock.after(limitMs, () => resolve(undefined))
-  return Promise.race([promise, over]).finally(cancel)
-}
-
 /** Queries the servers that the file names at the moment, the one that answered last first. */
 export function fileForwarder(file: string, open: Open): OpenForwarder {
   let servers: readonly OpenForwarder[] = []
   let known = ''
   let readAt = Number.NEGATIVE_INFINITY
+  let reading: Promise<void> | undefined
   const read = async (): Promise<void> => {
     readAt = performance.now()
     const text = await textOf(file)
@@ -130,12 +125,14 @@ export function fileForwarder(file: string, open: Open): OpenForwarder {
     problem: () => (servers.length === 0 ? 'names no server of another machine' : undefined),
     async ask(name, type, limitMs) {
       const endsAt = realClock.now() + limitMs
-      if (performance.now() - readAt > fileReadEveryMs) await read()
+      if (performance.now() - readAt > fileReadEveryMs) reading = read()
+      await reading
       for (const server of servers) {
         const leftMs = endsAt - realClock.now()
         const answer = leftMs > 0 ? await server.ask(name, type, leftMs) : undefined
         if (answer !== undefined || leftMs <= 0) return answer
-        servers = [...servers.filter(other => other !== server), server]
+        // The file may have changed meanwhile.
+        if (servers.includes(server)) servers = [...servers.filter(other => other !== server), server]
       }
       return undefined
     },

@@ -1,6 +1,9 @@
 // Forwarders over real sockets on loopback: UDP, TCP and TLS. Each answers for a signed world.
 
 import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../../base/fault.ts'
 import type { Listener } from '../../../base/io/listen.ts'
@@ -16,7 +19,7 @@ import { createForwarderQueries } from '../query-forwarders.ts'
 import { createLocalResponder } from '../responder.ts'
 import { createTestClock, testRecursor } from '../testing-recursor.ts'
 import { createSignedWorld, rootServer, worldAt } from '../testing-signed-internet.ts'
-import { hostFinder, serversIn } from './following-forwarders.ts'
+import { fileForwarder, hostFinder, serversIn } from './following-forwarders.ts'
 import { openForwarder } from './forwarders.ts'
 
 const address = '127.0.0.1'
@@ -78,7 +81,7 @@ describe('forwarders', () => {
     const clock = createTestClock(worldAt)
     const upstream = createForwarderQueries([forwarder], new ServerTimes(), clock)
     const { anchors } = createSignedWorld()
-    const recursor = testRecursor([], () => undefined, clock, { anchors, upstreamFor: () => upstream })
+    const recursor = testRecursor([], () => undefined, clock, { anchors, upstream })
     const rows: [question: string, security: string, rcode: number][] = [
       ['www.signed.test A', 'secure', 0],
       ['nothing.signed.test A', 'secure', 3],
@@ -118,6 +121,15 @@ describe('forwarders', () => {
       '# DHCP\nsearch lan\nnameserver 127.0.0.53\n nameserver 192.168.1.1 \nnameserver\tfe80::1%2\n'
     assert.deepEqual(serversIn(text), ['192.168.1.1', 'fe80::1%2'])
     assert.deepEqual(serversIn('# before: nameserver 192.168.1.1\nnameserver 127.0.0.1\n'), ['192.168.1.1'])
+  })
+  test('queries that begin together all wait for the file', async t => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-forwarders-'))
+    t.after(() => rm(folder, { recursive: true }))
+    const file = join(folder, 'resolv.conf')
+    await writeFile(file, 'nameserver 192.0.2.53\n')
+    const forwarder = fileForwarder(file, () => openForwarder(`udp://${address}:${port}`))
+    const ask = async () => (await forwarder.ask(parseName('www.signed.test'), 1, 60_000))?.answers.length
+    assert.deepEqual(await Promise.all([ask(), ask()]).finally(forwarder.close), [2, 2])
   })
   test('the servers of the network find the host of a forwarder where recursion is blocked', async () => {
     const router = openForwarder(`udp://${address}:${port}`)

@@ -25,7 +25,6 @@ import {
   type Route,
   type RouterUse,
 } from '../choose-route.ts'
-import { createDenialCache } from '../denial-cache.ts'
 import { synthesized } from '../dns64.ts'
 import { reasons } from '../extended-dns-error.ts'
 import {
@@ -36,10 +35,9 @@ import {
   type SystemNetwork,
 } from '../local-domains.ts'
 import type { Found, Upstream } from '../query-zone-servers.ts'
-import { createRecursor, type Recursor, type Resolution, type ResolveOptions } from '../recursor.ts'
+import { Recursor, type Resolution, type ResolveOptions } from '../recursor.ts'
 import type { TrustAnchor } from '../trust-chain.ts'
-import { createUnvalidatedRecords } from '../unvalidated-records.ts'
-import { createValidatedAnswers, type ValidatedAnswers } from '../validated-answer-cache.ts'
+import { ValidatedAnswers } from '../validated-answer-cache.ts'
 import { readAnchorState, writeAnchorState } from './anchor-files.ts'
 import { NetworkProbe } from './probe-network.ts'
 import { forwardersForAll, type Link, type UpstreamOptions, Upstreams } from './upstreams.ts'
@@ -85,7 +83,6 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   readonly #surroundings: Surroundings
   readonly #usual: Recursor
   readonly #direct: Recursor
-  readonly #hints = createUnvalidatedRecords(realClock.now)
   readonly #needsSignatures: boolean
   #upstreams: Upstreams
   #network: SystemNetwork = { isConnected: true, servers: [], domains: [] }
@@ -121,12 +118,11 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     this.store = newStore(options.cacheBytesMax)
     const followed = followAnchors(anchors, readAnchorState(anchorFile))
     const common = { clock: realClock, wallNow: Date.now, later: afterThisTurn }
-    this.#usual = createRecursor({
+    this.#usual = new Recursor({
       ...common,
       store: this.store,
-      denials: createDenialCache(),
-      hints: this.#hints,
-      upstreamFor: () => this.#ask,
+      upstream: this.#ask,
+      isSameUpstream: (one, other) => this.#upstreams.ruleFor(one) === this.#upstreams.ruleFor(other),
       negativeAnchors,
       staleMaxS,
       anchors: followed.anchors,
@@ -135,13 +131,12 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
         if (changed !== undefined) writeAnchorState(anchorFile, changed)
       },
     })
-    this.#direct = createRecursor({
+    const serversFor = (name: Name) => closestDomain(this.#domains, name)?.servers ?? this.link.servers
+    this.#direct = new Recursor({
       ...common,
       store: newStore(0),
-      denials: createDenialCache(),
-      hints: createUnvalidatedRecords(realClock.now),
-      upstreamFor: name =>
-        this.#upstreams.inOrder(closestDomain(this.#domains, name)?.servers ?? this.link.servers),
+      upstream: (name, ...rest) => this.#upstreams.inOrder(serversFor(name))(name, ...rest),
+      isSameUpstream: (one, other) => serversFor(one) === serversFor(other),
       anchors: [],
       negativeAnchors: [],
       staleMaxS: 0,
@@ -417,10 +412,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   }
 
   #openUpstreams(): Upstreams {
-    return new Upstreams(this.#options, this.link, (zone, hint) => {
-      this.#hints.add(zone, types.DS, hint)
-      this.#usual.expectKeys(zone)
-    })
+    return new Upstreams(this.#options, this.link, (zone, ds) => this.#usual.expectKeys(zone, ds))
   }
 
   #choose(findings: Findings): Route {
@@ -436,5 +428,5 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
 }
 
 function newStore(bytesMax: number): ValidatedAnswers {
-  return createValidatedAnswers(bytesMax, [randomInt(2 ** 32), randomInt(2 ** 32)])
+  return new ValidatedAnswers(bytesMax, [randomInt(2 ** 32), randomInt(2 ** 32)])
 }

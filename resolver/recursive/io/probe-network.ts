@@ -3,6 +3,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
+import { within } from '../../../base/concurrency/within.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { addressText, isPrivateAddress } from '../../../base/ip-address.ts'
@@ -14,7 +16,6 @@ import { type Name, parseName, rootName } from '../../wire/name.ts'
 import { type Findings, portalCheck, type Reach } from '../choose-route.ts'
 import { ipv4OnlyName, nat64PrefixOf } from '../dns64.ts'
 import type { Forwarder } from '../query-forwarders.ts'
-import { within } from './following-forwarders.ts'
 import type { Upstreams } from './upstreams.ts'
 
 /** The first choice gets this time before others are tried. A satellite link needs 0.7 s. */
@@ -43,18 +44,23 @@ export class NetworkProbe {
     const probeFirst = (): Promise<Reach> =>
       this.#best(forwarders.length > 0 ? forwarders.map(one => this.#check(one)) : this.#checkRoots(roots))
     let asking = probeFirst()
-    let first = await within(headStartMs, asking)
+    let first = await within(realClock, headStartMs, asking)
     if ((await this.#findNat64()) && first !== 'works')
-      first = await within(headStartMs, (asking = probeFirst()))
+      first = await within(realClock, headStartMs, (asking = probeFirst()))
     if (first === 'works') return { first }
     const askingFallback = this.#best(fallbacks.map(one => this.#check(one)))
     const askingRouter = this.#best(routers.map(one => this.#check(one, false)))
     const [fallback, router, portalHosts] = await Promise.all([
-      within(othersMs, askingFallback),
-      within(othersMs, askingRouter),
-      within(othersMs, this.#findPortal()),
+      within(realClock, othersMs, askingFallback),
+      within(realClock, othersMs, askingRouter),
+      within(realClock, othersMs, this.#findPortal()),
     ])
-    let findings: Findings = { first: (await within(0, asking)) ?? 'silent', fallback, router, portalHosts }
+    let findings: Findings = {
+      first: (await within(realClock, 0, asking)) ?? 'silent',
+      fallback,
+      router,
+      portalHosts,
+    }
     const late = { first: asking, fallback: askingFallback, router: askingRouter }
     for (const key of ['first', 'fallback', 'router'] as const) {
       void late[key].then(reach => {
@@ -117,7 +123,7 @@ export class NetworkProbe {
   async #findNat64(): Promise<boolean> {
     const { link } = this.#upstreams
     if (link.nat64 !== undefined || !link.times.prefersIpv6()) return false
-    const [address] = (await within(othersMs, this.#addressesOf(ipv4OnlyName, types.AAAA))) ?? []
+    const [address] = (await within(realClock, othersMs, this.#addressesOf(ipv4OnlyName, types.AAAA))) ?? []
     link.nat64 = address && nat64PrefixOf(address)
     return link.nat64 !== undefined
   }

@@ -1,0 +1,14 @@
+// Waits for a promise for a limited time. The work behind it goes on.
+
+import type { Clock } from '../io/clock.ts'
+
+/** Resolves with undefined after `limitMs`. */
+export function within<T>(
+  clock: Pick<Clock, 'after'>,
+  limitMs: number,
+  promise: Promise<T>,
+): Promise<T | undefined> {
+  const { promise: over, resolve } = Promise.withResolvers<undefined>()
+  const cancel = clock.after(limitMs, () => resolve(undefined))
+  return Promise.race([promise, over]).finally(cancel)
+}
