@@ -24,7 +24,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { openSavedNames } from './io/saved-names.ts'
 import { createRegistryAnswers } from './registry-answers.ts'
-import { createRegistryNames, type SavedName } from './registry-names.ts'
+import { RegistryNames, type SavedName } from './registry-names.ts'
 
 const { bytes: anyProof, target } = proofFixture('mysite')
 const header = readHeader(decodeProof(anyProof).header)
@@ -40,10 +40,11 @@ function setUp({
   lies = false,
   clockErrorMs = 0,
   restored = [] as readonly SavedName[],
+  hasEdges = true,
 } = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
-  const names = createRegistryNames({
+  const names = new RegistryNames({
     suffix: 'inxt',
     suffixNode: nodeOf('inxt'),
     headers,
@@ -63,7 +64,7 @@ function setUp({
       return { record, source: 'the endpoint' }
     },
     edges: () =>
-      (restored.length > 0 ? [] : ['203.0.113.1', '203.0.113.2']).map((label, i) => ({
+      (hasEdges ? ['203.0.113.1', '203.0.113.2'] : []).map((label, i) => ({
         label,
         records: async key => {
           const name = key.replace('name/inxt/', '') as FixtureLabel
@@ -118,10 +119,17 @@ describe('without an endpoint', () => {
     assert.equal(await ask('mysite.inxt A'), 'NOERROR 203.0.113.2 203.0.113.1')
     assert.equal(names.latest('mysite')!.source, 'record of edge 203.0.113.1')
   })
+  test('an older record of the edges does not undo a change that was proved', async () => {
+    const { record } = await setUp().names.find('mysite')
+    const block = { ...record.block, number: record.block.number + 1 }
+    const later = { ...record, block, sequence: record.sequence + 1, contenthash: '0x' as const }
+    const restored = [{ label: 'mysite', record: later, source: 'the endpoint', provedAt: wallAt - 60_000 }]
+    assert.deepEqual((await setUp({ endpoint: false, restored }).names.find('mysite')).record, later)
+  })
   test('an edge that lies is reported, and another one is asked', async () => {
     const { ask, state, names } = setUp({ endpoint: false, lies: true })
     assert.equal(await ask('mysite.inxt A'), 'NOERROR 203.0.113.2 203.0.113.1')
-    assert.deepEqual([state.reported, names.liars()], [['203.0.113.1'], ['203.0.113.1']])
+    assert.deepEqual([state.reported, [...names.liars]], [['203.0.113.1'], ['203.0.113.1']])
     assert.equal(names.latest('mysite')!.source, 'record of edge 203.0.113.2')
   })
 })
@@ -135,7 +143,10 @@ test('a proved name is answered after a restart without a network, in its own re
   await (await open('here')).close()
   assert.deepEqual((await open('elsewhere')).restored, [])
   const { restored } = await open('here')
-  assert.equal(await setUp({ endpoint: false, restored }).ask('_dnslink.mysite.inxt TXT'), content)
+  assert.equal(
+    await setUp({ endpoint: false, hasEdges: false, restored }).ask('_dnslink.mysite.inxt TXT'),
+    content,
+  )
 })
 
 test('a wrong clock of this machine ends no name', async () => {

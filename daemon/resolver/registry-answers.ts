@@ -4,6 +4,7 @@
 // so that both say the same, with the live edges that are nearest to this machine.
 
 import { isFault } from '../../base/fault.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 import {
@@ -60,7 +61,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     names: {
       site: label => names.latest(label)?.site,
       isRoot: () => true,
-      serial: () => names.height(),
+      serial: () => names.height,
       ...(options.services && { service: options.services.service }),
     },
     edges: {
@@ -90,7 +91,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     let isProved = false
     if (label !== undefined && !reservedLabels.has(label)) {
       try {
-        const proven = names.known(label) ?? (await names.find(label))
+        const proven = await names.find(label)
         if (proven.record.zonehash !== '0x') await options.zones?.load(label)
         const { owner, delegate } = proven.record
         const isService = proven.site !== undefined && labels.length > 1 && labels[0] !== '_dnslink'
@@ -123,18 +124,9 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
  */
 function zonesWithServices({ zones, services }: RegistryAnswersOptions, suffix: Name): () => readonly Zone[] {
   if (zones === undefined || services === undefined) return () => zones?.zones() ?? noZones
-  let known: readonly Zone[] | undefined
-  let all: readonly Zone[] = noZones
-  return () => {
-    const now = zones.zones()
-    if (now !== known) {
-      all = now.map(zone =>
-        parentOf(zone.apex) === suffix ? withUnsignedServices(zone, labelsOf(zone.apex)[0]!, services) : zone,
-      )
-    }
-    known = now
-    return all
-  }
+  const withServices = (zone: Zone): Zone =>
+    parentOf(zone.apex) === suffix ? withUnsignedServices(zone, labelsOf(zone.apex)[0]!, services) : zone
+  return memoize(zones.zones, all => all.map(withServices))
 }
 
 function ask(respond: Respond, name: Name, type: number, source: string): Resolution {

@@ -6,6 +6,7 @@
 
 import { fromHex } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
@@ -64,23 +65,6 @@ export interface RegistryNamesOptions {
   readonly onLie: (edge: string, label: string, what: string) => void
 }
 
-export interface RegistryNames {
-  /** A proven name that is fresh enough to answer at once. */
-  known(label: string): ProvenSite | undefined
-  /** Proves the name, or returns an earlier proof if nobody can make one now. Faults: chain/unreachable. */
-  find(label: string): Promise<ProvenSite>
-  /** Returns the last proof, whatever its age. */
-  latest(label: string): ProvenSite | undefined
-  /** Returns the names that were proven last, the newest first. */
-  recent(countMax: number): (readonly [label: string, proven: ProvenSite])[]
-  /** Returns the newest block that a proof was made for. */
-  height(): number
-  /** An edge sent wrong bytes, so its proofs are no longer requested. */
-  reportLiar(edge: string): void
-  /** Edges that gave an invalid proof or wrong bytes. */
-  liars(): readonly string[]
-}
-
 /** This equals the TTL of answers. */
 const freshMs = 5_000
 /** An earlier proof is better than no answer when no endpoint can be reached. */
@@ -97,146 +81,138 @@ const edgesAsked = 3
 const recordMaxMs = 3 * 86_400_000
 /** A header is asked for once a second at most, however many names are proven. */
 const headerMs = 1_000
+/** Names that do not exist are forgotten first, or a flood of them would push out the others. */
+const [namesMax, missingMax] = [10_000, 1_000]
 
-export function createRegistryNames(options: RegistryNamesOptions): RegistryNames {
-  const { suffixNode, registry, headers, clock, wallNow } = options
-  const names = createKeptNames()
-  for (const { label, ...saved } of options.restored ?? [])
-    if (clock.now() - saved.provedAt < keptMs)
-      names.keep(label, { ...saved, site: siteOf(saved.record, wallNow()) })
-  const proofs = createSingleFlight<ProvenSite>()
-  const liars = new Set<string>()
-  const [unknownProofs, renewals] = [limits.unknown, limits.existing].map(
-    ({ perS, burst }) => new TokenBucket(perS, clock.now(), burst),
-  ) as [TokenBucket, TokenBucket]
-  let newest: { readonly header: Promise<TrustedHeader>; readonly at: number } | undefined
+type Proven = Pick<ProvenSite, 'record' | 'source'>
 
-  const newestHeader = (): Promise<TrustedHeader> => {
-    if (newest === undefined || clock.now() - newest.at > headerMs)
-      newest = { header: headers.newest(wallNow()), at: clock.now() }
-    return newest.header
+export class RegistryNames {
+  /** These edges gave an invalid proof or wrong bytes, so their proofs are no longer requested. */
+  readonly liars = new Set<string>()
+  /** This is the newest block that a proof was made for. */
+  height = 0
+  readonly #options: RegistryNamesOptions
+  readonly #names = new Map<string, ProvenSite>()
+  readonly #missing = new Set<string>()
+  readonly #proofs = createSingleFlight<ProvenSite>()
+  readonly #buckets: Record<keyof typeof limits, TokenBucket>
+  #newest: { readonly header: Promise<TrustedHeader>; readonly at: number } | undefined
+
+  constructor(options: RegistryNamesOptions) {
+    const { clock, wallNow, restored = [] } = options
+    const bucketOf = ({ perS, burst }: typeof limits.unknown) => new TokenBucket(perS, clock.now(), burst)
+    this.#options = options
+    this.#buckets = { unknown: bucketOf(limits.unknown), existing: bucketOf(limits.existing) }
+    for (const { label, ...saved } of restored)
+      if (clock.now() - saved.provedAt < keptMs)
+        this.#keep(label, { ...saved, site: siteOf(saved.record, wallNow()) })
   }
-  const prove = async (label: string): Promise<ProvenSite> => {
-    const bucket = names.get(label)?.site === undefined ? unknownProofs : renewals
+
+  /** Returns the last proof, whatever its age. */
+  latest(label: string): ProvenSite | undefined {
+    return this.#names.get(label)
+  }
+
+  /** Returns the names that were proven last, the newest first. */
+  recent(countMax: number): (readonly [label: string, proven: ProvenSite])[] {
+    return [...this.#names].slice(-countMax).reverse()
+  }
+
+  /** Returns a fresh proof, or an earlier one if nobody can make one now. Faults: name/invalid, chain/unreachable. */
+  async find(label: string): Promise<ProvenSite> {
+    const { clock } = this.#options
+    const earlier = this.#names.get(label)
+    const ageMs = clock.now() - (earlier?.provedAt ?? Number.NEGATIVE_INFINITY)
+    if (earlier !== undefined && ageMs < freshMs) return earlier
+    if (!isLabel(label)) throw new Fault('name/invalid', `${JSON.stringify(label)} is not a label.`)
+    const proving = this.#proofs.join(label, () => this.#prove(label))
+    if (earlier === undefined || ageMs >= keptMs) return proving
+    // Without a network, requests may take longer to fail than clients wait.
+    return (await within(clock, patienceMs, proving).catch(withoutFault)) ?? earlier
+  }
+
+  async #prove(label: string): Promise<ProvenSite> {
+    const { suffix, suffixNode, registry, headers, clock, wallNow } = this.#options
+    const bucket = this.#buckets[this.latest(label)?.site === undefined ? 'unknown' : 'existing']
     if (!bucket.take(clock.now()))
-      throw new Fault('chain/unreachable', `too many names of .${options.suffix} are being looked up`)
+      throw new Fault('chain/unreachable', `too many names of .${suffix} are being looked up`)
     const target = {
       registry: registry.address,
       codeHash: registry.codeHash,
       node: childNode(suffixNode, label),
     }
-    const header = newestHeader()
+    if (this.#newest === undefined || clock.now() - this.#newest.at > headerMs)
+      this.#newest = { header: headers.newest(wallNow()), at: clock.now() }
+    const { header } = this.#newest
     const arrived = header.catch(withoutFault)
-    const found = await options.prove(header, target).catch(error => {
-      if (!isFault(error)) throw error
-      return fromEdges(options, liars, label, target)
-    })
+    const found =
+      (await this.#options.prove(header, target).catch(withoutFault)) ??
+      (await this.#fromEdges(label, target))
     // The clock may be wrong. On a quiet chain, the newest block is of the day before at most.
     const { minedAt = wallNow() } = (await arrived) ?? {}
     const now = Math.min(Math.max(wallNow(), minedAt), minedAt + dayMs)
+    const before = this.latest(label)?.site
     let site = siteOf(found.record, now)
     const source = followedSource(found.record.contenthash)
     if (site !== undefined && source !== undefined) {
-      const before = names.get(label)?.site
       const kept = before?.sequence === site.sequence ? before.contentCid : undefined
-      site = { ...site, contentCid: (await options.followedRoot?.(label, source)) ?? kept }
+      site = { ...site, contentCid: (await this.#options.followedRoot?.(label, source)) ?? kept }
     }
     const proven = { ...found, site, provedAt: clock.now() }
-    const isNew = names.get(label)?.site?.sequence !== proven.site?.sequence
-    names.keep(label, proven)
-    options.onChange?.(isNew)
+    this.#keep(label, proven)
+    this.#options.onChange?.(before?.sequence !== site?.sequence)
     return proven
   }
-  const known = (label: string, ageMs = freshMs): ProvenSite | undefined => {
-    const found = names.get(label)
-    return found !== undefined && clock.now() - found.provedAt < ageMs ? found : undefined
+
+  #keep(label: string, proven: ProvenSite): void {
+    const [names, missing] = [this.#names, this.#missing]
+    this.height = Math.max(this.height, proven.record.block.number)
+    names.delete(label)
+    missing.delete(label)
+    names.set(label, proven)
+    if (proven.site === undefined) missing.add(label)
+    const full = missing.size > missingMax ? missing : names.size > namesMax ? names : undefined
+    const oldest: string | undefined = full?.keys().next().value
+    if (oldest === undefined) return
+    names.delete(oldest)
+    missing.delete(oldest)
   }
-  return {
-    known,
-    async find(label) {
-      if (!isLabel(label)) throw new Fault('name/invalid', `${JSON.stringify(label)} is not a label.`)
-      const proving = proofs.join(label, () => prove(label))
-      const earlier = known(label, keptMs)
-      if (earlier === undefined) return proving
-      // Without a network, requests may take longer to fail than clients wait.
-      const waited = Promise.withResolvers<ProvenSite>()
-      const cancel = clock.after(patienceMs, () => waited.resolve(earlier))
-      return Promise.race([proving, waited.promise])
-        .catch(error => {
-          if (!isFault(error)) throw error
-          return earlier
-        })
-        .finally(cancel)
-    },
-    latest: names.get,
-    recent: names.recent,
-    height: names.height,
-    reportLiar: edge => void liars.add(edge),
-    liars: () => [...liars],
-  }
-}
 
-/** Names that do not exist are forgotten first, or a flood of them would push out the others. */
-const [namesMax, missingMax] = [10_000, 1_000]
-
-function createKeptNames() {
-  const names = new Map<string, ProvenSite>()
-  const missing = new Set<string>()
-  let height = 0
-  return {
-    get: (label: string) => names.get(label),
-    height: () => height,
-    /** The newest name comes first. */
-    recent: (countMax: number) => [...names].slice(-countMax).reverse(),
-    keep(label: string, proven: ProvenSite): void {
-      height = Math.max(height, proven.record.block.number)
-      names.delete(label)
-      missing.delete(label)
-      names.set(label, proven)
-      if (proven.site === undefined) missing.add(label)
-      const full = missing.size > missingMax ? missing : names.size > namesMax ? names : undefined
-      const oldest: string | undefined = full?.keys().next().value
-      if (oldest === undefined) return
-      names.delete(oldest)
-      missing.delete(oldest)
-    },
-  }
-}
-
-type Proven = Pick<ProvenSite, 'record' | 'source'>
-
-/** The newest proof that the nearest edges have in the P-Grid: one edge alone could give an old one. */
-async function fromEdges(
-  { suffix, edges, headers, wallNow, onLie }: RegistryNamesOptions,
-  liars: Set<string>,
-  label: string,
-  target: ProofTarget,
-): Promise<Proven> {
-  const asked = edges()
-    .filter(edge => !liars.has(edge.label))
-    .slice(0, edgesAsked)
-  const ask = async (edge: RecordSource): Promise<Proven[]> => {
-    const values = (await edge.records(nameKey(suffix, label)).catch(withoutFault)) ?? []
-    const records = values.slice(0, 1).map(value =>
-      checked(value, target, headers, wallNow()).catch(error => {
+  /** Returns the newest proof that the nearest edges have in the P-Grid: one edge alone could give an old one. */
+  async #fromEdges(label: string, target: ProofTarget): Promise<Proven> {
+    const { suffix, edges, headers, wallNow, onLie } = this.#options
+    const asked = edges()
+      .filter(edge => !this.liars.has(edge.label))
+      .slice(0, edgesAsked)
+    const ask = async (edge: RecordSource): Promise<Proven[]> => {
+      const [value] = (await edge.records(nameKey(suffix, label)).catch(withoutFault)) ?? []
+      if (value === undefined) return []
+      try {
+        return [
+          {
+            record: await checked(value, target, headers, wallNow()),
+            source: `record of edge ${edge.label}`,
+          },
+        ]
+      } catch (error) {
         if (!isFault(error)) throw error
-        if (error.code === 'chain/unreachable') return undefined
-        liars.add(edge.label)
+        if (error.code === 'chain/unreachable') return []
+        this.liars.add(edge.label)
         onLie(edge.label, label, error.message)
-        return undefined
-      }),
-    )
-    const source = `record of edge ${edge.label}`
-    return (await Promise.all(records)).flatMap(record => (record === undefined ? [] : [{ record, source }]))
+        return []
+      }
+    }
+    const found = (await Promise.all(asked.map(ask))).flat()
+    const [newest] = found.sort((a, b) => b.record.block.number - a.record.block.number)
+    if (newest === undefined) {
+      const edgesText = asked.length === 0 ? 'no edge can be reached' : 'no edge has a proof'
+      const what = `${label}.${suffix} is not proved: no endpoint of the chain answers, and ${edgesText}`
+      throw new Fault('chain/unreachable', what)
+    }
+    // Records are up to some days old, and must not undo a change that was proved since.
+    const known = this.latest(label)
+    return known !== undefined && known.record.block.number > newest.record.block.number ? known : newest
   }
-  const found = (await Promise.all(asked.map(ask))).flat()
-  const [newest] = found.sort((a, b) => b.record.block.number - a.record.block.number)
-  if (newest !== undefined) return newest
-  const edgesText = asked.length === 0 ? 'no edge can be reached' : 'no edge has a proof'
-  throw new Fault(
-    'chain/unreachable',
-    `${label}.${suffix} is not proved: no endpoint of the chain answers, and ${edgesText}`,
-  )
 }
 
 /** Returns the record that an edge's proof shows. Throws Fault `proof/invalid` and others for an invalid one. */
@@ -259,12 +235,11 @@ function siteOf(record: ProvenName, now: number): Site | undefined {
 }
 
 /** Returns undefined for content that edges do not serve. */
-function cidOf(contenthash: string): string | undefined {
+export function cidOf(contenthash: string): string | undefined {
   if (contenthash === '0x') return undefined
   try {
     return formatCid(decodeContenthash(fromHex(contenthash)!))
   } catch (error) {
-    if (!isFault(error)) throw error
-    return undefined
+    return withoutFault(error)
   }
 }

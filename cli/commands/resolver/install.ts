@@ -53,22 +53,15 @@ export async function resolverInstall({ server, root, service }: InstallOptions)
 /** Without an answering server, the machine would lose its DNS. */
 async function requireAnswer(address: ListenAddress, waitMs: number): Promise<void> {
   const endsAt = performance.now() + waitMs
-  const query = {
-    server: address.address,
-    port: address.port,
-    name: 'localhost',
-    type: types.A,
-    timeoutMs: 2000,
-  }
+  const query = { server: address.address, port: address.port, name: 'localhost', type: types.A }
   for (;;) {
-    const cause = await queryDns(query).then(
-      () => undefined,
-      (error: unknown) => error,
-    )
-    if (cause === undefined) return
-    if (performance.now() >= endsAt) {
+    try {
+      await queryDns({ ...query, timeoutMs: 2000 })
+      return
+    } catch (cause) {
       const what = `No resolver answers at ${listenAddressText(address)}, so nothing was changed.`
-      throw new Fault('net/unreachable', what, { hint: 'Start it first: `inxt resolver`.', cause })
+      const hint = 'Start it first: `inxt resolver`.'
+      if (performance.now() >= endsAt) throw new Fault('net/unreachable', what, { hint, cause })
     }
     await delay(500)
   }

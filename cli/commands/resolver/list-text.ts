@@ -2,14 +2,8 @@
 
 import type { ResolverStatus } from '../../../base/resolver-api.ts'
 
-export function listText({
-  file,
-  kind,
-  names,
-  ignored,
-  firstIgnored,
-  problem,
-}: ResolverStatus['lists'][number]): string {
+export function listText(list: ResolverStatus['lists'][number]): string {
+  const { file, kind, names, ignored, firstIgnored, problem } = list
   if (names + ignored === 0 && /^https?:/i.test(file))
     return problem === undefined ? `--${kind} ${file}: is being downloaded` : `--${kind} ${problem}`
   const count = `${names} ${kind === 'records' ? 'records' : 'names'}`

@@ -1,7 +1,7 @@
 // What the local resolver needs of a network: its contracts, endpoints and edges.
 
 import { mkdir } from 'node:fs/promises'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
@@ -43,12 +43,9 @@ export async function resolverNetwork(
     const { withRegisteredEdges } = await import('../../../client/registry-from-edges.ts')
     edges = (await withRegisteredEdges(network)).edges
   }
-  const keepEdges = (error: unknown): void => {
-    if (!isFault(error)) throw error
-  }
-  void update().catch(keepEdges)
-  stack.defer(async () => stop())
-  const stop = startInterval(edgesEveryMs, update, keepEdges)
+  // After a Fault, the known edges stay.
+  void update().catch(withoutFault)
+  stack.defer(startInterval(edgesEveryMs, update, withoutFault))
   const addresses = await addressesOf(network)
   return {
     addresses,

@@ -4,12 +4,12 @@
 // any port) or NetworkManager. Without either, resolv.conf itself is replaced. Every file is saved first, with its
 // content, mode and owner, or its target if it is a link.
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { chmod, chown, lstat, readFile, readlink, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, unreadable, unwritten, writeWhole } from '../../../base/io/file.ts'
-import type { ListenAddress } from '../../../base/io/listen.ts'
+import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
 
 /** A file before it was changed; `content` in base64. */
 type SavedFile = { readonly path: string; readonly writtenHash: string } & (
@@ -74,7 +74,7 @@ export async function uninstallDns(root: string, isForced: boolean): Promise<Sys
   if (state === undefined) throw new Fault('input/invalid', 'The system does not use `inxt resolver`.')
   for (const { path, writtenHash } of state.files) {
     const now = await readFile(join(root, path)).catch(() => undefined)
-    if (isForced || (now !== undefined && hashOf(now) === writtenHash)) continue
+    if (isForced || (now !== undefined && hash('sha256', now) === writtenHash)) continue
     throw new Fault('input/invalid', `/${path} was changed after \`inxt resolver install\`.`, {
       hint: 'Look at the file. With --force, it is replaced by what was there before the installation.',
     })
@@ -103,10 +103,9 @@ function configurationFor(
   { address, port }: ListenAddress,
   before: string,
 ): [path: string, text: string] {
-  const bracketed = address.includes(':') ? `[${address}]` : address
   if (manager === 'systemd-resolved') {
     // `~.` sends all names here; validation is done here too.
-    const text = `[Resolve]\nDNS=${bracketed}:${port}\nDomains=~.\nDNSSEC=no\nCache=no-negative\n`
+    const text = `[Resolve]\nDNS=${listenAddressText({ address, port })}\nDomains=~.\nDNSSEC=no\nCache=no-negative\n`
     return ['etc/systemd/resolved.conf.d/inxt.conf', text]
   }
   if (port !== 53) {
@@ -129,7 +128,7 @@ function configurationFor(
 }
 
 async function save(root: string, path: string, written: string): Promise<SavedFile> {
-  const writtenHash = hashOf(Buffer.from(written))
+  const writtenHash = hash('sha256', written)
   const full = join(root, path)
   try {
     const found = await lstat(full)
@@ -164,8 +163,4 @@ async function readState(root: string): Promise<SavedState | undefined> {
   const state = (await readJson(join(root, stateFile))) as SavedState | undefined
   if (state === undefined || (state.version === 1 && Array.isArray(state.files))) return state
   throw new Fault('state/broken', `/${stateFile} was written by another version of inxt.`)
-}
-
-function hashOf(content: Uint8Array): string {
-  return createHash('sha256').update(content).digest('hex')
 }

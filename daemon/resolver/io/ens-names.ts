@@ -5,8 +5,9 @@
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { parseIpv4, parseIpv6 } from '../../../base/ip-address.ts'
 import { DenyList } from '../../../content/deny/deny-list.ts'
 import { ipnsKeyOf } from '../../../content/ipfs/content-path.ts'
@@ -106,14 +107,12 @@ export class EnsNames {
   }
 
   /** Returns undefined if the look-up takes too long. */
-  async #find(name: string): Promise<NameAnswer | undefined> {
-    const done = new AbortController()
+  #find(name: string): Promise<NameAnswer | undefined> {
     const found = this.open().then(
       gateway => gateway.names.find(name),
       error => ({ site: undefined, fault: faultIn(error), expiresAt: realClock.now() }),
     )
-    const late = delay(answerMs, done.signal).then(() => undefined)
-    return Promise.race([found, late]).finally(() => done.abort())
+    return within(realClock, answerMs, found)
   }
 
   #addressData(type: number): RecordData[] {

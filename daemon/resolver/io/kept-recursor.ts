@@ -22,14 +22,8 @@ export interface RecursionBase {
 const savedEveryMs = 10 * 60_000
 
 /** Returns a text that differs if the settings need another recursor. */
-export function recursionKey({
-  forward,
-  fallback,
-  router,
-  negativeTrustAnchor,
-  cacheMb,
-  staleHours,
-}: ResolverSettings) {
+export function recursionKey(settings: ResolverSettings): string {
+  const { forward, fallback, router, negativeTrustAnchor, cacheMb, staleHours } = settings
   return JSON.stringify([forward, fallback, router, negativeTrustAnchor, cacheMb, staleHours])
 }
 

@@ -13,18 +13,10 @@ export interface MeasuredEdge {
   readonly httpsPort: number
 }
 
-export interface EdgeTime<Edge extends MeasuredEdge> {
-  readonly edge: Edge
+export interface EdgeTime {
+  readonly edge: MeasuredEdge
   /** The time is undefined if the edge did not accept the last connection. */
   readonly rttMs: number | undefined
-}
-
-export interface EdgeTimes<Edge extends MeasuredEdge> {
-  /** Returns the live edges, the nearest first. It never waits. */
-  near(): readonly EdgeTime<Edge>[]
-  all(): readonly EdgeTime<Edge>[]
-  /** Measures now, unless it was done a moment ago. Resolves when the nearest edges are known. */
-  refresh(): Promise<void>
 }
 
 /** Kept from one round to the next; the others are drawn anew. */
@@ -38,14 +30,11 @@ const timeoutMs = 1_500
  */
 const enough = 4
 
-export function createEdgeTimes<Edge extends MeasuredEdge>(
-  edges: () => readonly Edge[],
-  random: Random,
-): EdgeTimes<Edge> {
-  let measured: readonly EdgeTime<Edge>[] = []
+export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Random) {
+  let measured: readonly EdgeTime[] = []
   let startedAt = Number.NEGATIVE_INFINITY
   let running: Promise<void> | undefined
-  const near = (): EdgeTime<Edge>[] =>
+  const near = (): EdgeTime[] =>
     measured.filter(({ rttMs }) => rttMs !== undefined).sort((a, b) => a.rttMs! - b.rttMs!)
   const round = async (): Promise<void> => {
     const kept = near()
@@ -55,7 +44,7 @@ export function createEdgeTimes<Edge extends MeasuredEdge>(
     const chosen = [...kept, ...sample(random, others, sampleMax - kept.length)]
     const before = new Map(measured.map(({ edge, rttMs }) => [edge.address, rttMs]))
     const isFirst = before.size === 0
-    const found: EdgeTime<Edge>[] = []
+    const found: EdgeTime[] = []
     const knowsEnough = Promise.withResolvers<void>()
     const all = Promise.all(
       chosen.map(async edge => {
@@ -76,9 +65,11 @@ export function createEdgeTimes<Edge extends MeasuredEdge>(
     await (isFirst ? Promise.race([all, knowsEnough.promise]) : all)
   }
   return {
+    /** Returns the live edges, the nearest first. It never waits. */
     near,
     all: () => measured,
-    refresh() {
+    /** Measures now, unless it was done a moment ago. Resolves when the nearest edges are known. */
+    refresh(): Promise<void> {
       if (running === undefined && realClock.now() - startedAt > roundMs) {
         startedAt = realClock.now()
         running = round()

@@ -2,7 +2,7 @@
 
 import { isIpAddress } from '../../../base/ip-address.ts'
 import type { BlockedNames, Filter } from '../../../resolver/recursive/blocked-names.ts'
-import { networkTest } from '../../../resolver/recursive/io/allowed-clients.ts'
+import { networkTest, withoutInterface } from '../../../resolver/recursive/io/allowed-clients.ts'
 import {
   type BlockListOptions,
   BlockLists,
@@ -16,8 +16,7 @@ type Client = ResolverSettings['clients'][number]
 
 const clientsKept = 10_000
 
-/** A link-local address ends with its interface. */
-export const isClientAddress = (text: string): boolean => isIpAddress(text.replace(/%.*/, ''))
+export const isClientAddress = (text: string): boolean => isIpAddress(withoutInterface(text))
 
 export class NamePolicy implements Disposable {
   readonly lists: BlockLists

@@ -18,10 +18,10 @@ import type { ProofTarget } from '../../../registry-contract/proofs/name-proof.t
 import type { HeaderSource, TrustedHeader } from '../../../registry-contract/sync/header-sources.ts'
 import { discoveryApi } from '../../../services/discovery/api.ts'
 import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
-import { createRegistryNames, type RegistryNames } from '../registry-names.ts'
+import { RegistryNames } from '../registry-names.ts'
 import type { SiteServices } from '../site-services.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
-import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
+import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
 import type { PublishedZones } from './published-zones.ts'
 import { openSavedNames } from './saved-names.ts'
 import type { SiteGatewayOptions } from './site-gateway.ts'
@@ -65,10 +65,7 @@ function loadedWhenAsked(request: (site: string) => Promise<readonly Uint8Array[
 }
 
 /** Reads from the nearest edge that answers. Throws Fault `net/unreachable`. */
-async function readRegistrations(
-  edges: readonly { readonly edge: MeasuredEdge }[],
-  site: string,
-): Promise<readonly Uint8Array[]> {
+async function readRegistrations(edges: readonly EdgeTime[], site: string): Promise<readonly Uint8Array[]> {
   let failure: unknown = new Fault('net/unreachable', 'no edge answers')
   for (const { edge } of edges.slice(0, edgesAsked)) {
     try {
@@ -104,7 +101,7 @@ export async function openNetworkNames(
   void prove(headers.newest(Date.now()), { registry: registry.address, node: suffixNode }).catch(withoutFault)
   const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
   const saved = await openSavedNames(join(folder, 'names.json'), place, () => names, log)
-  const names: RegistryNames = createRegistryNames({
+  const names: RegistryNames = new RegistryNames({
     restored: saved.restored,
     onChange: saved.onChange,
     suffix,
@@ -141,7 +138,7 @@ export async function openNetworkNames(
     return times.near()
   }
   const onMismatch = (edge: string, cid: string): void => {
-    names.reportLiar(edge)
+    names.liars.add(edge)
     log.warn({ edge, cid }, 'an edge sent wrong bytes')
   }
   // The gateway takes as long to load as everything else, and few people use it.
@@ -191,7 +188,6 @@ function statusOf(
 ): ResolverStatus['network'] {
   const [nearest] = times.near()
   const edge = nearest ? { address: nearest.edge.address, rttMs: nearest.rttMs! } : null
-  const liars = new Set(names.liars())
   const measured = times.all().toSorted((a, b) => (a.rttMs ?? 1e9) - (b.rttMs ?? 1e9))
   return {
     suffix,
@@ -204,7 +200,7 @@ function statusOf(
       edge: site?.contentCid === undefined ? null : edge,
     })),
     edges: measured.slice(0, edgesShown).map(({ edge: { address }, rttMs = null }) => {
-      return { address, rttMs, isLiar: liars.has(address) }
+      return { address, rttMs, isLiar: names.liars.has(address) }
     }),
   }
 }

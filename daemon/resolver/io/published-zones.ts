@@ -1,18 +1,17 @@
 // Zones that owners publish for their names, at the local resolver: read by the hash that the chain names, and
 // validated as edges do it. Loaded when the first name with a zone is asked for.
 
-import { fromHex } from '../../../base/bytes.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
-import { delay, realClock } from '../../../base/io/clock.ts'
+import { within } from '../../../base/concurrency/within.ts'
+import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { decodeContenthash, formatCid } from '../../../content/dag/cid.ts'
 import { createZoneValidator } from '../../../resolver/dnssec/io/validation-workers.ts'
 import { OwnerZones } from '../../../resolver/owner-zones/owner-zones.ts'
 import type { ZoneClaim } from '../../../resolver/owner-zones/zone-entry.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
 import { readPublished } from '../../zones/open-owner-zones.ts'
-import type { RegistryNames } from '../registry-names.ts'
+import { cidOf, type RegistryNames } from '../registry-names.ts'
 import { type ContentOptions, openContent } from './site-gateway.ts'
 
 export interface PublishedZones {
@@ -62,21 +61,14 @@ export async function openPublishedZones(
     zones: () => zones.zones(),
     async load(label) {
       zones.refresh([label])
-      const over = new AbortController()
-      await Promise.race([zones.idle(), delay(loadMs, over.signal)])
-      over.abort()
+      await within(realClock, loadMs, zones.idle())
     },
   }
 }
 
 function claimOf(names: RegistryNames, label: string): ZoneClaim | undefined {
   const proven = names.latest(label)
-  if (proven?.site === undefined || proven.record.zonehash === '0x') return undefined
-  try {
-    const root = formatCid(decodeContenthash(fromHex(proven.record.zonehash)!))
-    return { root, sequence: proven.site.sequence, owner: proven.record.owner }
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  const root = proven && cidOf(proven.record.zonehash)
+  if (proven?.site === undefined || root === undefined) return undefined
+  return { root, sequence: proven.site.sequence, owner: proven.record.owner }
 }

@@ -15,7 +15,7 @@ export interface RemoteFunctionsOptions {
   readonly blocks: Pick<Blocks, 'get'>
   readonly suffix: string
   /** Returns the live edges, the nearest first. */
-  readonly near: () => readonly EdgeTime<MeasuredEdge>[]
+  readonly near: () => readonly EdgeTime[]
   readonly headMs: number
   readonly idleMs: number
 }

@@ -103,11 +103,8 @@ export class SavedQueries implements Disposable {
     )
     const sums = new Map<string, number>()
     for (let back = 0; back < days && this.#database.isOpen; back++) {
-      for (const { name, count } of select.all(kind, dayOf(Date.now() - back * dayMs)) as {
-        name: string
-        count: number
-      }[])
-        sums.set(name, (sums.get(name) ?? 0) + count)
+      const rows = select.all(kind, dayOf(Date.now() - back * dayMs)) as { name: string; count: number }[]
+      for (const { name, count } of rows) sums.set(name, (sums.get(name) ?? 0) + count)
       await setImmediate()
     }
     return [...sums]

@@ -105,7 +105,6 @@ test('a site is checked by its hash, an edge that changes it is caught, and it c
     ['app', named(await published({ '_functions.json': '{}', 'functions/api.js': '', 'a.txt': 'file' }))],
   ])
   const registry = {
-    known: (label: string) => names.get(label),
     latest: (label: string) => names.get(label),
     find: async () => ({ site: undefined }),
   } as unknown as RegistryNames

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
@@ -24,7 +24,7 @@ import { contentFor } from '../../content/content.ts'
 import { openOrigins } from '../../http/origins.ts'
 import type { RegistryNames } from '../registry-names.ts'
 import type { GatewaySites } from './local-gateway.ts'
-import type { EdgeTime, MeasuredEdge } from './measure-edges.ts'
+import type { EdgeTime } from './measure-edges.ts'
 import { openRemoteFunctions } from './remote-functions.ts'
 import { type Neighbours, openNeighbours } from './share-with-neighbours.ts'
 
@@ -33,7 +33,7 @@ export interface ContentOptions {
   readonly folder: string
   readonly bytesMax: number
   /** Returns the live edges, the nearest first. */
-  readonly near: () => readonly EdgeTime<MeasuredEdge>[]
+  readonly near: () => readonly EdgeTime[]
   readonly onMismatch: (edge: string, cid: string) => void
   readonly meter: Meter
   /** Providers in the local network, which are queried first. */
@@ -162,32 +162,23 @@ function labelOf(host: string, suffix: string): string | undefined {
 function withProvenName(ingress: Handler, suffix: string, names: RegistryNames): Handler {
   return async request => {
     const label = labelOf(fieldValue(request.fields, 'host') ?? '', suffix)
-    if (label !== undefined && names.known(label) === undefined) {
-      await names.find(label).catch(error => {
-        if (!isFault(error)) throw error
-      })
-    }
+    if (label !== undefined) await names.find(label).catch(withoutFault)
     return ingress(request)
   }
 }
 
-function providersOf(near: readonly EdgeTime<MeasuredEdge>[]): Provider[] {
+function providersOf(near: readonly EdgeTime[]): Provider[] {
   return near.slice(0, askedMax).map(({ edge: { address, httpPort }, rttMs = 0 }) => {
     return { id: address, host: address, port: httpPort, rttMs }
   })
 }
 
 /** Returns the edges that store a root, as the nearest ones know them. */
-async function holdersOf(root: string, near: readonly EdgeTime<MeasuredEdge>[]): Promise<Provider[]> {
+async function holdersOf(root: string, near: readonly EdgeTime[]): Promise<Provider[]> {
   const timeOf = new Map(near.map(found => [found.edge.address, found]))
   for (const { edge } of near.slice(0, askedMax)) {
-    const answer = await callEdge(edge, edgeApi.holders, {
-      params: { cid: root },
-      timeoutMs: holdersMs,
-    }).catch(error => {
-      if (!isFault(error)) throw error
-      return undefined
-    })
+    const call = { params: { cid: root }, timeoutMs: holdersMs }
+    const answer = await callEdge(edge, edgeApi.holders, call).catch(withoutFault)
     const known = (answer?.holders ?? []).flatMap(({ address }) => timeOf.get(address) ?? [])
     if (known.length > 0) return known.flatMap(found => providersOf([found]))
   }
