@@ -15,7 +15,9 @@ import { withClaimedDomains } from './claimed-domains.ts'
 const claim = (name: string, owner: string): ClaimEntry => {
   return { domain: `0x${name}`, name, owner, site: '0xsite', token: owner.repeat(32) }
 }
-const claims = [claim('one.example', 'a'), claim('two.example', 'a'), claim('two.example', 'b')]
+const long = (length: number): string => `${'x.'.repeat(100)}${'y'.repeat(length - 200)}`
+const claims = [claim('one.example', 'a'), claim('two.example', 'a'), claim('two.example', 'b'),
+  ...[216, 217, 253].map(length => claim(long(length), 'a'))]
 const edges = ['1', '2', '3'].map(
   number => ({ peerKey: `0x${number}`, address: `192.0.2.${number}`, ipv6: '', dnsPort: 53 }) as EdgeEntry,
 )
@@ -59,4 +61,9 @@ test('everything else stays refused', () => {
     ['three.example', types.SOA],
   ] as const)
     assert.equal(ask(name, type).flags & 0xf, rcodes.REFUSED, name)
+})
+
+test('a claimed domain without room for the names of its servers is refused', () => {
+  const answers = [216, 217, 253].map(length => ask(long(length), types.SOA).flags & 0xf)
+  assert.deepEqual(answers, [rcodes.NOERROR, rcodes.REFUSED, rcodes.REFUSED])
 })

@@ -9,10 +9,10 @@ import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
-import { rcodes, types } from '../../resolver/wire/codes.ts'
-import { headerBytes } from '../../resolver/wire/header.ts'
-import { foldCase, nameText, parseName, readName } from '../../resolver/wire/name.ts'
-import { Reader } from '../../resolver/wire/reader.ts'
+import { refusedQuestion } from '../../resolver/delegation/report-refused-names.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -23,6 +23,8 @@ export interface ClaimedDomainsOptions {
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
 }
 
+/** The host names `ns1.TOKEN.DOMAIN` must fit into 253 characters, and anybody can claim a longer domain. */
+export const domainCharsMax = 216
 /** Registries check a domain several times within minutes. */
 const zonesMax = 100
 const ttlS = 3600
@@ -36,18 +38,6 @@ export function withClaimedDomains(
   respond: Respond,
   { registry, ttls, respondWith }: ClaimedDomainsOptions,
 ): Respond {
-  let known: readonly ClaimEntry[] = []
-  /** A domain with several claimants maps to null. */
-  let claims = new Map<string, ClaimEntry | null>()
-  const claimOf = (domain: string): ClaimEntry | undefined => {
-    const now = registry.claims()
-    if (now !== known) {
-      known = now
-      claims = new Map()
-      for (const claim of now) claims.set(claim.name, claims.has(claim.name) ? null : claim)
-    }
-    return claims.get(domain) ?? undefined
-  }
   const zones = new LRUCache<string, Zone>({ max: zonesMax })
   let list: readonly Zone[] = []
   const add = (claim: ClaimEntry): void => {
@@ -63,13 +53,11 @@ export function withClaimedDomains(
   const respondClaimed = respondWith(() => list)
   return (packet, client, transport) => {
     const answer = respond(packet, client, transport)
-    if (answer === undefined || (answer[3]! & 0xf) !== rcodes.REFUSED || answer[5] !== 1) return answer
-    const reader = new Reader(answer)
-    reader.at = headerBytes
-    const domain = nameText(foldCase(readName(reader))).slice(0, -1)
-    const claim = answered.has(reader.u16()) ? claimOf(domain) : undefined
-    if (claim === undefined) return answer
-    add(claim)
+    const refused = refusedQuestion(answer)
+    if (refused === undefined || !answered.has(refused.type) || refused.name.length > domainCharsMax) return answer
+    const claims = claimsTo(registry.claims(), refused.name)
+    if (claims.length !== 1) return answer
+    add(claims[0]!)
     return respondClaimed(packet, client, transport)
   }
 }

@@ -1,6 +1,7 @@
 // Confirms a claim by a TXT record with its token, for a domain whose name servers are elsewhere. The edges then answer
 // for it before its name servers change, or serve a single host that points to them by a CNAME.
 
+import { domainCharsMax } from './claimed-domains.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
@@ -19,7 +20,6 @@ export interface TextConfirmation {
 }
 
 const serversTtlS = 3600
-const domainCharsMax = 200
 
 /** Returns the parent's `finding`, or the delegation that it would have after a move to the confirmed claimants. */
 export async function withTextConfirmation(

@@ -9,16 +9,20 @@ import { headerBytes } from '../wire/header.ts'
 import { foldCase, nameText, readName } from '../wire/name.ts'
 import { Reader } from '../wire/reader.ts'
 
-/** Calls `onRefused` with the name of each refused query, in lower case and without a dot at the end. */
+/** Returns the question of one of our own answers if it is refused. The name is in lower case, without a final dot. */
+export function refusedQuestion(answer: Uint8Array | undefined): { name: string; type: number } | undefined {
+  if (answer === undefined || (answer[3]! & 0xf) !== rcodes.REFUSED || answer[5] !== 1) return undefined
+  const reader = new Reader(answer)
+  reader.at = headerBytes
+  return { name: nameText(foldCase(readName(reader))).slice(0, -1), type: reader.u16() }
+}
+
+/** Calls `onRefused` with the name of each refused query. */
 export function withRefusedQueryHook(respond: Respond, onRefused: (name: string) => void): Respond {
   return (packet, client, transport) => {
     const answer = respond(packet, client, transport)
-    if (answer !== undefined && (answer[3]! & 0xf) === rcodes.REFUSED && answer[5] === 1) {
-      // Our own answer, so the question in it can be read.
-      const reader = new Reader(answer)
-      reader.at = headerBytes
-      onRefused(nameText(foldCase(readName(reader))).slice(0, -1))
-    }
+    const refused = refusedQuestion(answer)
+    if (refused !== undefined) onRefused(refused.name)
     return answer
   }
 }
