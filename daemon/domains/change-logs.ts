@@ -44,7 +44,7 @@ export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owne
 export class ChangeLogs {
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
-  /** These logs exist, but this edge has no room for them. */
+  /** The logs of these files exist, but this edge has no room for them or cannot read them. */
   readonly #unstored = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
   readonly #mutex = createKeyedMutex()
@@ -86,7 +86,7 @@ export class ChangeLogs {
   }
 
   isUnstored(claimant: Claimant): boolean {
-    return this.#unstored.has(logKey(claimant))
+    return this.#unstored.size > 0 && this.#unstored.has(this.#fileOf(logKey(claimant)))
   }
 
   onChange(subscriber: (claimant: Claimant) => void): void {
@@ -111,28 +111,31 @@ export class ChangeLogs {
       this.requireClaim(claimant)
       const before = this.get(claimant)
       let after = await runInSlices(before.add(changes, signerOfText, Date.now()))
+      const isHeldElsewhere = after !== before
       const change = proposed && readChange(proposed)
       if (change !== undefined && !after.has(change.id)) {
         requireAcceptable(after, change)
         after = await runInSlices(after.add([change.signed], signerOfText, Date.now()))
       }
-      if (after !== before) await this.#store(before, after)
+      if (after !== before) await this.#store(before, after, isHeldElsewhere)
       return after
     })
   }
 
-  async #store(before: ChangeLog, after: ChangeLog): Promise<void> {
+  /** A refused proposal is held nowhere, so the domain keeps the zone that it has. */
+  async #store(before: ChangeLog, after: ChangeLog, isHeldElsewhere: boolean): Promise<void> {
     const { domain, owner } = after.id
     const key = logKey(after.id)
+    const file = this.#fileOf(key)
     try {
       await this.#makeRoom(before, after)
       const text = JSON.stringify({ version: 1, domain, owner, changes: after.beyond([]) })
-      await writeWhole(this.#fileOf(key), text)
+      await writeWhole(file, text)
       this.#logs.set(key, after)
-      this.#unstored.delete(key)
+      this.#unstored.delete(file)
       this.#options.meter.count('domains.changes')
     } catch (error) {
-      if (isFault(error) && !this.#logs.has(key)) this.#unstored.add(key)
+      if (isFault(error) && isHeldElsewhere && !this.#logs.has(key)) this.#unstored.add(file)
       throw error
     } finally {
       for (const subscriber of this.#subscribers) subscriber(after.id)
@@ -184,6 +187,7 @@ export class ChangeLogs {
       this.#logs.set(logKey(log.id), log)
     } catch (error) {
       if (!isFault(error)) throw error
+      this.#unstored.add(file)
       this.#options.log.warn({ file, what: error.message }, 'the saved changes of a domain cannot be used')
     }
   }

@@ -11,14 +11,13 @@ import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { memoize } from '../../base/memoize.ts'
-import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
-import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
+import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver/zone/zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { AliasTargets } from './alias-targets.ts'
@@ -185,7 +184,7 @@ export class DomainZones {
   /** `file` is a zone file that is loaded for the domain. Returns undefined if the zone may be generated. */
   #zoneOf(domain: string, file: Zone | undefined): Zone | 'unavailable' | undefined {
     const { network, domains, published } = this.#options
-    const { claim } = domains.confirmedOf(domain)!
+    const { claim, delegation } = domains.confirmedOf(domain)!
     const claimant = { domain, owner: claim.owner }
     const log = domains.logs.find(claimant)
     const built = this.#built.get(domain)?.zone
@@ -199,7 +198,12 @@ export class DomainZones {
     const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
     const isAwaited =
       hasFile && (network.name(label) === undefined || published.awaits(label, parseName(domain)))
-    return isAwaited || !this.exchange.hasCaughtUp ? 'unavailable' : undefined
+    if (isAwaited) return 'unavailable'
+    if (this.exchange.hasCaughtUp) return undefined
+    // The site stays online over a restart. A log may have begun since, so nothing is denied or left unsigned.
+    const isAsBefore = domains.isRestored(claimant) && delegation.ds?.length === 0
+    const generated = isAsBefore ? domains.generatedZoneOf(domain) : undefined
+    return generated === undefined ? 'unavailable' : withoutDenials(generated)
   }
 
   #updateAll(): void {
@@ -219,7 +223,10 @@ export class DomainZones {
     const label = confirmed && this.#options.network.follower.registry.labelOf(confirmed.claim.site)
     const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
     if (log?.hasZone) {
-      if (this.#built.update(log, confirmed!)) this.#replaced(log)
+      if (this.#built.update(log, confirmed!)) {
+ this.#invalidate()
+ this.protocols.zoneChanged(domain)
+}
     } else {
       // The last records stay until the zone file that replaces them is loaded.
       const isAwaited = Boolean(log?.settings.published) && ownFile === undefined
@@ -232,11 +239,6 @@ export class DomainZones {
     const file = ownFile ?? (label === undefined ? undefined : published.zoneOf(label))
     const isOfDomain = file !== undefined && nameText(file.apex) === `${domain}.`
     domains.setSites(domain, this.#built.get(domain)?.sites ?? (isOfDomain ? siteHostsOf(file) : undefined))
-  }
-
-  #replaced(log: ChangeLog): void {
-    this.#invalidate()
-    this.protocols.zoneChanged(log.id.domain)
   }
 
   #round(): void {

@@ -36,7 +36,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { ChangeLogs } from './change-logs.ts'
+import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { withAddresses } from './claimed-domains.ts'
 import { withTextConfirmation } from './confirm-by-text.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
@@ -44,6 +44,8 @@ import { createServedDomains, type ServedDomains } from './served-domains.ts'
 export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf'> {
   readonly logs: ChangeLogs
   readonly resolver: RecordResolver
+  /** Whether the previous run served the domain for this owner. */
+  isRestored(claimant: Claimant): boolean
   /** Asks the parent zone now. The owner is at work, so the claim is looked up again soon too. */
   lookUp(domain: string): Promise<LookupResult>
   /** Wraps `respond` to observe refused queries. */
@@ -137,6 +139,7 @@ export async function openDomains(
     if (settings['domains.countMax'] > 0) running.claims(registry.claims(), remembered)
     served.relabel()
   }
+  const restored = new Set(state.restored.map(logKey))
   readClaims(state.restored)
   network.onChange(() => readClaims())
   stack.defer(async () => {
@@ -149,6 +152,7 @@ export async function openDomains(
     ...served,
     logs,
     resolver,
+    isRestored: claimant => restored.has(logKey(claimant)),
     lookUp(domain) {
       running.queried(domain)
       return lookup.find(domain)

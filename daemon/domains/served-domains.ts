@@ -26,6 +26,7 @@ export interface ServedDomains {
   /** Calls `action` whenever `labelOf` may have changed. */
   onLabelsChange(action: () => void): void
   confirmedOf(domain: string): ConfirmedClaim<ClaimEntry> | undefined
+  generatedZoneOf(domain: string): Zone | undefined
   /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
   serves(domain: string, label: string): boolean
   /**
@@ -136,6 +137,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     },
     onLabelsChange: action => void labelActions.add(action),
     confirmedOf: domain => served.get(domain)?.confirmed,
+    generatedZoneOf: domain => served.get(domain)?.zone,
     serves: (domain, label) => served.get(domain)?.label === label,
     zones(ownZones) {
       if (all !== undefined && ownZones === own) return all

@@ -93,3 +93,14 @@ export function createUnavailableZone(apex: Name): Zone {
   const soa = { name: apex, type: types.SOA, ttlS: 0, data: [], signatures: [] }
   return { apex, isUnavailable: true, node: () => undefined, soa: () => soa }
 }
+
+/** Answers with the records of an unsigned zone that may be incomplete. Everything else gets SERVFAIL. */
+export function withoutDenials(zone: Zone): Zone {
+  return {
+    ...zone,
+    node(name, apex) {
+      const node = zone.node(name, apex)
+      return { empty: false, rrset: type => node?.rrset(type) ?? { kind: 'unavailable' } }
+    },
+  }
+}

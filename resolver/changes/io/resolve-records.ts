@@ -40,7 +40,8 @@ export class RecordResolver {
   /** Returns the sorted addresses of a host and their TTL, or undefined if they are unknown. */
   async addresses(host: Name): Promise<{ addresses: string[]; ttlS: number } | undefined> {
     const [ipv4, ipv6] = await Promise.all([types.A, types.AAAA].map(type => this.resolve(host, type)))
-    if (ipv4 === undefined) return undefined
+    // Some servers fail on every AAAA query, but that failure does not prove that a host has no address.
+    if (ipv4 === undefined || (ipv6 === undefined && ipv4.records.length === 0)) return undefined
     const records = [...ipv4.records, ...(ipv6?.records ?? [])]
     const addresses = records.map(({ data }) => addressText(dataOctets(data))).sort()
     return { addresses, ttlS: records.length === 0 ? 0 : Math.min(...records.map(({ ttlS }) => ttlS)) }

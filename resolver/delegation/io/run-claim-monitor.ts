@@ -10,7 +10,7 @@ export interface MonitorRunOptions<C extends Claim> {
   readonly find: DelegationLookup['find']
   readonly clock: Clock
   readonly onChanges: (changes: readonly Change<C>[]) => void
-  /** It is called after each look-up. */
+  /** It is called after each look-up, and after `onChanges`. */
   readonly onResult?: (domain: string) => void
 }
 
@@ -35,9 +35,8 @@ export function runClaimMonitor<C extends Claim>(options: MonitorRunOptions<C>):
   const runLookup = async (domain: string): Promise<void> => {
     const finding = await find(domain)
     if (isStopped) return
-    const changes = monitor.finish(domain, finding, clock.now())
+    report(monitor.finish(domain, finding, clock.now()))
     onResult?.(domain)
-    report(changes)
   }
   const startDue = (): void => {
     if (isStopped) return
