@@ -2,23 +2,28 @@ import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type TestContext, test } from 'node:test'
+import { setKey, setsOfRecords } from '../../resolver/changes/record-sets.ts'
+import { types } from '../../resolver/wire/codes.ts'
 import { flagBits } from '../../resolver/wire/header.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { readMaster } from '../../resolver/zone/parse-zone-file.ts'
 import { checkMove } from './check-move.ts'
 import { readExport } from './read-export.ts'
+import { scanZone } from './scan-zone.ts'
 
 const apex = parseName('example.com')
 const edge = '192.0.2.1'
 
 /** Answers with the records of the name and type. The NSEC record saves the search for common names. */
-async function serve(t: TestContext, text: string) {
-  const { records } = readMaster(`$TTL 60\n@ SOA ns host 1 1 1 1 1\n@ NSEC @ SOA\n${text}`, { origin: apex })
+async function serve(t: TestContext, text: string, chain = '@ NSEC @ SOA') {
+  const { records } = readMaster(`$TTL 60\n@ SOA ns host 1 1 1 1 1\n${chain}\n${text}`, { origin: apex })
   const socket = createSocket('udp4', (bytes, { address, port }) => {
     const query = decodeMessage(bytes)
     const asked = query.questions[0]!
-    const answers = records.filter(({ name, type }) => name === asked.name && type === asked.type)
+    const answers = records.filter(
+      ({ name, type }) => name === asked.name && [asked.type, types.CNAME].includes(type),
+    )
     socket.send(encodeMessage({ ...query, flags: flagBits.QR | flagBits.AA, answers }), port, address)
   })
   t.after(() => socket.close())
@@ -56,4 +61,12 @@ test('an alias may have other addresses at the edges, but it must have one', asy
   assert.deepEqual(await problemsOf(t, false, 'lb A 192.0.2.7\n', ''), [
     'lb.example.com A is 192.0.2.7 now, and missing at the edges',
   ])
+})
+
+test('a zone that is not listed is searched along the hosts that its records name', async t => {
+  const text =
+    'www CNAME front7\nfront7 CNAME web7\nweb7 A 192.0.2.7\n_sip._tls SRV 1 1 1 pbx7\npbx7 A 192.0.2.8\n'
+  const { records } = await scanZone([await serve(t, text, '')], apex, {})
+  const found = setsOfRecords(records, apex).map(setKey).sort()
+  assert.deepEqual(found, ['@ SOA', '_sip._tls SRV', 'front7 CNAME', 'pbx7 A', 'web7 A', 'www CNAME'])
 })

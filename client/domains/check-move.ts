@@ -8,6 +8,7 @@ import { dnskeyText } from '../../resolver/changes/change-key.ts'
 import {
   choiceText,
   isMadeByEdges,
+  isSameData,
   type RecordSet,
   setKey,
   setsOfRecords,
@@ -57,6 +58,7 @@ export async function checkMove(move: Move): Promise<MoveReport> {
     const hasAll = move.ownKeys.every(key => includes(keys[i]!, key))
     return hasAll ? [] : `the edge ${address} does not sign the zone: it is not admitted, or lacks the key`
   })
+  if (move.newServers.length === 0) problems.push('no name server of the edges has an address at the parent')
   if (move.oldServers.length === 0)
     return { compared: 0, problems: [...problems, ...dsProblems(move, apex)], notes: [] }
   const old = await answeringFirst(move.oldServers, apex)
@@ -164,11 +166,8 @@ async function compare(
     const before = await answerOf(old, apex, question)
     for (const edge of edges) {
       const after = await answerOf([edge], apex, question)
-      if (
-        before.join().toLowerCase() === after.join().toLowerCase() &&
-        (question.type !== 'TXT' || before.join() === after.join())
-      )
-        continue
+      const isSame = isSameData(question.type, before.join(), after.join())
+      if (isSame && after[0] !== 'no answer') continue
       const isAddress = ['A', 'AAAA', 'CNAME', 'HTTPS'].includes(question.type)
       const isSite = after.length > 0 && after.every(move.isEdge)
       const what = `${hostOf(question.name, domain)} ${question.type}`

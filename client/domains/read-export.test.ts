@@ -3,8 +3,9 @@ import { test } from 'node:test'
 import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { exportWarnings } from './export-zone.ts'
-import { requireMailKept, zoneWarnings } from './guard-domain.ts'
+import { requireMailKept } from './guard-domain.ts'
 import { readExport } from './read-export.ts'
+import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 function read(text: string) {
   const zone = readExport({ file: 'export', text }, parseName('example.com'))
@@ -80,4 +81,65 @@ test('an export names the hosts that another provider would answer differently',
   const { sets } = read('app A 192.0.2.1\napp A 192.0.2.2 ; inxt backup\nlb ALIAS lb.example.net.\n')
   assert.match(exportWarnings(sets, ['www']).join(), /addresses of www, lb\..*servers of app\./)
   assert.deepEqual(exportWarnings(read('app A 192.0.2.1\n').sets, []), [])
+})
+
+test('mail policies without quotes keep their spaces and tags', () => {
+  const { lines, changed } = read(
+    [
+      'example.com. 60 IN TXT v=spf1 include:mail.example.net ~all ; a comment',
+      'a._domainkey 60 IN TXT k=rsa; p=MIGf+/==',
+      '_dmarc 60 IN TXT v=DMARC1\\; p=none;',
+      'printer._ipp._tcp 60 IN TXT v=1 path=/',
+      '',
+    ].join('\r\n'),
+  )
+  assert.deepEqual(lines, [
+    '@ 60 TXT "v=spf1 include:mail.example.net ~all"',
+    '_dmarc 60 TXT "v=DMARC1; p=none;"',
+    'a._domainkey 60 TXT "k=rsa; p=MIGf+/=="',
+    'printer._ipp._tcp 60 TXT "v=1" "path=/"',
+  ])
+  assert.equal(changed.length, 3)
+})
+
+test("GoDaddy's @ at the end of a name is the domain", () => {
+  assert.deepEqual(read('_sip._tls.@ 60 IN SRV 1 1 443 sip.example.net.\n').lines, [
+    '_sip._tls 60 SRV 1 1 443 sip.example.net.',
+  ])
+})
+
+for (const [text, warning] of [
+  ['@ MX 0 mail\nmail CNAME @\n; inxt: @ 60 SITE shop', /mail\.example\.com shows a site/],
+  ['@ MX 0 mail\nmail CNAME @', /mail\.example\.com has no address/],
+  ['@ MX 0 a.mail\nmail A 192.0.2.1', /a\.mail\.example\.com has no address/],
+  ['shop CNAME shops.example.net', /shops\.example\.net\.example\.com, which does not exist/],
+  ['@ ALIAS lb\nlb TXT "text"', /lb\.example\.com, which has no address/],
+  ['@ TXT "v=spf1\xc2\xa0-all"', /SPF record .* not ASCII/],
+  ['@ TXT "v=spf1" "-all"', /SPF record .* lacks its spaces/],
+  [
+    '@ MX 0 .\na CNAME www\nb CNAME x.sub\nsub NS ns.example.net.\nc CNAME c\nd CNAME e\ne TXT "v=spf1 " "-all"',
+    /^$/,
+  ],
+  ['@ MX 0 mail\n* A 192.0.2.1', /^$/],
+] as const) {
+  test(`the warnings of ${JSON.stringify(text)}`, () =>
+    assert.match(zoneWarnings('example.com', read(text).sets).join(), warning))
+}
+
+test('an ALIAS gets a warning if its target is known to have no address', async () => {
+  const codes: Record<string, string> = {
+    'gone.test. A': 'ENOTFOUND',
+    'gone.test. AAAA': 'ENOTFOUND',
+    'six.test. A': 'ENODATA',
+    'slow.test. A': 'ETIMEOUT',
+  }
+  const resolve = async (host: string, type?: string) => {
+    const code = codes[`${host} ${type}`]
+    if (code !== undefined) throw Object.assign(new Error(code), { code })
+    return [] as never
+  }
+  const { sets } = read('a ALIAS gone.test.\nb ALIAS six.test.\nc ALIAS slow.test.\n')
+  assert.deepEqual(await aliasWarnings('example.com', sets, { resolve }), [
+    'a.example.com is an ALIAS to gone.test., for which no address is found',
+  ])
 })

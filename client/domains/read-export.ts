@@ -54,6 +54,13 @@ const aliasTtlS = 60
 const cloudflareNotice = /^;; This file is intended for use for informational and archival/m
 const aliasLine =
   /^(\S*(?:[ \t]+(?:\d\w*|IN))*[ \t]+)(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))[ \t]+([^\s;]+)[^;\r]*(.*)/i
+/** DigitalOcean writes text without quotes. Mail policies need their spaces, and the tags after a semicolon. */
+const policyStart = /v=(?:spf1|DKIM1|DMARC1|STSv1|TLSRPTv1|BIMI1)|k=rsa/.source
+const policyCharacter = /[^;"\\()\r]|\\.|;(?=\s*(?:\w+=|$))/.source
+const barePolicyLine = new RegExp(
+  `^([^;"]*[ \\t]TXT[ \\t]+)((?:${policyStart})(?:${policyCharacter}){0,4096})(;.*)?\\r?$`,
+  'i',
+)
 /** `inxt dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 
@@ -70,10 +77,7 @@ export function readExport(
   const prepared = (source: IncludedText): IncludedText => {
     const decoded = decodeZoneText(source.text)
     const own = (/^\s*[[{]/.test(decoded) ? route53Text(decoded, source.file) : decoded).split('\n')
-    lines.set(
-      source.file,
-      own.map(line => line.replace(aliasLine, '$1CNAME $3 ; alias=$2 $4')),
-    )
+    lines.set(source.file, own.map(standardLine))
     return { file: source.file, text: lines.get(source.file)!.join('\n') }
   }
   // Some providers export bare records, with neither an SOA nor TTLs.
@@ -104,6 +108,14 @@ export function readExport(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
   return { ...imported.result(), warnings: [...notes.map(diagnosticText), ...imported.warnings] }
+}
+
+/** Rewrites what a zone file cannot say. A comment tells `Import` what it was. */
+function standardLine(line: string): string {
+  const [, head, policy, comment = ''] = barePolicyLine.exec(line) ?? []
+  if (policy !== undefined && /[ ;]/.test(policy.trim()))
+    return `${head}"${policy.trim()}" ; unquoted ${comment}`
+  return line.replace(aliasLine, '$1CNAME $3 ; alias=$2 $4')
 }
 
 /** Takes the records of a transfer, or of queries. */
@@ -218,6 +230,8 @@ class Import {
       entry = { ...entry, ttlS: automaticTtlS }
       this.#changed.add(`the TTL 1, which means "automatic", is ${automaticTtlS}`)
     }
+    if (comment.startsWith('; unquoted '))
+      this.#changed.add(`${name} TXT had no quotes, and is read as one text`)
     if (comment.includes('cf-proxied:true')) this.#proxied.add(name)
     return [{ name, type, entries: [{ ...entry, ...this.#routing({ name, type }, comment) }] }]
   }

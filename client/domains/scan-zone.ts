@@ -16,6 +16,7 @@ import { canonicalData, dataOctets } from '../../resolver/wire/rdata.ts'
 import { Reader } from '../../resolver/wire/reader.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { serverOf } from '../../resolver/zone/check-hosts.ts'
 
 export interface Scan {
   readonly records: readonly ResourceRecord[]
@@ -46,6 +47,7 @@ const commonTypes = (['A', 'AAAA', 'MX', 'TXT', 'SRV', 'CAA', 'HTTPS', 'TLSA', '
   t => types[t],
 )
 const namesMax = 20_000
+const aliasesMax = 4
 const parallel = 8
 
 /** Asks the first server that answers with authority. Fault net/unreachable. */
@@ -178,19 +180,16 @@ async function guessRecords(servers: readonly ListenAddress[], apex: Name, guess
   const top = await at(apex, [types.SOA, types.NS, ...commonTypes])
   const found = await inParallel([...new Set(guesses)], guess => at(absoluteName(guess, apex)))
   const own = found.filter(records => textOf(records) !== textOf(wildcard)).flat()
-  // Mail must go on, so the hosts of MX records are looked up whatever they are called.
-  const known = new Set(own.map(({ name }) => foldCase(name)))
-  const hosts = [...top, ...own].flatMap(({ data }) =>
-    data.kind === 'exchange' ? [foldCase(data.host)] : [],
-  )
-  const mail = await inParallel(
-    [...new Set(hosts)].filter(host => host !== apex && isWithin(host, apex) && !known.has(host)),
-    host => at(host),
-  )
-  return [
-    ...top,
-    ...own,
-    ...mail.flat(),
-    ...wildcard.map(record => ({ ...record, name: absoluteName('*', apex) })),
-  ]
+  const records = [...top, ...own, ...wildcard.map(record => ({ ...record, name: absoluteName('*', apex) }))]
+  // Mail servers and the targets of aliases are looked up whatever they are called.
+  const asked = new Set(records.map(({ name }) => foldCase(name)))
+  for (let left = aliasesMax; left > 0; left--) {
+    const named = records.flatMap(one =>
+      one.data.kind === 'host' ? foldCase(one.data.host) : (serverOf(one) ?? []),
+    )
+    const hosts = [...new Set(named).difference(asked)].filter(host => isWithin(host, apex))
+    for (const host of hosts) asked.add(host)
+    records.push(...(await inParallel(hosts, host => at(host))).flat())
+  }
+  return records
 }

@@ -16,8 +16,12 @@ const claim = (name: string, owner: string): ClaimEntry => {
   return { domain: `0x${name}`, name, owner, site: '0xsite', token: owner.repeat(32) }
 }
 const long = (length: number): string => `${'x.'.repeat(100)}${'y'.repeat(length - 200)}`
-const claims = [claim('one.example', 'a'), claim('two.example', 'a'), claim('two.example', 'b'),
-  ...[216, 217, 253].map(length => claim(long(length), 'a'))]
+const claims = [
+  claim('one.example', 'a'),
+  claim('two.example', 'a'),
+  claim('two.example', 'b'),
+  ...[216, 217, 253].map(length => claim(long(length), 'a')),
+]
 const edges = ['1', '2', '3'].map(
   number => ({ peerKey: `0x${number}`, address: `192.0.2.${number}`, ipv6: '', dnsPort: 53 }) as EdgeEntry,
 )

@@ -54,7 +54,8 @@ export function withClaimedDomains(
   return (packet, client, transport) => {
     const answer = respond(packet, client, transport)
     const refused = refusedQuestion(answer)
-    if (refused === undefined || !answered.has(refused.type) || refused.name.length > domainCharsMax) return answer
+    if (refused === undefined || !answered.has(refused.type) || refused.name.length > domainCharsMax)
+      return answer
     const claims = claimsTo(registry.claims(), refused.name)
     if (claims.length !== 1) return answer
     add(claims[0]!)

@@ -1,7 +1,6 @@
 // Confirms a claim by a TXT record with its token, for a domain whose name servers are elsewhere. The edges then answer
 // for it before its name servers change, or serve a single host that points to them by a CNAME.
 
-import { domainCharsMax } from './claimed-domains.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
@@ -9,6 +8,7 @@ import { evaluateClaims } from '../../resolver/delegation/evaluate-claims.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { domainCharsMax } from './claimed-domains.ts'
 
 export interface TextConfirmation {
   readonly resolver: Pick<RecordResolver, 'resolve'>

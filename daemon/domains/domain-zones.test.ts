@@ -20,7 +20,12 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
   const folder = await mkdtemp(join(tmpdir(), 'inxt-domains-'))
   stack.defer(() => rm(folder, { recursive: true }))
   const token = 'a'.repeat(32)
-  const claims = ['plain.example', 'signed.example'].map(name => ({ name, owner: '0xme', site: '0xshop', token }))
+  const claims = ['plain.example', 'signed.example'].map(name => ({
+    name,
+    owner: '0xme',
+    site: '0xshop',
+    token,
+  }))
   const hosts = [{ name: parseName(`${token}.example`), addresses: [] }]
   const saved = claims.map((claim, i) => {
     const ds = i === 0 ? [] : [Uint8Array.of(1, 2, 13, 2, 9)]
@@ -35,14 +40,34 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
   }
   const overlay = await stack.use(new TestEdges()).add()
   const none = () => []
-  const alone = { overlay, follower: { registry }, members: none, liveEdges: none, self: () => ({}), onChange() {} }
+  const alone = {
+    overlay,
+    follower: { registry },
+    members: none,
+    liveEdges: none,
+    self: () => ({}),
+    onChange() {},
+  }
   const network = alone as unknown as Network
   const settings = settingsFrom([{ source: 'test', values: { 'domains.roots': '127.0.0.99' } }])
   const context = { settings, folder, log: silentLog, meter: createMeter(), stack, onReload() {} }
   const names = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
   const domains = await openDomains(context, network, names, 'test')
-  const published = { zones: none, zoneOf: () => undefined, awaits: () => false, awaited: none, onChange() {} }
-  const zones = await DomainZones.open({ context, network, names, domains, published, rttMs: () => undefined })
+  const published = {
+    zones: none,
+    zoneOf: () => undefined,
+    awaits: () => false,
+    awaited: none,
+    onChange() {},
+  }
+  const zones = await DomainZones.open({
+    context,
+    network,
+    names,
+    domains,
+    published,
+    rttMs: () => undefined,
+  })
   const lookUp = createZoneLookup(domains.zones(zones.zones()))
   for (const [name, type, kind] of [
     ['www.plain.example', types.A, 'site'],

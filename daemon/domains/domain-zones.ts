@@ -224,9 +224,9 @@ export class DomainZones {
     const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
     if (log?.hasZone) {
       if (this.#built.update(log, confirmed!)) {
- this.#invalidate()
- this.protocols.zoneChanged(domain)
-}
+        this.#invalidate()
+        this.protocols.zoneChanged(domain)
+      }
     } else {
       // The last records stay until the zone file that replaces them is loaded.
       const isAwaited = Boolean(log?.settings.published) && ownFile === undefined

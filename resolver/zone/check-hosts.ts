@@ -24,8 +24,8 @@ const roles = new Map<number, string>([
   [types.SRV, 'server'],
 ])
 
-/** Returns the host that a record names, in lower case. */
-function targetOf({ type, data }: ResourceRecord): Name | undefined {
+/** Returns the server that an NS, MX or SRV record names, in lower case. */
+export function serverOf({ type, data }: ResourceRecord): Name | undefined {
   if (!roles.has(type)) return undefined
   if (data.kind === 'host' || data.kind === 'exchange') return foldCase(data.host)
   // SRV: priority, weight, port, then the name with its closing zero.
@@ -47,7 +47,7 @@ export function* checkHosts(
   }
   for (const [owner, located] of owners) {
     for (const { record, position } of located) {
-      const target = targetOf(record)
+      const target = serverOf(record)
       const problem =
         target === undefined ? undefined : targetProblem(target, record.type, typesAt, apex, cuts)
       if (problem !== undefined) yield diagnostic(position, problem)

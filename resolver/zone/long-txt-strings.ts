@@ -9,6 +9,8 @@ const typographicQuote = /^\xe2\x80[\x98\x99\x9c\x9d\x9e]/
 
 /** Splits strings that are too long, as mail servers and browsers join them again (RFC 7208 §3.3). */
 export function textStrings(words: readonly Word[], note: (word: Word, message: string) => void): Word[] {
+  if (words.length > 1 && words[0]!.raw === 'v=spf1')
+    note(words[0]!, 'mail servers join these words without spaces: write the text in quotes')
   return words.flatMap(word => {
     if (typographicQuote.test(word.raw))
       note(word, 'typographic quotes are served as part of the text: write "…"')

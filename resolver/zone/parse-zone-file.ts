@@ -270,6 +270,10 @@ class MasterReader implements MasterFile {
       this.note(word, `${shown(raw)} is read as a wildcard: Amazon Route 53 writes * as \\052`)
       text = `*${text.slice(4)}`
     }
+    if (text.endsWith('.@') && !text.endsWith('\\.@')) {
+      this.note(word, `${shown(raw)} is read without .@, which GoDaddy writes for the name of the zone`)
+      text = text.slice(0, -2)
+    }
     const isAbsolute = this.omitsDots && `.${text.toLowerCase()}`.endsWith(`.${this.apexText}`)
     return absoluteName(isAbsolute ? `${text}.` : text, this.origin)
   }

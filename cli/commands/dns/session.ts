@@ -4,8 +4,8 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
-import { zoneWarnings } from '../../../client/domains/guard-domain.ts'
 import { type ChangeResult, type Edit, RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { aliasWarnings, zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { listClaims } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -13,9 +13,10 @@ import { networkIdOf } from '../../../registry-contract/deployment/contract-addr
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import type { LogId } from '../../../resolver/changes/change.ts'
+import type { LogId, Write } from '../../../resolver/changes/change.ts'
 import { type Author, keyAlgorithm, keyAuthor } from '../../../resolver/changes/change-key.ts'
 import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
+import { entriesBeyond, type RecordSet } from '../../../resolver/changes/record-sets.ts'
 import type { TsigKey } from '../../../resolver/transfer/tsig.ts'
 import { parseTsigKeys } from '../../../resolver/transfer/tsig-key-file.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../../open-chain.ts'
@@ -121,13 +122,28 @@ export function printDifference({ line, paint }: Terminal, lines: readonly strin
   if (shown.length < lines.length) line(`  … and ${lines.length - shown.length} more`)
 }
 
+/** Warns of the mistakes that `writes` bring to the records `before`, which become `after`. */
+async function warnOfMistakes(
+  domain: string,
+  before: readonly RecordSet[],
+  after: readonly RecordSet[],
+  writes: readonly Write[],
+): Promise<void> {
+  const written = writes.map(({ name, type, after, before = after }) => ({
+    name,
+    type,
+    entries: entriesBeyond(after, before),
+  }))
+  const fresh = new Set(zoneWarnings(domain, after)).difference(new Set(zoneWarnings(domain, before)))
+  for (const warning of [...fresh, ...(await aliasWarnings(domain, written))]) printWarning(warning)
+}
+
 /** Makes a change, and warns of the mistakes that it brings and of edges that lack it. */
 export async function changeZone(session: Session, note: string, edit: Edit): Promise<ChangeResult> {
   const { zone, domain } = session
-  const known = zoneWarnings(domain, zone.log.recordSets())
+  const before = zone.log.recordSets()
   const result = await zone.change(await session.author(), note, edit)
-  for (const warning of zoneWarnings(domain, zone.log.recordSets()))
-    if (!known.includes(warning)) printWarning(warning)
+  await warnOfMistakes(domain, before, zone.log.recordSets(), result.change?.writes ?? [])
   warnOfUnconfirmed(result)
   return result
 }
@@ -144,9 +160,7 @@ export async function carryOut(
   const draft = new Draft(zone.log)
   await edit(draft)
   draft.requireValid()
-  const known = zoneWarnings(domain, zone.log.recordSets())
-  for (const warning of zoneWarnings(domain, draft.recordSets()))
-    if (!known.includes(warning)) printWarning(warning)
+  await warnOfMistakes(domain, zone.log.recordSets(), draft.recordSets(), draft.writes())
   const difference = differenceLines(draft.writes())
   if (options.json) return printJson({ domain, change: null, difference })
   printDifference(terminal, difference, true)

@@ -147,6 +147,11 @@ async function otherKeysOf(
 ): Promise<readonly string[]> {
   const { apex, settings } = zone.log
   if (options.alone) {
+    if (!parent.isClear && parent.isServed && settings.signing?.otherKeys.length) {
+      throw new Fault('dns/bogus', `the parent of ${domain} gives no clear answer`, {
+        hint: 'It may still name the other provider. Run the command again later.',
+      })
+    }
     if (parent.ds.length === 0 || parent.otherServers.length === 0) return []
     throw new Fault('dns/bogus', `another provider is still a name server of ${domain}`, {
       hint: 'Change the name servers at the registrar, and wait until resolvers have forgotten the old ones.',

@@ -9,18 +9,14 @@ import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { checkMove } from '../../../client/domains/check-move.ts'
 import { beginZone, setRecords } from '../../../client/domains/edit-records.ts'
-import {
-  hostOf,
-  requireMailKept,
-  requireStillValid,
-  zoneWarnings,
-} from '../../../client/domains/guard-domain.ts'
+import { hostOf, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { type ImportedZone, importRecords, readExport } from '../../../client/domains/read-export.ts'
 import { scanZone } from '../../../client/domains/scan-zone.ts'
+import { aliasWarnings, zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { confirmationHost } from '../../../registry-contract/names/name-servers.ts'
 import { Draft, differenceLines } from '../../../resolver/changes/draft.ts'
-import { addressKinds, typedName } from '../../../resolver/changes/record-sets.ts'
+import { addressKinds, type RecordSet, typedName } from '../../../resolver/changes/record-sets.ts'
 import { parseTsigKeys } from '../../../resolver/transfer/tsig-key-file.ts'
 import { zoneFileContent } from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { printJson } from '../../terminal.ts'
@@ -70,7 +66,7 @@ export async function domainImport(
   edit(draft)
   draft.requireValid()
   const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
-  const warnings = [...new Set([...imported.warnings, ...zoneWarnings(session.domain, draft.recordSets())])]
+  const warnings = [...imported.warnings, ...(await mistakesIn(session, draft.recordSets()))]
   terminal.line()
   printDifference(terminal, difference, options.dryRun)
   if (changed.length + warnings.length > 0) terminal.line()
@@ -120,6 +116,10 @@ export async function domainImport(
   terminal.line(`\n  Then run \`inxt domain check ${session.domain}\` until it finds no problem.`)
   printServers(terminal, claim, servers)
   terminal.line()
+}
+
+async function mistakesIn({ domain }: Session, sets: readonly RecordSet[]): Promise<string[]> {
+  return [...zoneWarnings(domain, sets), ...(await aliasWarnings(domain, sets))]
 }
 
 async function readFile({ zone }: Session, file: string): Promise<ImportedZone> {
@@ -264,7 +264,7 @@ export async function domainCheck(domain: string, options: DnsOptions & { from?:
       ? []
       : [`add ${record} at the present provider; edges find it within a minute`]
   const problems = [...waits, ...report.problems]
-  const notes = [...report.notes, ...zoneWarnings(session.domain, sets)]
+  const notes = [...report.notes, ...(await mistakesIn(session, sets))]
   if (problems.length > 0) process.exitCode = 1
   if (options.json) return printJson({ domain: session.domain, compared: report.compared, problems, notes })
   terminal.line()

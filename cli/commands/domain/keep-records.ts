@@ -2,7 +2,7 @@
 
 import { isFault } from '../../../base/fault.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
-import { requireMailKept } from '../../../client/domains/guard-domain.ts'
+import { dependsOnEdges, requireMailKept } from '../../../client/domains/guard-domain.ts'
 import { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -42,7 +42,7 @@ export async function requireMailMoved(
   const { sets } = await servedRecords(log.id.domain, log, answering, () =>
     fileOnChain(chain, answering, claimed.label),
   )
-  if (sets.some(({ type }) => type === 'MX') && (await askParent(answering, log.id)).isDelegated)
+  if (sets.some(({ type }) => type === 'MX') && dependsOnEdges(await askParent(answering, log.id)))
     requireMailKept(log.id.domain, sets, [], {
       hint: 'Change the name servers at the registrar first, or use --drop-mx if the domain needs no mail.',
     })

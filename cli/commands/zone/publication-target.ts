@@ -6,13 +6,9 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
-import {
-  keyOctets,
-  requireMailKept,
-  requireStillValid,
-  zoneWarnings,
-} from '../../../client/domains/guard-domain.ts'
+import { keyOctets, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { RemoteZone } from '../../../client/domains/remote-zone.ts'
+import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { listClaims, listEdges } from '../../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'

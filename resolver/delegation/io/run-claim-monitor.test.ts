@@ -1,6 +1,6 @@
-import { realRandom } from '../../../base/io/secure-random.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { realRandom } from '../../../base/io/secure-random.ts'
 import { parseName } from '../../wire/name.ts'
 import { createClaimMonitor } from '../claim-monitor.ts'
 import { runClaimMonitor } from './run-claim-monitor.ts'

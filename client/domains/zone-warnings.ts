@@ -1,0 +1,120 @@
+// Finds the likely mistakes in a zone that break mail, certificates or a host.
+
+import { Resolver } from 'node:dns/promises'
+import type { Entry } from '../../resolver/changes/change.ts'
+import { dataOfEntry, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
+import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
+import { hostOf } from './guard-domain.ts'
+
+/** Most networks order their certificates from this authority. */
+const usualAuthority = 'letsencrypt.org'
+const aliasesMax = 8
+
+export function zoneWarnings(domain: string, sets: readonly RecordSet[]): string[] {
+  return [
+    ...new Set(targetWarnings(domain, sets)),
+    ...sets.flatMap(set => (set.type === 'TXT' ? policyWarnings(domain, set) : [])),
+    ...sets.flatMap(set => (set.type === 'CAA' ? caaWarnings(domain, set) : [])),
+  ]
+}
+
+/** Asks the resolver of this machine for the targets of ALIAS records in other zones. Its failure proves nothing. */
+export async function aliasWarnings(
+  domain: string,
+  sets: readonly RecordSet[],
+  resolver: Pick<Resolver, 'resolve'> = new Resolver({ timeout: 2000, tries: 1 }),
+): Promise<string[]> {
+  const lacks = (host: string, type: string): Promise<boolean> =>
+    resolver.resolve(host, type).then(
+      () => false,
+      ({ code }) => code === 'ENOTFOUND' || code === 'ENODATA',
+    )
+  const check = async ({ name }: RecordSet, entry: Entry): Promise<string[]> => {
+    if (isWithin(targetOf('ALIAS', entry), parseName(domain))) return []
+    const isMissing = (await lacks(entry.data, 'A')) && (await lacks(entry.data, 'AAAA'))
+    return isMissing
+      ? [`${hostOf(name, domain)} is an ALIAS to ${entry.data}, for which no address is found`]
+      : []
+  }
+  const aliases = sets.filter(({ type }) => type === 'ALIAS')
+  return (await Promise.all(aliases.flatMap(set => set.entries.map(entry => check(set, entry))))).flat()
+}
+
+/** Returns the host that an entry of the type MX, CNAME or ALIAS names. */
+function targetOf(type: string, entry: Entry): Name {
+  return foldCase((dataOfEntry(type, entry) as { host: Name }).host)
+}
+
+function* targetWarnings(domain: string, sets: readonly RecordSet[]): Generator<string> {
+  const apex = parseName(domain)
+  const byName = Map.groupBy(sets, ({ name }) => absoluteName(name, apex))
+  for (const { name, type, entries } of sets) {
+    if (type !== 'MX' && type !== 'CNAME' && type !== 'ALIAS') continue
+    for (const target of entries.map(entry => targetOf(type, entry))) {
+      const end = followAliases(byName, apex, target)
+      if (end === undefined || end.types.includes('A') || end.types.includes('AAAA')) continue
+      const host = nameText(target).slice(0, -1)
+      const isSite = end.types.includes('SITE')
+      if (type === 'MX') {
+        yield `the mail server ${host} ${isSite ? 'shows a site, and edges accept no mail' : 'has no address record'}`
+        continue
+      }
+      // The domain and its `www` show the site of the claim without any record.
+      if (isSite || end.host === apex || end.host === `\x03www${apex}`) continue
+      if (type === 'CNAME' && end.types.length > 0) continue
+      const lack = type === 'CNAME' ? 'does not exist' : 'has no address'
+      const hint = 'a host of another zone needs a closing dot'
+      yield `the ${type} of ${hostOf(name, domain)} leads to ${host}, which ${lack}; ${hint}`
+    }
+  }
+}
+
+/** Returns the host at which the aliases of `first` end, with its types. It is undefined if another zone decides. */
+function followAliases(byName: ReadonlyMap<Name, readonly RecordSet[]>, apex: Name, first: Name) {
+  for (let host = first, left = aliasesMax; left > 0 && isWithin(host, apex); left--) {
+    let sets = byName.get(host)
+    for (let name = host; name !== apex; name = parentOf(name)) {
+      if (byName.get(name)?.some(({ type }) => type === 'NS' || type === 'DNAME')) return undefined
+      sets ??= byName.get(wildcardOf(parentOf(name)))
+    }
+    const alias = sets?.find(({ type }) => type === 'CNAME' || type === 'ALIAS')
+    if (alias === undefined) return { host, types: sets?.map(({ type }) => type) ?? [] }
+    host = targetOf(alias.type, alias.entries[0]!)
+  }
+  return undefined
+}
+
+/** Receivers join the strings of a record, and accept one policy of each kind (RFC 7208 §4.5, RFC 7489 §6.6.3). */
+function policyWarnings(domain: string, { name, entries }: RecordSet): string[] {
+  const texts = entries.map(entry =>
+    Buffer.concat((dataOfEntry('TXT', entry) as { strings: readonly Uint8Array[] }).strings).toString(),
+  )
+  const host = hostOf(name, domain)
+  return Object.entries({ SPF: /^v=spf1/i, DMARC: /^v=DMARC1/, DKIM: /^v=DKIM1/ }).flatMap(
+    ([kind, start]) => {
+      const policies = texts.filter(text => start.test(text))
+      if (policies.length > 1)
+        return `${host} has several ${kind} records, so mail servers accept none: keep one`
+      const isGarbled = policies.some(text => /[^\t -~]|^v=spf1[^ ]/i.test(text))
+      return isGarbled
+        ? `the ${kind} record of ${host} lacks its spaces or is not ASCII: type it again, in quotes`
+        : []
+    },
+  )
+}
+
+/** RFC 8659 §4.3: `issuewild` decides for wildcards if there is one, and else `issue`. */
+function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {
+  return ['issue', 'issuewild'].flatMap(tag => {
+    const issuers = entries.flatMap(
+      ({ data }) => new RegExp(`^\\d+ ${tag} "\\s*([^\\s;"]*)`, 'i').exec(data)?.[1] ?? [],
+    )
+    if (issuers.length === 0 || issuers.includes(usualAuthority)) return []
+    const kind = tag === 'issue' ? 'certificates' : 'wildcard certificates'
+    const fix = `inxt dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
+    const what = `the CAA records of ${hostOf(name, domain)} allow no ${kind} from ${usualAuthority}`
+    return `${what}; if the edges use it: ${fix}`
+  })
+}
