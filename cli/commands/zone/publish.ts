@@ -37,7 +37,7 @@ import { childOf, nameText } from '../../../resolver/wire/name.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
 import { createZone } from '../../../resolver/zone/build-zone.ts'
 import { canHaveAddresses } from '../../../resolver/zone/domain-zone.ts'
-import { readZone } from '../../../resolver/zone/parse-zone-file.ts'
+import { readZoneFile } from '../../../resolver/zone/io/zone-file-with-includes.ts'
 import { findEdges, type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printFault, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { nowInS, timeText, zoneOf } from './open-keyring.ts'
@@ -51,8 +51,6 @@ import {
 import { PublicationTarget } from './publication-target.ts'
 import {
   type Report,
-  readZoneAt,
-  readZoneFile,
   type ServedVersion,
   type SignOptions,
   serialOf,
@@ -131,26 +129,24 @@ async function siteOptions(
   options: PublishOptions,
 ): Promise<Pick<AddressOptions, 'site' | 'content'>> {
   const { reader, addresses } = session.chain
-  const [site, { contenthash }] = await Promise.all([
-    siteNames(file, session, options),
-    readName(reader, addresses, session.name),
-  ])
+  const site = siteNames(file, session, options)
+  const { contenthash } = await readName(reader, addresses, session.name)
   const content = cidOf(contenthash)
   return { site, ...(content !== undefined && { content }) }
 }
 
 /** For a domain, the site is also at `www`, unless the owner's file has records there. */
-async function siteNames(
+function siteNames(
   file: string,
   session: PublishSession,
   options: PublishOptions,
-): Promise<readonly string[]> {
+): readonly string[] {
   const { name, network } = session
   const { site } = options
   const zone = zoneName(options, session)
   if (site.length > 0 || zone === `${name}.${network.suffix}`) return site
   const apex = zoneOf(zone)
-  const { records } = await readZoneAt(file, apex)
+  const { records } = readZoneFile(file, apex)!
   return canHaveAddresses(createZone(records, apex), childOf('www', apex)) ? ['@', 'www'] : ['@']
 }
 
@@ -180,7 +176,7 @@ async function publish(
   const served = { keys, serial: target.serial, withNameServers: await target.nameServerFix() }
   const report = isToSign ? await sign(file, session, options, served) : undefined
   const files = filesOf(file, options)
-  await target.check((await readZoneAt(files.zone, target.apex)).records, options.dropMx, terminal)
+  await target.check(readZoneFile(files.zone, target.apex)!.records, options.dropMx, terminal)
   const point = (root: string): Promise<boolean> => target.point(account.wallet, root)
   const copies = copiesNeeded(session.network.edges.length, options.copies)
   const at = {
@@ -258,8 +254,10 @@ async function reasonToSign(
   const [source, signed] = await Promise.all([file, zone].map(writtenAt))
   if (source === undefined) throw new Fault('config/unreadable', `${file}: there is no such file`)
   if (signed === undefined) return 'the zone has not been signed yet'
-  if (source > signed) return 'the file has changed since it was signed'
-  const { records } = readZone(await readZoneFile(zone), zoneOf(zoneName(options, session)))
+  const apex = zoneOf(zoneName(options, session))
+  const included = await Promise.all(readZoneFile(file, apex)!.included.map(writtenAt))
+  if ([source, ...included].some(at => at! > signed)) return 'the file has changed since it was signed'
+  const { records } = readZoneFile(zone, apex)!
   const { freshness, endsAtS } = lifetimeOf(spansOf(records), nowInS())
   if (freshness !== 'fresh') return `signatures expire at ${timeText(endsAtS)}`
   return places && (await reasonForPlaces(file, { places, records }, session, options))
@@ -286,7 +284,7 @@ async function reasonForPlaces(
   const known = addressTypes.flatMap(type => bundle.families[type].addresses)
   if (setText(admitted) !== setText(known)) return 'the list of admitted edges has changed'
   const apex = zoneOf(zoneName(options, session))
-  const { records: own } = await readZoneAt(file, apex)
+  const { records: own } = readZoneFile(file, apex)!
   const wanted = admit(listed, { https: options.https, ...(await siteOptions(file, session, options)) }, apex)
   const isSame =
     siteRecordsText(withAddresses(own, apex, wanted), wanted) === siteRecordsText(signed.records, wanted)

@@ -22,13 +22,10 @@ import { validateZone, type ZoneReport } from '../../../resolver/dnssec/validate
 import { classes, types } from '../../../resolver/wire/codes.ts'
 import { type Name, nameText } from '../../../resolver/wire/name.ts'
 import type { ResourceRecord } from '../../../resolver/wire/record.ts'
-import {
-  readZoneFile as readZoneFileSync,
-  zoneFileContent,
-} from '../../../resolver/zone/io/zone-file-with-includes.ts'
-import { diagnosticText, masterText, type readZone } from '../../../resolver/zone/parse-zone-file.ts'
+import { readZoneFile } from '../../../resolver/zone/io/zone-file-with-includes.ts'
+import { diagnosticText, masterText } from '../../../resolver/zone/parse-zone-file.ts'
 import { isLaterSerial } from '../../../resolver/zone/serial.ts'
-import { createTerminal } from '../../terminal.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
 import {
   otherKeys,
   requireKeysAtHand,
@@ -85,7 +82,7 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
   if (options.days < 2 || options.days > 365) {
     throw new Fault('input/invalid', `--days ${options.days} is outside the range of 2 to 365`)
   }
-  const { records: written, warnings } = await readZoneAt(file, apex)
+  const { records: written, warnings } = readZoneFile(file, apex)!
   const own = served?.withNameServers(written) ?? written
   const admitted = await readAdmittedEdges(options, apex)
   const records = admitted === undefined ? own : withAddresses(own, apex, admitted)
@@ -97,7 +94,9 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
   if (out !== '-') await requireKnownOutput(out, apex, session.ring)
   if (session.ring === undefined) await requireNoOtherKeys(apex, keys.folder, file)
   const before = session.ring ?? (await firstRing(session, algorithm, options.split, timingOf(records, apex)))
-  const timing = { ...before.timing, ...longest(before.timing, timingOf(records, apex)) }
+  // Longer TTLs of earlier versions may still be in caches.
+  const zoneTtlMaxS = Math.max(before.timing.zoneTtlMaxS, timingOf(records, apex).zoneTtlMaxS)
+  const timing = { ...before.timing, zoneTtlMaxS }
   const moved = advance(before.keys, timing, nowS)
   const serial = nextSerial(nextSerial(serialOf(records), before.serial), served?.serial)
   const ring: Keyring = { ...before, timing, keys: moved, serial, usedAtS: nowS }
@@ -136,16 +135,6 @@ export async function signFile(file: string, options: SignOptions, served?: Serv
   return { apex, out, serial, records: signed.length, validation, ring, ds, signAgainAtS, warnings: texts }
 }
 
-/** Returns one character for each octet. */
-export async function readZoneFile(file: string): Promise<string> {
-  return zoneFileContent(file).toString('latin1')
-}
-
-/** Reads a zone file with its includes. Each error begins with the name of the file. */
-export async function readZoneAt(file: string, apex: Name): Promise<ReturnType<typeof readZone>> {
-  return readZoneFileSync(file, apex)!
-}
-
 async function writeBundle(
   file: string,
   admitted: AdmittedAddresses,
@@ -173,11 +162,6 @@ function timingOf(records: readonly ResourceRecord[], apex: Name): Timing {
   const own = withoutSignerRecords(records, apex)
   const zoneTtlMaxS = own.reduce<number>((most, { ttlS }) => Math.max(most, ttlS), defaultPlan.dnskeyTtlS)
   return { ...defaultTiming, dnskeyTtlS: defaultPlan.dnskeyTtlS, zoneTtlMaxS }
-}
-
-/** Longer TTLs of earlier versions may still be in caches. */
-function longest(a: Timing, b: Timing): Pick<Timing, 'zoneTtlMaxS'> {
-  return { zoneTtlMaxS: Math.max(a.zoneTtlMaxS, b.zoneTtlMaxS) }
 }
 
 export function serialOf(records: readonly ResourceRecord[]): number {
@@ -244,7 +228,7 @@ export interface CheckOptions {
 /** Ends with exit code 1 if a validator rejects the zone, or will soon. */
 export async function zoneCheck(file: string, options: CheckOptions): Promise<void> {
   const apex = zoneOf(options.zone)
-  const { records, warnings } = await readZoneAt(file, apex)
+  const { records, warnings } = readZoneFile(file, apex)!
   const nowS = nowInS()
   const { isSigned, findings, endsAtS, freshness } = validateZone(records, apex, nowS)
   if (findings.length > 0 || freshness === 'alarm' || freshness === 'expired') process.exitCode = 1
@@ -256,10 +240,7 @@ export async function zoneCheck(file: string, options: CheckOptions): Promise<vo
       findings,
       warnings: warnings.map(diagnosticText),
     }
-    process.stdout.write(
-      `${JSON.stringify({ ...found, ...(isSigned && { endsAtS, freshness }) }, null, 2)}\n`,
-    )
-    return
+    return printJson({ ...found, ...(isSigned && { endsAtS, freshness }) })
   }
   const terminal = createTerminal()
   terminal.line(`\n  zone     ${nameText(apex)} serial ${serialOf(records)}, ${records.length} records`)
