@@ -5,6 +5,7 @@ import { type DelegationResponse, domainApi } from '../../base/api/domains.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import type { ListenAddress } from '../../base/io/listen.ts'
 import { domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 
@@ -24,6 +25,11 @@ export interface Parent {
 
 const askedMax = 3
 const timeoutMs = 30_000
+
+/** Returns the first few name servers of another provider. */
+export function otherServersOf({ otherServers }: Parent): ListenAddress[] {
+  return otherServers.slice(0, 4).map(address => ({ address, port: 53 }))
+}
 
 export async function askParent(
   edges: readonly EdgeEndpoint[],

@@ -73,3 +73,9 @@ export function requireStillValid(
 export function keyOctets(texts: readonly string[]): Uint8Array[] {
   return texts.map(data => dataOctets(dataOfEntry('DNSKEY', { ttlS: 0, data })))
 }
+
+/** Returns the RDATA of the DNSKEY records of a zone, or undefined if it has none. */
+export function keysIn(sets: readonly RecordSet[]): Uint8Array[] | undefined {
+  const keys = sets.find(({ name, type }) => name === '@' && type === 'DNSKEY')
+  return keys && keyOctets(keys.entries.map(({ data }) => data))
+}

@@ -7,7 +7,7 @@
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
-import { createResponder } from '../../resolver/authoritative/responder.ts'
+import { createZoneResponder } from '../../resolver/authoritative/responder.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import { recordsOfSet } from '../../resolver/changes/record-sets.ts'
 import type { RespondLater } from '../../resolver/io/serve-options.ts'
@@ -41,14 +41,7 @@ export function createBridge(options: BridgeOptions): { respond: RespondLater; t
       ),
     ],
   )
-  const names = { site: () => undefined, serial: () => 0 }
-  const own = createResponder({
-    suffixes: [],
-    zones,
-    names,
-    edges: { near: () => [], servers: () => [] },
-    meter,
-  })
+  const own = createZoneResponder({ zones, meter })
   const { respond, transfer } = createTransferHandler({
     keys: [key],
     zones,

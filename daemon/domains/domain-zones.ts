@@ -213,7 +213,7 @@ export class DomainZones {
     this.#updateAt = realClock.now() + 60_000
     for (const { log } of this.#built.all())
       if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
-    for (const { claim } of [...domains.confirmed()]) this.#update(claim.name)
+    for (const { claim } of domains.confirmed()) this.#update(claim.name)
   }
 
   #update(domain: string): void {

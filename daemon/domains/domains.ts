@@ -19,9 +19,8 @@ import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import {
   type Change,
-  type ClaimMonitor,
+  ClaimMonitor,
   type ClaimStatus,
-  createClaimMonitor,
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
 import { problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
@@ -157,10 +156,10 @@ export async function openDomains(
       running.queried(domain)
       return lookup.find(domain)
     },
-    statusOf: running.status,
+    statusOf: domain => monitor.status(domain),
     status(more = []) {
       const live = liveNow()
-      const problems = running.statuses().flatMap(claimStatus => problemIn(claimStatus, live) ?? [])
+      const problems = monitor.statuses().flatMap(claimStatus => problemIn(claimStatus, live) ?? [])
       return { served: served.count(), problems: [...problems, ...more].slice(0, problemsMax) }
     },
     withRefusalHook: respond => withRefusedQueryHook(respond, running.queried),
@@ -170,7 +169,7 @@ export async function openDomains(
 type Problem = EdgeStatus['domains']['problems'][number]
 
 function monitorFrom(settings: Settings): ClaimMonitor<ClaimEntry> {
-  return createClaimMonitor<ClaimEntry>({
+  return new ClaimMonitor<ClaimEntry>({
     random: realRandom,
     countMax: settings['domains.countMax'],
     lookupsMax: settings['domains.lookupsMax'],

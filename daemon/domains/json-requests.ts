@@ -25,7 +25,7 @@ export type Ask<Request extends Schema, Response extends Schema> = (
 /** Answers the requests of other edges, and returns the function that asks them. */
 export function openJsonRequests<Request extends Schema, Response extends Schema>(
   channel: Pick<PeerChannel, 'connect' | 'listen'>,
-  log: Log,
+  log: Pick<Log, 'error'>,
   service: JsonService<Request, Response>,
 ): Ask<Request, Response> {
   const { name, bytesMax, timeoutMs } = service

@@ -14,36 +14,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 
-export interface ServedDomains {
-  /** The label of the site for a host, which may be a served domain or a name below one. */
-  labelOf(host: string): string | undefined
-  /** Whether DNS names the edges for a host or a wildcard, so that it needs a certificate. */
-  announces(host: string): boolean
-  /** Returns the announced hosts directly below `parent`. */
-  hostsBelow(parent: string): string[]
-  /** Sets the site of each host, as the owner's zone names them. */
-  setSites(domain: string, sites: ReadonlyMap<Name, string> | undefined): void
-  /** Calls `action` whenever `labelOf` may have changed. */
-  onLabelsChange(action: () => void): void
-  confirmedOf(domain: string): ConfirmedClaim<ClaimEntry> | undefined
-  generatedZoneOf(domain: string): Zone | undefined
-  /** Returns whether `domain` (lower case, without a dot at the end) is served for the site `label`. */
-  serves(domain: string, label: string): boolean
-  /**
-   * `own`, and a generated zone for each served domain without one in `own`; the same array until either changes.
-   */
-  zones(own: readonly Zone[]): readonly Zone[]
-  /** Adds edge addresses and the content of the site `label` to an owner's unsigned zone, at its apex and `www`. */
-  withSite(zone: Zone, label: string): Zone
-  /** Calls `action` after each change of the served domains. */
-  onChange(action: () => void): void
-  change(changes: readonly Change<ClaimEntry>[]): void
-  /** Call after names were registered: a claim may precede the registration of its site. */
-  relabel(): void
-  confirmed(): Iterable<ConfirmedClaim<ClaimEntry>>
-  count(): number
-  securityOf(status: ClaimStatus): Security
-}
+export type ServedDomains = ReturnType<typeof createServedDomains>
 
 export interface ServedDomainsOptions {
   readonly registry: Pick<Registry, 'labelOf'>
@@ -68,7 +39,7 @@ function zoneOf(options: DomainZoneOptions): Zone | undefined {
   }
 }
 
-export function createServedDomains({ registry, names, ttls }: ServedDomainsOptions): ServedDomains {
+export function createServedDomains({ registry, names, ttls }: ServedDomainsOptions) {
   const served = new Map<string, Served>()
   const actions = new Set<() => void>()
   const labelActions = new Set<() => void>()
@@ -93,21 +64,23 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     }
   }
   return {
-    change(changes) {
+    change(changes: readonly Change<ClaimEntry>[]): void {
       for (const { domain, after } of changes) {
         if (after !== undefined) put(domain, after)
         else for (const map of [served, sites]) map.delete(domain)
       }
       changed()
     },
-    relabel() {
+    /** Call it after names were registered, because a claim may precede the registration of its site. */
+    relabel(): void {
       const found = [...served.values()].filter(
         ({ confirmed, label }) => label === undefined && registry.labelOf(confirmed.claim.site) !== undefined,
       )
       for (const { confirmed } of found) put(confirmed.claim.name, confirmed)
       if (found.length > 0) changed()
     },
-    labelOf(host) {
+    /** Returns the label of the site for a served domain or a name below one. */
+    labelOf(host: string): string | undefined {
       const domain = domainOf(host)
       if (domain === undefined) return undefined
       const byHost = sites.get(domain)?.byHost
@@ -118,16 +91,19 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       }
       return label ?? served.get(domain)!.label
     },
-    announces(host) {
+    /** Whether DNS names the edges for a host or a wildcard, so that it needs a certificate. */
+    announces(host: string): boolean {
       const domain = domainOf(host)
       if (domain === undefined) return false
       return host === domain || host === `www.${domain}` || sites.get(domain)?.byHost.has(host) === true
     },
-    hostsBelow(parent) {
+    /** Returns the announced hosts directly below `parent`. */
+    hostsBelow(parent: string): string[] {
       const named = [...(sites.get(domainOf(parent) ?? '')?.byHost.keys() ?? [])]
       return [`www.${parent}`, ...named.filter(host => host.slice(host.indexOf('.') + 1) === parent)]
     },
-    setSites(domain, given) {
+    /** Sets the site of each host, as the owner's zone names them. */
+    setSites(domain: string, given: ReadonlyMap<Name, string> | undefined): void {
       if (sites.get(domain)?.given === given) return
       const hosts = [...(given ?? [])].map(([name, label]) => [nameText(name).slice(0, -1), label] as const)
       const isSame = JSON.stringify(hosts) === JSON.stringify([...(sites.get(domain)?.byHost ?? [])])
@@ -135,11 +111,14 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       else sites.set(domain, { given, byHost: new Map(hosts) })
       if (!isSame) for (const action of labelActions) action()
     },
-    onLabelsChange: action => void labelActions.add(action),
-    confirmedOf: domain => served.get(domain)?.confirmed,
-    generatedZoneOf: domain => served.get(domain)?.zone,
-    serves: (domain, label) => served.get(domain)?.label === label,
-    zones(ownZones) {
+    /** Calls `action` whenever `labelOf` may have changed. */
+    onLabelsChange: (action: () => void) => void labelActions.add(action),
+    confirmedOf: (domain: string) => served.get(domain)?.confirmed,
+    generatedZoneOf: (domain: string) => served.get(domain)?.zone,
+    /** `domain` is in lower case, without a dot at the end. */
+    serves: (domain: string, label: string) => served.get(domain)?.label === label,
+    /** Adds a generated zone for each served domain without one. The array is the same until either changes. */
+    zones(ownZones: readonly Zone[]): readonly Zone[] {
       if (all !== undefined && ownZones === own) return all
       if (ownZones !== own) ownByApex = new Map(ownZones.map(zone => [zone.apex, zone]))
       own = ownZones
@@ -148,16 +127,16 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
         .filter(({ apex }) => !ownByApex.has(apex))
       return (all = [...ownZones, ...generated])
     },
-    withSite(zone, site) {
+    /** Adds edge addresses and the content of the site to an owner's unsigned zone, at its apex and `www`. */
+    withSite(zone: Zone, site: string): Zone {
       const owners = [zone.apex, parseName(`www.${nameText(zone.apex)}`)]
       return withServices(withSite(zone, { site, owners, names, contentTtlS: ttls.contentS }), site, names)
     },
-    onChange: action => void actions.add(action),
-    *confirmed() {
-      for (const { confirmed } of served.values()) yield confirmed
-    },
+    /** Calls `action` after each change of the served domains. */
+    onChange: (action: () => void) => void actions.add(action),
+    confirmed: () => Array.from(served.values(), ({ confirmed }) => confirmed),
     count: () => served.size,
-    securityOf({ domain, confirmed }) {
+    securityOf({ domain, confirmed }: ClaimStatus): Security {
       if (confirmed === undefined) return 'unclear'
       const apex = parseName(domain)
       const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)

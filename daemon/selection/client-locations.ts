@@ -65,6 +65,11 @@ export function expectedMs(
   return distanceMs(location.point, coordinate.base.point)
 }
 
+/** Returns the predicted round trip between two edges, or undefined unless both have a position. */
+export function betweenMs(a: Coordinate | undefined, b: Coordinate | undefined): number | undefined {
+  return a && b && isPlaced(a.base) && isPlaced(b.base) ? distanceMs(a.base.point, b.base.point) : undefined
+}
+
 /** Looks up queued networks in the P-Grid, a limited number per second. */
 export function startLookups(
   context: EdgeContext,

@@ -2,12 +2,12 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { distanceMs, isPlaced } from '../../overlay/coordinates/coordinate.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { decodePeer } from '../../overlay/records/value-formats.ts'
 import { plausibleCountries } from '../../resolver/selection/edge-policy.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Overlay } from '../overlay/overlay.ts'
+import { betweenMs } from './client-locations.ts'
 
 const readMs = 60_000
 const startMs = 5_000
@@ -23,10 +23,6 @@ export function followCountries(
 ): () => ReadonlyMap<PeerId, string> {
   let countries: ReadonlyMap<PeerId, string> = new Map()
   let pauseMs = startMs
-  const between = (a: PeerId, b: PeerId): number | undefined => {
-    const [from, to] = [coordinateOf(a)?.base, coordinateOf(b)?.base]
-    return from && to && isPlaced(from) && isPlaced(to) ? distanceMs(from.point, to.point) : undefined
-  }
   const read = async (): Promise<void> => {
     const found = await records.range(prefix, recordsMax)
     pauseMs = Math.max(readMs, (1000 * found.length) / recordsPerS)
@@ -34,7 +30,7 @@ export function followCountries(
       const country = value.length === 0 ? undefined : decodePeer(value).country
       return country === undefined ? [] : [[publisher, country] as const]
     })
-    countries = plausibleCountries(new Map(stated), between)
+    countries = plausibleCountries(new Map(stated), (a, b) => betweenMs(coordinateOf(a), coordinateOf(b)))
   }
   const onError = (err: unknown): void => log.error({ err }, 'reading the countries of edges failed')
   stack.defer(startInterval(() => pauseMs, read, onError, realClock))

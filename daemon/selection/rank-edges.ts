@@ -4,7 +4,6 @@
 import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
 import { sample } from '../../base/random.ts'
-import { distanceMs, isPlaced } from '../../overlay/coordinates/coordinate.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { MappedEdge } from '../../resolver/selection/client-map.ts'
 import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
@@ -12,7 +11,7 @@ import { type LoadPlan, type Share, twoInProportion } from '../../resolver/selec
 import { SteadyDistances } from '../../resolver/selection/steady-distances.ts'
 import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { type ClientLocation, type ClientSources, expectedMs } from './client-locations.ts'
+import { betweenMs, type ClientLocation, type ClientSources, expectedMs } from './client-locations.ts'
 
 /** Clients without a known location all get the edges near this one. */
 export const unplaced = Symbol('clients without a location')
@@ -197,10 +196,7 @@ function bandsFor(location: ClientLocation, { serving, coordinateOf }: ClientSou
   const trials = edgesToTry(
     sample(realRandom, others, trialsAmongMax).map(({ peer }) => peer),
     location.seenMs,
-    (a, b) => {
-      const [from, to] = [coordinateOf(a)?.base, coordinateOf(b)?.base]
-      return from && to && isPlaced(from) && isPlaced(to) ? distanceMs(from.point, to.point) : undefined
-    },
+    (a, b) => betweenMs(coordinateOf(a), coordinateOf(b)),
     1,
   )
   const tried = others.filter(({ peer }) => trials.includes(peer))

@@ -4,7 +4,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type ListenAddress, type Listener, listenAddressText } from '../../base/io/listen.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { createResponder } from '../../resolver/authoritative/responder.ts'
+import { createZoneResponder } from '../../resolver/authoritative/responder.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { CertificateContext } from '../certificates/acme-account.ts'
 import type { ServedHosts } from '../certificates/own-certificates.ts'
@@ -52,14 +52,7 @@ export class NameGateway {
   /** Returns the listeners as text, and prints what the operator has to set up. Faults: net/port-taken, config/*. */
   async serveChallenges(zones: readonly Zone[]): Promise<string[]> {
     const { settings, meter, log, stack } = this.#context
-    const respond = createResponder({
-      ...answeringFrom(settings, log),
-      suffixes: [],
-      zones: () => zones,
-      names: { site: () => undefined, serial: () => 0 },
-      edges: { near: () => [], servers: () => [] },
-      meter,
-    })
+    const respond = createZoneResponder({ ...answeringFrom(settings, log), zones: () => zones, meter })
     const closeAtEnd = <T extends Listener>(listener: T): T => stack.adopt(listener, () => listener.close())
     const addresses: string[] = []
     for (const at of zones.length > 0 ? this.#dns : []) {

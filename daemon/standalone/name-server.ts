@@ -12,7 +12,7 @@ import { createLog, type Log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
-import { createResponder } from '../../resolver/authoritative/responder.ts'
+import { createZoneResponder } from '../../resolver/authoritative/responder.ts'
 import { signWhileServing } from '../../resolver/dnssec/io/online-signing.ts'
 import { withQueryLog } from '../../resolver/io/query-log.ts'
 import { serveTcp } from '../../resolver/io/tcp.ts'
@@ -136,12 +136,9 @@ async function listen(
 ): Promise<Listeners> {
   const meter = createMeter()
   const responderOptions = answeringFrom(settings, log)
-  const responder = createResponder({
+  const responder = createZoneResponder({
     ...responderOptions,
-    suffixes: [],
     zones: zones.zones,
-    names: { site: () => undefined, serial: () => 0 },
-    edges: { near: () => [], servers: () => [] },
     meter,
     onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
   })
@@ -156,10 +153,7 @@ async function listen(
     // The same value that clients receive as their idle timeout (RFC 7828).
     idleTimeoutMs: settings['dns.tcpIdleMs'],
   }
-  const closeAtEnd = <T extends Listener>(listener: T): T => {
-    stack.defer(() => listener.close())
-    return listener
-  }
+  const closeAtEnd = <T extends Listener>(listener: T): T => stack.adopt(listener, () => listener.close())
   const addresses: string[] = []
   const dns: ListenAddress[] = []
   for (const text of options.dns.length > 0 ? options.dns : [defaultDns]) {

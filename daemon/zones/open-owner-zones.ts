@@ -5,9 +5,11 @@
 
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
+import * as v from 'valibot'
 import { concatBytes, fromHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { decodeContenthash, formatCid, parseCid } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
@@ -21,7 +23,7 @@ import {
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
 import { OwnerZones, packedPerByte } from '../../resolver/owner-zones/owner-zones.ts'
-import type { SavedZone, ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
+import type { ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import type { ContentPart } from '../content/content.ts'
@@ -38,6 +40,10 @@ const reconcileIntervalMs = 10_000
 /** A start waits this long for the zones, so that their first queries do not fail. */
 const firstLoadMs = 3000
 const readTimeoutMs = 60_000
+const stored = v.object({
+  version: v.literal(1),
+  zones: v.array(v.object({ label: v.string(), root: v.string(), owner: v.string(), sequence: v.number() })),
+})
 
 /** Zones that an earlier run validated are served as soon as they are read. */
 export async function openZones(
@@ -48,8 +54,9 @@ export async function openZones(
   events: EdgeEvents,
 ): Promise<OwnerZones> {
   const { settings, folder, log, meter, stack } = context
-  const text = (): string => `${JSON.stringify({ version, zones: zones.saved() }, null, 1)}\n`
-  const state = await openStateFile(join(folder, 'zones.json'), { parse: parseKept, text }, log)
+  const text = (): string => `${JSON.stringify({ version: 1, zones: zones.saved() }, null, 1)}\n`
+  const parse = (json: unknown) => (v.is(stored, json) ? json.zones : undefined)
+  const state = await openStateFile(join(folder, 'zones.json'), { parse, text }, log)
   const stopped = new AbortController()
   const zones: OwnerZones = new OwnerZones(
     {
@@ -76,17 +83,11 @@ export async function openZones(
     state.restored,
   )
   stack.defer(async () => {
-    cancel()
     const closed = zones.close()
     stopped.abort(new Fault('content/missing', 'the edge is stopping'))
     await closed
     await state.close()
   })
-  let cancel = (): void => {}
-  const reconcile = (): void => {
-    zones.reconcile()
-    cancel = realClock.after(reconcileIntervalMs, reconcile)
-  }
   zones.refresh(withZone(network, domains))
   domains.logs.onChange(claimant => zones.refresh([logKey(claimant)]))
   domains.onChange(() => {
@@ -94,7 +95,8 @@ export async function openZones(
     zones.reconcile()
   })
   events.on('chain', ({ labels }) => zones.refresh(labels, true))
-  cancel = realClock.after(reconcileIntervalMs, reconcile)
+  const onBug = (err: unknown): void => log.error({ err }, 'checking the zones of owners failed')
+  stack.defer(startInterval(reconcileIntervalMs, async () => zones.reconcile(), onBug))
   const loaded = new AbortController()
   await Promise.race([zones.idle(), delay(firstLoadMs, loaded.signal)]).finally(() => loaded.abort())
   return zones
@@ -183,14 +185,4 @@ export async function readPublished(
     throw error
   }
   throw new Fault('content/unsupported', `${root} has no file "${zoneFileName}"`)
-}
-
-const version = 1
-
-function parseKept(json: unknown): readonly SavedZone[] | undefined {
-  const { version: written, zones } = (json ?? {}) as { version?: unknown; zones?: unknown }
-  const isZone = (one: Record<string, unknown> | null): boolean =>
-    [one?.['label'], one?.['root'], one?.['owner']].every(word => typeof word === 'string') &&
-    Number.isInteger(one?.['sequence'])
-  return written === version && Array.isArray(zones) && zones.every(isZone) ? zones : undefined
 }

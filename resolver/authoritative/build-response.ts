@@ -18,25 +18,21 @@ export function buildResponse(query: Query, decision: ZoneResult, rcode: number)
   assert(decision.kind !== 'site', 'the edges of a site are selected before its response is built')
   switch (decision.kind) {
     case 'answer':
-      return response(query, rcode, flagBits.AA, decision.records, decision.authorities, decision.glue)
+      return responseOf(query, rcode, flagBits.AA, decision.records, decision.authorities, decision.glue)
     case 'referral':
-      return response(query, rcode, 0, noRecords, decision.authorities, decision.glue)
+      return responseOf(query, rcode, 0, noRecords, decision.authorities, decision.glue)
     case 'nodata':
     case 'nxdomain': {
       const { aliases, soa, proof } = decision
-      return response(query, rcode, flagBits.AA, aliases, proof === undefined ? [soa] : [soa, ...proof])
+      return responseOf(query, rcode, flagBits.AA, aliases, proof === undefined ? [soa] : [soa, ...proof])
     }
     case 'error':
-      return emptyResponse(query, rcode, 0)
+      return responseOf(query, rcode, 0)
   }
 }
 
-/** Returns a response with header and question only. */
-export function emptyResponse(query: Query, rcode: number, flags: number): Message {
-  return response(query, rcode, flags)
-}
-
-function response(
+/** Without sections, the response has header and question only. */
+export function responseOf(
   query: Query,
   rcode: number,
   flags: number,

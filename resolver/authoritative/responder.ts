@@ -15,7 +15,7 @@ import type { Names } from '../zone/registered-names.ts'
 import { createSuffixZone, defaultTtls, type Ttls } from '../zone/suffix-zone.ts'
 import type { Zone } from '../zone/zone.ts'
 import { ZoneIndex } from '../zone/zone-index.ts'
-import { buildResponse, emptyResponse, rcodeFor } from './build-response.ts'
+import { buildResponse, rcodeFor, responseOf } from './build-response.ts'
 import { bareReply, checkHeader } from './check-header.ts'
 import { checkQuery } from './check-query.ts'
 import { type ClientVerification, verifyClient } from './client-verification.ts'
@@ -73,6 +73,14 @@ export function createResponder(options: ResponderOptions): Respond {
   const responder = new Responder(options)
   const respond: Respond = (packet, client, transport) => responder.respond(packet, client, transport)
   return options.now === undefined ? respond : measured(respond, options.meter, options.now)
+}
+
+/** Answers from `options.zones` alone, as a server without a registry and edges does. */
+export function createZoneResponder(
+  options: Omit<ResponderOptions, 'suffixes' | 'names' | 'edges'>,
+): Respond {
+  const names = { site: () => undefined, serial: () => 0 }
+  return createResponder({ ...options, suffixes: [], names, edges: { near: () => [], servers: () => [] } })
 }
 
 const noZones: readonly Zone[] = []
@@ -177,7 +185,7 @@ class Responder {
     this.#options.limit?.onLimited?.(address, verdict)
     if (verdict === 'drop') return undefined
     const rcode = cookie === undefined ? rcodes.NOERROR : rcodes.BADCOOKIE
-    const response = emptyResponse(query, rcode, cookie === undefined ? flagBits.TC : 0)
+    const response = responseOf(query, rcode, cookie === undefined ? flagBits.TC : 0)
     return encodeResponse(response, query, optFor(query, rcode, undefined, optValues, this.#opt), false)
   }
 

@@ -15,7 +15,7 @@ import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { recordsOfSet } from './record-sets.ts'
 import { withSignedServices } from './signed-services.ts'
-import { isPresigned, type Surroundings, type ZoneRecords, zoneRecords } from './zone-records.ts'
+import { isPresigned, type Surroundings, ZoneRecords } from './zone-records.ts'
 
 export interface BuildOptions {
   readonly names: Names
@@ -32,13 +32,9 @@ export interface BuiltZone extends Omit<ZoneRecords, 'records'> {
 /** A zone that cannot be built is unavailable, and says why in `problems`. */
 export function buildServedZone(log: ChangeLog, around: Surroundings, options: BuildOptions): BuiltZone {
   try {
-    const { records, chosen, sites, problems } = zoneRecords(log, around)
-    return {
-      zone: zoneOf(log, { records, chosen, sites, problems }, around, options),
-      chosen,
-      sites,
-      problems,
-    }
+    const content = new ZoneRecords(log, around)
+    const { chosen, sites, problems } = content
+    return { zone: zoneOf(log, content, around, options), chosen, sites, problems }
   } catch (error) {
     if (!isFault(error)) throw error
     const problems = [`its zone cannot be served: ${error.message}`]

@@ -55,15 +55,6 @@ export type HostAddresses =
   | { readonly kind: 'servers'; readonly servers: readonly Server[]; readonly ttlS: number }
   | { readonly kind: 'unknown' }
 
-export interface ZoneRecords {
-  readonly records: readonly ResourceRecord[]
-  /** The addresses of these hosts are chosen for each query. */
-  readonly chosen: ReadonlyMap<Name, HostAddresses>
-  /** These hosts show a site, also through a CNAME. */
-  readonly sites: ReadonlyMap<Name, string>
-  readonly problems: readonly string[]
-}
-
 const aliasesMax = 8
 const aliasesPerNameMax = 16
 const serversMax = 256
@@ -110,14 +101,11 @@ export function isPresigned(log: ChangeLog): boolean {
   return Boolean(log.settings.primary) && log.entriesOf('@', 'RRSIG').length > 0
 }
 
-/** `log` must have a zone. */
-export function zoneRecords(log: ChangeLog, surroundings: Surroundings): ZoneRecords {
-  return new Builder(log, surroundings)
-}
-
-class Builder implements ZoneRecords {
+export class ZoneRecords {
   readonly records: ResourceRecord[] = []
+  /** The addresses of these hosts are chosen for each query. */
   readonly chosen = new Map<Name, HostAddresses>()
+  /** These hosts show a site, also through a CNAME. */
   readonly sites = new Map<Name, string>()
   readonly problems: string[] = []
   readonly #found = new Map<string, HostAddresses | undefined>()
@@ -125,6 +113,7 @@ class Builder implements ZoneRecords {
   readonly #around: Surroundings
   readonly #byName: ReadonlyMap<string, readonly RecordSet[]>
 
+  /** `log` must have a zone. */
   constructor(log: ChangeLog, around: Surroundings) {
     this.#log = log
     this.#around = around

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
 import { parseName } from '../wire/name.ts'
-import { type ClaimMonitor, type ClaimMonitorOptions, createClaimMonitor } from './claim-monitor.ts'
+import { ClaimMonitor, type ClaimMonitorOptions } from './claim-monitor.ts'
 import { type Claim, type Delegation, evaluateClaims, securityOf } from './evaluate-claims.ts'
 import type { LookupResult } from './iterative-lookup.ts'
 import { confirmedText, parseConfirmed } from './save-confirmed-domains.ts'
@@ -44,7 +44,7 @@ function sorted(claims: readonly Claim[]): readonly Claim[] {
 }
 
 function watching(claims: readonly Claim[], given: Partial<ClaimMonitorOptions> = {}): ClaimMonitor {
-  const monitor = createClaimMonitor({ ...options, random: seededRandom(1), ...given })
+  const monitor = new ClaimMonitor({ ...options, random: seededRandom(1), ...given })
   monitor.setClaims(claims.length < 1000 ? sorted(claims) : claims, 0)
   return monitor
 }

@@ -64,27 +64,6 @@ export interface Change<C extends Claim = Claim> {
   readonly after: ConfirmedClaim<C> | undefined
 }
 
-export interface ClaimMonitor<C extends Claim = Claim> {
-  /** Sets all claims, sorted by name and then owner. Unchanged entries must be the same objects. */
-  setClaims(list: readonly C[], now: number): Change<C>[]
-  /** Restores the state of an earlier run, after the first `setClaims`. */
-  restore(saved: readonly SavedDelegation[], now: number): Change<C>[]
-  /**
-   * A query arrived for a name (lower case) that may belong to a claimed domain. Returns whether a look-up is due.
-   */
-  requested(name: string, now: number): boolean
-  /** Returns the domains to look up now; call `finish` once for each. */
-  takeDue(now: number): string[]
-  finish(domain: string, finding: LookupResult, now: number): Change<C>[]
-  /** Returns when `takeDue` may next have a domain, or Infinity if only `finish` or new claims can change that. */
-  wakeAt(): number
-  status(domain: string): ClaimStatus<C> | undefined
-  /** All domains that are confirmed, or whose parent names a claimant although they are not served. */
-  statuses(): ClaimStatus<C>[]
-  /** Returns whether `statuses()` contains it. */
-  isNotable(standing: ClaimStatus<C>): boolean
-}
-
 interface Entry<C extends Claim> extends ClaimStatus<C> {
   confirmed: ConfirmedClaim<C> | undefined
   result: ClaimResult<C> | undefined
@@ -101,11 +80,7 @@ interface Entry<C extends Claim> extends ClaimStatus<C> {
 /** Queries cause look-ups of an unconfirmed domain at most this often. */
 const requestIntervalMs = 10_000
 
-export function createClaimMonitor<C extends Claim>(options: ClaimMonitorOptions): ClaimMonitor<C> {
-  return new Monitor(options)
-}
-
-class Monitor<C extends Claim> implements ClaimMonitor<C> {
+export class ClaimMonitor<C extends Claim = Claim> {
   private readonly options: ClaimMonitorOptions
   private list: readonly C[] = []
   /** Every claimed domain is a key. Its entry is undefined before the first look-up. */
@@ -126,16 +101,19 @@ class Monitor<C extends Claim> implements ClaimMonitor<C> {
     this.schedule = createSchedule({ ...options, isDue })
   }
 
+  /** Sets all claims, sorted by name and then owner. Unchanged entries must be the same objects. */
   setClaims(list: readonly C[], now: number): Change<C>[] {
     const before = this.list
     this.list = list
     return [...changedDomains(before, list)].flatMap(domain => this.#claimsChanged(domain, before, now))
   }
 
+  /** Restores the state of an earlier run, after the first `setClaims`. */
   restore(saved: readonly SavedDelegation[], now: number): Change<C>[] {
     return saved.flatMap(one => this.#restore(one, now))
   }
 
+  /** A query arrived for a name (lower case) that may belong to a claimed domain. Returns whether a look-up is due. */
   requested(name: string, now: number): boolean {
     let isDue = false
     for (let at = 0; ; at = name.indexOf('.', at) + 1) {
@@ -149,6 +127,7 @@ class Monitor<C extends Claim> implements ClaimMonitor<C> {
     }
   }
 
+  /** Returns the domains to look up now; call `finish` once for each. */
   takeDue(now: number): string[] {
     return this.schedule.takeDue(now)
   }
@@ -160,6 +139,7 @@ class Monitor<C extends Claim> implements ClaimMonitor<C> {
     return this.#applyResult(one, evaluateClaims(claimsTo(this.list, domain), finding), now)
   }
 
+  /** Returns when `takeDue` may next have a domain, or Infinity if only `finish` or new claims can change that. */
   wakeAt(): number {
     return this.schedule.wakeAt()
   }
@@ -168,10 +148,12 @@ class Monitor<C extends Claim> implements ClaimMonitor<C> {
     return this.entries.get(domain) ?? (this.entries.has(domain) ? newEntry(domain) : undefined)
   }
 
+  /** Returns the domains that are confirmed, or whose parent names a claimant although they are not served. */
   statuses(): ClaimStatus<C>[] {
     return [...this.notable]
   }
 
+  /** Returns whether `statuses()` contains it. */
   readonly isNotable = isNotable
 
   /** Returns undefined for a domain without claims. */
@@ -280,15 +262,15 @@ class Monitor<C extends Claim> implements ClaimMonitor<C> {
 }
 
 function newEntry<C extends Claim>(domain: string): Entry<C> {
-  const never = Number.NEGATIVE_INFINITY
-  const nothing = {
-    confirmed: undefined,
-    result: undefined,
-    resultKind: undefined,
-    checkedAt: never,
+  const unknown = { confirmed: undefined, result: undefined, resultKind: undefined }
+  return {
+    domain,
+    ...unknown,
+    checkedAt: Number.NEGATIVE_INFINITY,
+    dueAt: 0,
+    failures: 0,
     isContradicted: false,
   }
-  return { domain, ...nothing, dueAt: 0, failures: 0 }
 }
 
 function isNotable({ confirmed, result }: ClaimStatus): boolean {

@@ -1,13 +1,26 @@
 // Stores confirmed domains as JSON, so that an edge serves its domains at once after a start instead of refusing
 // queries while it looks them up. Claims are on chain, so only the owner of a claim is stored.
 
+import * as v from 'valibot'
 import { fromHex, toHex } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { nameText, parseName } from '../wire/name.ts'
 import type { ConfirmedClaim, SavedDelegation } from './claim-monitor.ts'
-import type { Delegation } from './evaluate-claims.ts'
 
 const version = 1
+const stored = v.object({
+  version: v.literal(version),
+  domains: v.array(
+    v.object({
+      domain: v.string(),
+      owner: v.string(),
+      clearAt: v.number(),
+      ttlS: v.number(),
+      ds: v.optional(v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})*$/)))),
+      hosts: v.array(v.object({ name: v.string(), addresses: v.array(v.string()) })),
+    }),
+  ),
+})
 
 export function confirmedText(confirmed: Iterable<ConfirmedClaim>): string {
   const domains = Array.from(confirmed, ({ claim, delegation: { hosts, ttlS, ds }, clearAt }) => ({
@@ -23,36 +36,14 @@ export function confirmedText(confirmed: Iterable<ConfirmedClaim>): string {
 
 /** Reads the same format from JSON, and returns undefined for any other. */
 export function parseConfirmed(json: unknown): readonly SavedDelegation[] | undefined {
-  const { version: written, domains } = (json ?? {}) as { version?: unknown; domains?: unknown }
-  if (written !== version || !Array.isArray(domains)) return undefined
-  const all = domains.map(parseOne)
-  return all.every(one => one !== undefined) ? all : undefined
-}
-
-function parseOne(json: unknown): SavedDelegation | undefined {
-  const { domain, owner, clearAt, ttlS, ds, hosts } = (json ?? {}) as Record<string, unknown>
-  if (typeof domain !== 'string' || typeof owner !== 'string') return undefined
-  if (typeof clearAt !== 'number' || typeof ttlS !== 'number') return undefined
-  const all = listOf(hosts, parseHost)
-  const rdata =
-    ds === undefined ? undefined : listOf(ds, one => (typeof one === 'string' ? fromHex(one) : undefined))
-  if (all === undefined || (ds !== undefined && rdata === undefined)) return undefined
-  return { domain, owner, clearAt, delegation: { kind: 'delegated', hosts: all, ttlS, ds: rdata } }
-}
-
-function listOf<T>(json: unknown, parse: (one: unknown) => T | undefined): T[] | undefined {
-  const all = Array.isArray(json) ? json.map(parse) : [undefined]
-  return all.every(one => one !== undefined) ? all : undefined
-}
-
-function parseHost(json: unknown): Delegation['hosts'][number] | undefined {
-  const { name, addresses } = (json ?? {}) as Record<string, unknown>
-  const texts = listOf(addresses, one => (typeof one === 'string' ? one : undefined))
-  if (typeof name !== 'string' || texts === undefined) return undefined
+  if (!v.is(stored, json)) return undefined
   try {
-    return { name: parseName(name), addresses: texts }
+    return json.domains.map(({ domain, owner, clearAt, ttlS, ...saved }) => {
+      const hosts = saved.hosts.map(({ name, addresses }) => ({ name: parseName(name), addresses }))
+      const ds = saved.ds?.map(text => fromHex(text)!)
+      return { domain, owner, clearAt, delegation: { kind: 'delegated', hosts, ttlS, ds } }
+    })
   } catch (error) {
-    if (isFault(error, 'name/invalid')) return undefined
-    throw error
+    return withoutFault(error)
   }
 }

@@ -2,7 +2,7 @@
 //
 // Protection against forged answers (RFC 5452): a random id, a source port chosen by the system, a socket that receives
 // only from the server, and the answer must repeat the question. A datagram may be lost, so the query is sent up to
-// three times before the deadline. A truncated answer is requested retry over TCP.
+// three times before the deadline. A truncated answer is requested again over TCP.
 
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'

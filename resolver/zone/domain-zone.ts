@@ -25,7 +25,7 @@ import type { RecordData } from '../wire/rdata.ts'
 import { wildcardOf } from './denial-proofs.ts'
 import type { Names } from './registered-names.ts'
 import type { Rrset } from './rrset.ts'
-import { createSuffixZone, emptyNode, linkSet, soaTimes, type Ttls } from './suffix-zone.ts'
+import { createSuffixZone, emptyNode, linkSet, siteTypes, soaTimes, type Ttls } from './suffix-zone.ts'
 import { encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
 
 export interface DomainZoneOptions {
@@ -125,8 +125,6 @@ function addressSet(type: number, octets: readonly Uint8Array[], ttlS: number): 
     .map(bytes => ({ kind: 'address', bytes }) as const)
   return data.length === 0 ? undefined : { name: rootName, type, ttlS, data, signatures: none }
 }
-
-const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
 
 export interface ShownSite {
   /** The site is given by its label. */

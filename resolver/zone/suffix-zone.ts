@@ -53,7 +53,7 @@ export const reservedLabels: ReadonlySet<string> = new Set(['ns', 'ipfs'])
 
 const none: readonly RecordData[] = []
 /** These record types describe the edges of a site. */
-const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
+export const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
 const stringBytesMax = 255
 
 /** Throws Fault `name/invalid` if `suffix` is not a name or is too long for the names below it. */

@@ -5,7 +5,7 @@
 import { delay, realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
-import { createClaimMonitor } from '../../resolver/delegation/claim-monitor.ts'
+import { ClaimMonitor } from '../../resolver/delegation/claim-monitor.ts'
 import type { Claim } from '../../resolver/delegation/evaluate-claims.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
@@ -15,7 +15,7 @@ const claims = JSON.parse(process.argv[2]!) as Claim[]
 /** The addresses of the real root servers. The lab has only IPv4. */
 const roots = settingDefinitions['domains.roots'].default.split(',')
 const lookUp = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 20_000 })
-const watch = createClaimMonitor({
+const watch = new ClaimMonitor({
   random: realRandom,
   countMax: 100,
   lookupsMax: 8,

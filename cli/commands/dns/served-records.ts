@@ -3,7 +3,7 @@
 
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import type { Parent } from '../../../client/domains/ask-parent.ts'
+import { otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { beginZone } from '../../../client/domains/edit-records.ts'
 import type { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { askServers } from '../../../client/domains/scan-zone.ts'
@@ -77,10 +77,9 @@ export function recordsOf(session: Session): Promise<ServedRecords> {
 }
 
 /** Returns the MX records at the previous provider, if it answers. */
-export async function mailElsewhere(domain: string, { otherServers }: Parent): Promise<RecordSet[]> {
+export async function mailElsewhere(domain: string, parent: Parent): Promise<RecordSet[]> {
   const apex = parseName(domain)
-  const servers = otherServers.slice(0, 4).map(address => ({ address, port: 53 }))
-  const answer = await askServers(servers, apex, types.MX).catch(withoutFault)
+  const answer = await askServers(otherServersOf(parent), apex, types.MX).catch(withoutFault)
   return setsOfRecords(answer?.records ?? [], apex)
 }
 

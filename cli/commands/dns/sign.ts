@@ -4,12 +4,11 @@
 // for years, so nothing has to be renewed. `inxt zone roll` replaces keys; each `inxt dns sign` continues a rollover.
 
 import { Fault } from '../../../base/fault.ts'
-import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
-import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
+import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { dsTextsOf, keysAt } from '../../../client/domains/check-move.ts'
 import { type Admission, recipientsOf, signingOf } from '../../../client/domains/give-secrets.ts'
-import { keyOctets, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { keyOctets, keysIn, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import type { Signing } from '../../../resolver/changes/change.ts'
 import { dnskeyText } from '../../../resolver/changes/change-key.ts'
 import { isPresigned } from '../../../resolver/changes/zone-records.ts'
@@ -106,9 +105,7 @@ export async function prepareSigning(
 export async function servedKeys(session: Session): Promise<Uint8Array[]> {
   const { log } = session.zone
   if (log.hasZone && !isPresigned(log)) return keyOctets(log.settings.signing?.keys ?? [])
-  const { sets } = await recordsOf(session)
-  const entries = sets.find(({ name, type }) => name === '@' && type === 'DNSKEY')?.entries ?? []
-  return keyOctets(entries.map(({ data }) => data))
+  return keysIn((await recordsOf(session)).sets) ?? []
 }
 
 /** A key for both purposes must not leave the machine, so a zone that has only such a key gets a second one. */
@@ -157,11 +154,8 @@ async function otherKeysOf(
       hint: 'Change the name servers at the registrar, and wait until resolvers have forgotten the old ones.',
     })
   }
-  const isMoving = parent.ds.length > 0 && parent.otherServers.length > 0
-  const servers: ListenAddress[] =
-    options.with === undefined
-      ? parent.otherServers.slice(0, isMoving ? 4 : 0).map(address => ({ address, port: 53 }))
-      : [parseListenAddress('--with', options.with, 53)]
+  const moving = parent.ds.length > 0 ? otherServersOf(parent) : []
+  const servers = options.with === undefined ? moving : [parseListenAddress('--with', options.with, 53)]
   if (servers.length === 0) return settings.signing?.otherKeys ?? []
   const found = (await Promise.all(servers.map(server => keysAt(server, apex)))).find(keys => keys?.length)
   if (found !== undefined) return found.flatMap(octets => readDnskey(apex, octets) ?? []).map(dnskeyText)

@@ -3,7 +3,12 @@
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
-import { keyOctets, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import {
+  keyOctets,
+  keysIn,
+  requireMailKept,
+  requireStillValid,
+} from '../../../client/domains/guard-domain.ts'
 import type { Grant } from '../../../resolver/changes/change.ts'
 import { keyAuthor } from '../../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../../resolver/changes/change-log.ts'
@@ -129,10 +134,7 @@ export async function primaryRemove(domain: string, options: DnsOptions): Promis
 async function requireValidWith(session: Session, sets: readonly RecordSet[]) {
   const { zone, domain } = session
   const { signing } = zone.log.settings
-  const own = sets
-    .find(({ name, type }) => name === '@' && type === 'DNSKEY')
-    ?.entries.map(({ data }) => data)
-  const entryKeys = keyOctets(own ?? signing?.keys ?? [])
+  const entryKeys = keysIn(sets) ?? keyOctets(signing?.keys ?? [])
   const parent = await askParent(zone.answering, zone.log.id)
   requireStillValid(domain, parent, { served: await servedKeys(session), entryKeys, zoneKeys: entryKeys })
   return parent

@@ -85,7 +85,7 @@ export async function domainClaim(typed: string, site: string, options: ClaimOpt
   }
   if (options.json) {
     await watch()
-    return print({
+    return printJson({
       domain,
       site: label,
       siteOwner: owner,
@@ -117,7 +117,7 @@ export async function domainRelease(
     if (!options.dropMx) await requireMailMoved(existing, chain, options)
     return releaseCall(addresses, domain)
   })
-  if (options.json) return print({ domain, ...spent })
+  if (options.json) return printJson({ domain, ...spent })
   terminal.line(`\n  ${spent.payer} has no claim to ${domain} any more.${transactionText(spent)}\n`)
 }
 
@@ -168,7 +168,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       says: resultText(evaluated),
       ...(security && { security }),
     }
-    return print({ domain, claims: rows, ...result, ...parent })
+    return printJson({ domain, claims: rows, ...result, ...parent })
   }
   const terminal = createTerminal()
   terminal.line(`\n  ${domain} ${resultText(evaluated)}\n`)
@@ -197,8 +197,4 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     printServers(terminal, claims[0]!, nameServersOf(claims[0]!, edges))
   }
   terminal.line()
-}
-
-function print(json: object): void {
-  printJson(json)
 }

@@ -6,7 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
-import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
+import { askParent, otherServersOf, type Parent } from '../../../client/domains/ask-parent.ts'
 import { checkMove } from '../../../client/domains/check-move.ts'
 import { beginZone, setRecords } from '../../../client/domains/edit-records.ts'
 import { hostOf, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
@@ -127,9 +127,8 @@ async function readFile({ zone }: Session, file: string): Promise<ImportedZone> 
   return readExport(read(file), zone.log.apex, (path, from) => read(resolve(dirname(from ?? file), path)))
 }
 
-function oldServers({ otherServers }: Parent, from: string | undefined): ListenAddress[] {
-  if (from !== undefined) return [parseListenAddress('--from', from, 53)]
-  return otherServers.slice(0, 4).map(address => ({ address, port: 53 }))
+function oldServers(parent: Parent, from: string | undefined): ListenAddress[] {
+  return from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)]
 }
 
 async function askFor(

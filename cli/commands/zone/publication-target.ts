@@ -6,7 +6,7 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import { askParent, type Parent } from '../../../client/domains/ask-parent.ts'
 import { keysAt } from '../../../client/domains/check-move.ts'
-import { keyOctets, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
+import { keysIn, requireMailKept, requireStillValid } from '../../../client/domains/guard-domain.ts'
 import { RemoteZone } from '../../../client/domains/remote-zone.ts'
 import { zoneWarnings } from '../../../client/domains/zone-warnings.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
@@ -237,10 +237,7 @@ export class PublicationTarget {
     if (!dropsMail)
       requireMailKept(domain, [...before, ...(parent ? await mailElsewhere(domain, parent) : [])], after)
     if (parent === undefined) return
-    const keys = keyOctets(
-      after.find(({ name, type }) => name === '@' && type === 'DNSKEY')?.entries.map(({ data }) => data) ??
-        [],
-    )
+    const keys = keysIn(after) ?? []
     const signatures = records
       .filter(({ name, type }) => type === types.RRSIG && foldCase(name) === this.apex)
       .map(({ data }) => readSignature(data))

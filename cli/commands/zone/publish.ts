@@ -49,13 +49,7 @@ import {
   withAddresses,
 } from './presign-addresses.ts'
 import { PublicationTarget } from './publication-target.ts'
-import {
-  type Report,
-  type ServedVersion,
-  type SignOptions,
-  serialOf,
-  signFile,
-} from './zone.ts'
+import { type Report, type ServedVersion, type SignOptions, serialOf, signFile } from './zone.ts'
 
 export interface PublishOptions extends Omit<SignOptions, 'zone'>, NetworkOptions {
   /** The default is `NAME.SUFFIX`. */
@@ -136,11 +130,7 @@ async function siteOptions(
 }
 
 /** For a domain, the site is also at `www`, unless the owner's file has records there. */
-function siteNames(
-  file: string,
-  session: PublishSession,
-  options: PublishOptions,
-): readonly string[] {
+function siteNames(file: string, session: PublishSession, options: PublishOptions): readonly string[] {
   const { name, network } = session
   const { site } = options
   const zone = zoneName(options, session)

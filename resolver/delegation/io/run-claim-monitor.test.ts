@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { parseName } from '../../wire/name.ts'
-import { createClaimMonitor } from '../claim-monitor.ts'
+import { ClaimMonitor } from '../claim-monitor.ts'
 import { runClaimMonitor } from './run-claim-monitor.ts'
 
 test('a domain is served before the result of its look-up is reported', async () => {
@@ -12,7 +12,7 @@ test('a domain is served before the result of its look-up is reported', async ()
   const hosts = [{ name: parseName(`${token}.example.com`), addresses: [] }]
   const { promise, resolve } = Promise.withResolvers<string>()
   runClaimMonitor({
-    monitor: createClaimMonitor({ random: realRandom, ...times, ...limits }),
+    monitor: new ClaimMonitor({ random: realRandom, ...times, ...limits }),
     find: async () => ({ kind: 'delegated', hosts, ttlS: 60, ds: [] }),
     clock: { now: () => 1, after: () => () => {} },
     onChanges: () => resolve('changes'),

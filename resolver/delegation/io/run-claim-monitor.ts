@@ -1,7 +1,7 @@
 // Runs the claim monitor: makes the look-ups that are due and reports changes.
 
 import type { Clock } from '../../../base/io/clock.ts'
-import type { Change, ClaimMonitor, ClaimStatus, SavedDelegation } from '../claim-monitor.ts'
+import type { Change, ClaimMonitor, SavedDelegation } from '../claim-monitor.ts'
 import type { Claim } from '../evaluate-claims.ts'
 import type { DelegationLookup } from './look-up-delegation.ts'
 
@@ -18,8 +18,6 @@ export interface RunningMonitor<C extends Claim> {
   /** `saved` is the state of an earlier run; pass it in the first call. */
   claims(list: readonly C[], saved?: readonly SavedDelegation[]): void
   queried(name: string): void
-  status(domain: string): ClaimStatus<C> | undefined
-  statuses(): ClaimStatus<C>[]
   /** Begins no further look-ups and ignores the results of running ones. */
   stop(): void
 }
@@ -53,8 +51,6 @@ export function runClaimMonitor<C extends Claim>(options: MonitorRunOptions<C>):
     queried(name) {
       if (monitor.requested(name, clock.now())) startDue()
     },
-    status: domain => monitor.status(domain),
-    statuses: () => monitor.statuses(),
     stop() {
       isStopped = true
       cancel()

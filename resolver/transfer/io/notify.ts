@@ -5,7 +5,7 @@
 // notices the change at its next SOA refresh.
 
 import { randomInt } from 'node:crypto'
-import { createSocket, type Socket } from 'node:dgram'
+import { createSocket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import { isFault } from '../../../base/fault.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -73,7 +73,7 @@ export async function notify(
     isConnected = true
     send(0)
   })
-  bindAndConnect(socket, from, to)
+  socket.bind({ address: from, port: 0, exclusive: true }, () => socket.connect(to.port, to.address))
   const isConfirmed = await promise
   stop.removeEventListener('abort', stopped)
   clearTimeout(timer)
@@ -81,10 +81,6 @@ export async function notify(
   if (isConfirmed) log.info(fields, 'a secondary is notified')
   else if (!stop.aborted) log.warn(fields, 'a secondary does not answer NOTIFY')
   return isConfirmed
-}
-
-function bindAndConnect(socket: Socket, from: string, { address, port }: Notification['to']): void {
-  socket.bind({ address: from, port: 0, exclusive: true }, () => socket.connect(port, address))
 }
 
 function encodeNotify(id: number, soa: ResourceRecord): Uint8Array {
