@@ -44,7 +44,7 @@ export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owne
 export class ChangeLogs {
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
-  /** The logs of these files exist, but this edge has no room for them or cannot read them. */
+  /** Other edges have changes for these files, but this edge has no room for them or cannot read them. */
   readonly #unstored = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
   readonly #mutex = createKeyedMutex()
@@ -135,7 +135,7 @@ export class ChangeLogs {
       this.#unstored.delete(file)
       this.#options.meter.count('domains.changes')
     } catch (error) {
-      if (isFault(error) && isHeldElsewhere && !this.#logs.has(key)) this.#unstored.add(file)
+      if (isFault(error) && isHeldElsewhere) this.#unstored.add(file)
       throw error
     } finally {
       for (const subscriber of this.#subscribers) subscriber(after.id)

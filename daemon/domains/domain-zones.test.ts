@@ -77,4 +77,5 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
     ['signed.example', types.A, 'error'],
   ] as const)
     assert.equal(lookUp({ name: parseName(name), type, class: classes.IN }).kind, kind, name)
+  assert.deepEqual(zones.problems(), [])
 })

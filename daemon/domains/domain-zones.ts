@@ -137,12 +137,13 @@ export class DomainZones {
 
   problems(): EdgeStatus['domains']['problems'] {
     const { domains } = this.#options
-    return this.#built.all().flatMap(({ log, checked }) => {
-      const { domain } = log.id
-      const unchecked = checked
+    return domains.confirmed().flatMap(({ claim: { name: domain, owner } }) => {
+      const unchecked = (this.#built.get(domain)?.checked ?? [])
         .filter(({ address }) => !this.#permits(address))
         .map(({ address }) => `has the server ${address}, which is not checked: see origin.privateNetworks`)
       const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
+      if (domains.logs.isUnstored({ domain, owner }))
+        problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
       return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
     })
   }
