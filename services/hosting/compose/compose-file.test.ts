@@ -274,3 +274,31 @@ configs: { motto: { file: ./motto.txt } }`,
   ])
   assert.deepEqual([services[0]!.capabilities, services[0]!.waitsFor.length], [['CHOWN'], 1])
 })
+
+describe('a file as people write it', () => {
+  const web = (keys: string, options = ''): string =>
+    `services:\n  web: { image: x, ports: [80], ${keys} }\nx-inxt: ${options}\n`
+
+  test('may have variables for numbers, and any line ends', () => {
+    const text = web('restart: "${RESTART}"', '{ count: "${COUNT}", count-max: "${MOST}" }')
+    for (const end of ['\n', '\r\n', '\r']) {
+      const files = beside({ '.env': `COUNT=2${end}MOST=3${end}RESTART=on-failure:3${end}` })
+      assert.partialDeepStrictEqual(readCompose(text.replaceAll('\n', end), {}, files), {
+        count: 2,
+        countMax: 3,
+        services: [{ restart: 'on-failure' }],
+      })
+    }
+  })
+
+  test('is refused if a word would silently mean the default', () => {
+    assert.match(`${problemsOf(web('restart: Always'))}`, /web.restart: it must be no, always/)
+    assert.match(`${problemsOf(web('deploy: { restart_policy: { condition: all } }'))}`, /condition: it must/)
+    assert.match(
+      `${problemsOf(web('', '{ private-images: 1 }'))}`,
+      /private-images: it must be true or false/,
+    )
+    assert.match(`${problemsOf(web('', '{ price-max: "" }'))}`, /price-max: it must be a number/)
+    assert.match(`${problemsOf(web('', '[private-images: true]'))}`, /x-inxt: it must have keys/)
+  })
+})

@@ -1,20 +1,9 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
-import { countMax, healthPattern, type WaitForCopy, waitsForCopy } from '../application.ts'
-import { isOn, listOf, tableOf, textOf } from './compose-values.ts'
+import { countMax, healthPattern, waitsForCopy } from '../application.ts'
+import { isObject, isOn, listOf, tableOf, textOf } from './compose-values.ts'
 
-export interface Options {
-  readonly count: number
-  readonly mostCount: number | undefined
-  readonly priceMaxInxt: number | undefined
-  readonly countries: readonly string[]
-  readonly bytesPerS: number | undefined
-  readonly service: string | undefined
-  readonly port: number | undefined
-  readonly health: string
-  readonly hasPrivateImages: boolean
-  readonly waitForCopy: WaitForCopy | undefined
-}
+export type Options = ReturnType<typeof readOptions>
 
 const optionNames = [
   'count',
@@ -29,42 +18,51 @@ const optionNames = [
   'wait-for-copy',
 ]
 
-export function readOptions(value: unknown, problems: string[]): Options {
+/** A number is a text after a variable was replaced. An empty text is no number. */
+function numberOf(value: unknown): number | undefined {
+  return value === undefined ? undefined : Number(textOf(value)?.trim() || Number.NaN)
+}
+
+export function readOptions(value: unknown, problems: string[]) {
   const options = tableOf(value)
+  const check = (key: string, isValid: boolean, what: string): void => {
+    if (options[key] !== undefined && !isValid) problems.push(`x-inxt.${key}: it must be ${what}`)
+  }
+  if (!isObject(value ?? {})) problems.push('x-inxt: it must have keys, such as { count: 2 }')
   for (const key of Object.keys(options))
     if (!optionNames.includes(key)) problems.push(`x-inxt.${key}: known are ${optionNames.join(', ')}`)
-  const { count = 1, health = '', port } = options
-  const priceMax = options['price-max']
-  if (!Number.isInteger(count) || Number(count) < 1 || Number(count) > countMax)
-    problems.push(`x-inxt.count: it must be from 1 to ${countMax}`)
-  const most = options['count-max']
-  if (
-    most !== undefined &&
-    !(Number.isInteger(most) && Number(most) >= Number(count) && Number(most) <= countMax)
-  )
-    problems.push(`x-inxt.count-max: it must be from ${count} to ${countMax}`)
-  if (!healthPattern.test(`${health}`)) problems.push('x-inxt.health: it must be a path, such as /health')
-  if (priceMax !== undefined && !(Number(priceMax) >= 0))
-    problems.push('x-inxt.price-max: it must be a number')
-  const { bandwidth } = options
-  if (bandwidth !== undefined && !(Number(bandwidth) > 0))
-    problems.push('x-inxt.bandwidth: it must be a number of Mbit/s, such as 20')
-  const countries = options['countries'] === undefined ? [] : listOf(options['countries'])
-  if (countries === undefined || !countries.every(one => /^[A-Z]{2}$/.test(one)))
-    problems.push('x-inxt.countries: it must be a list such as [DE, AT]')
+  const isCount = (number = 0, min = 1) => Number.isInteger(number) && number >= min && number <= countMax
+  const count = numberOf(options['count']) ?? 1
+  check('count', isCount(count), `from 1 to ${countMax}`)
+  const mostCount = numberOf(options['count-max'])
+  check('count-max', isCount(mostCount, count), `from ${count} to ${countMax}`)
+  const health = `${options['health']}`
+  check('health', healthPattern.test(health), 'a path, such as /health')
+  const priceMaxInxt = numberOf(options['price-max'])
+  check('price-max', priceMaxInxt! >= 0, 'a number')
+  const bandwidth = numberOf(options['bandwidth'])
+  check('bandwidth', bandwidth! > 0, 'a number of Mbit/s, such as 20')
+  const countries = listOf(options['countries'])
+  check('countries', countries?.every(one => /^[A-Z]{2}$/.test(one)) === true, 'a list such as [DE, AT]')
   const waitForCopy = waitsForCopy.find(word => word === options['wait-for-copy'])
-  if (waitForCopy !== options['wait-for-copy'])
-    problems.push(`x-inxt.wait-for-copy: it must be one of ${waitsForCopy.join(', ')}`)
+  check('wait-for-copy', waitForCopy !== undefined, `one of ${waitsForCopy.join(', ')}`)
+  // A word that is taken for `false` by mistake would publish the images.
+  const hasPrivateImages = isOn(options['private-images'])
+  check(
+    'private-images',
+    hasPrivateImages || /^(false|no|off|n)$/i.test(`${options['private-images']}`),
+    'true or false',
+  )
   return {
     waitForCopy,
     countries: countries ?? [],
-    bytesPerS: bandwidth === undefined ? undefined : 125_000 * Number(bandwidth),
-    count: Number(count),
-    mostCount: most === undefined ? undefined : Number(most),
-    priceMaxInxt: priceMax === undefined ? undefined : Number(priceMax),
+    bytesPerS: bandwidth && 125_000 * bandwidth,
+    count,
+    mostCount,
+    priceMaxInxt,
     service: textOf(options['service']),
-    port: port === undefined ? undefined : Number(port),
-    health: `${health}`,
-    hasPrivateImages: isOn(options['private-images']),
+    port: numberOf(options['port']),
+    health: options['health'] === undefined ? '' : health,
+    hasPrivateImages,
   }
 }

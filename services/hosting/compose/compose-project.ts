@@ -19,7 +19,8 @@ export class ComposeProject {
   readonly root: ComposeObject
 
   constructor(text: string, shell: Readonly<Record<string, string | undefined>>, files: ProjectFiles) {
-    const file = tableOf(parseComposeYaml(text))
+    // YAML counts a carriage return alone as a line end, but the parser does not.
+    const file = tableOf(parseComposeYaml(text.replace(/\r(?!\n)/g, '\n')))
     const outer = new Map(Object.entries(definedPairs(Object.entries(shell))))
     const own = this.interpolation.readFile(files.readText('.env') ?? '', '.env', outer)
     this.files = files

@@ -256,9 +256,14 @@ export class ServiceReader {
 
   #restart(): Runtime['restart'] {
     const policy = tableOf(this.#keys['deploy'])['restart_policy']
-    const word = `${policy === undefined ? this.#keys['restart'] : (tableOf(policy)['condition'] ?? 'any')}`
+    const word =
+      textOf(policy === undefined ? this.#keys['restart'] : (tableOf(policy)['condition'] ?? 'any')) ?? ''
     if (['always', 'unless-stopped', 'any'].includes(word)) return 'always'
-    return word.startsWith('on-failure') ? 'on-failure' : 'no'
+    if (/^on-failure(:\d+)?$/.test(word)) return 'on-failure'
+    if (['', 'no', 'none', 'false'].includes(word)) return 'no'
+    if (policy === undefined) this.#report('restart', 'it must be no, always, on-failure or unless-stopped')
+    else this.#report('deploy.restart_policy.condition', 'it must be none, on-failure or any')
+    return 'no'
   }
 
   #capabilities(): Runtime['capabilities'] {
