@@ -28,16 +28,14 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
   })
 }
 
-export const notHere: AppResponse = { state: 'refused', root: '', why: 'this machine runs no applications' }
-
-export function appRoutes(runner: () => Runner | undefined): Routes {
+export function appRoutes(runner: Runner | undefined, answer: (name: string) => AppResponse): Routes {
   return {
     ...serve(hostingApi.volume, ({ params }) => {
-      const stream = runner()?.readVolume(params.name, params.hash)
+      const stream = runner?.readVolume(params.name, params.hash)
       if (stream === undefined)
         throw new Fault('content/missing', 'this machine has no such copy of a volume')
       return stream
     }),
-    ...serve(hostingApi.instance, ({ params }) => runner()?.answer(params.name) ?? notHere),
+    ...serve(hostingApi.instance, ({ params }) => answer(params.name)),
   }
 }

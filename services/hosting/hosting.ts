@@ -4,13 +4,14 @@
 //                                              └─► another edge ─► its container
 
 import { resolve } from 'node:path'
+import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createGuard, lookupBy } from '../../base/io/public-address.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { Host, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createApplications } from './applications.ts'
-import { applicationRoute, appRoutes, notHere } from './applications-api.ts'
+import { applicationRoute, appRoutes } from './applications-api.ts'
 import { commandRoute } from './command-route.ts'
 import type { Engine } from './engine.ts'
 import { engineOf } from './engine-choice.ts'
@@ -19,11 +20,13 @@ import { createAppOrigin } from './io/app-origin.ts'
 import { acceptApplicationStreams, connectToApplication } from './io/application-channel.ts'
 import type { Internet } from './io/internet-proxy.ts'
 import { connectApplications, type Links } from './io/links.ts'
-import { createOfferPublication, removeOffer, termsOf } from './io/publish-offer.ts'
+import { createOfferPublication, removeOffer, termsOf, withdrawOffer } from './io/publish-offer.ts'
 import type { Runner, RunnerOptions } from './io/run-applications.ts'
+import { lastWords } from './io/run-tool.ts'
 import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
+import { runsNone } from './placement.ts'
 
 /** `acceptCacheClient` serves a Redis client of an application. */
 export async function openHosting(
@@ -35,13 +38,25 @@ export async function openHosting(
   const folder = resolve(host.folder, 'hosting')
   const find = createApplications(sites, siteFiles(sites.getBlock))
   let runner: Runner | undefined
-  const states = createInstanceStates(host, name => runner?.answer(name) ?? notHere)
+  let why = runsNone
+  const answer = (name: string): AppResponse => runner?.answer(name) ?? { state: 'refused', root: '', why }
+  const requireRunner = (): Runner => {
+    if (runner === undefined) throw new Fault('app/failed', why)
+    return runner
+  }
+  const states = createInstanceStates(host, answer)
   const socketOf = (name: string): string | undefined => runner?.socketOf(name)
   const links: Links = {
     acceptCacheClient,
     connect: (from, to) => connectApplications(host, { find, states, socketOf }, from, to),
   }
-  if (settings['hosting.run'] === 'on') runner = await offerMachine(host, { find, folder, states }, links)
+  if (settings['hosting.run'] === 'on')
+    runner = await offerMachine(host, { find, folder, states }, links).catch(error => {
+      if (!isFault(error)) throw error
+      log.warn({ what: error.message, hint: error.hint }, runsNone)
+      why = `${runsNone}: ${lastWords(error.message)}`
+      return undefined
+    })
   else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the images of applications could not be deleted'),
@@ -50,20 +65,14 @@ export async function openHosting(
   return {
     routes: {
       ...machinesRoute(host, measured, peer => engineOf(states, peer)),
-      ...appRoutes(() => runner),
+      ...appRoutes(runner, answer),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
-      ...sessionRoutes(host, (name, task) => {
-        if (runner !== undefined) return runner.prepareSession(name, task)
-        throw new Fault('app/failed', notHere.why)
-      }),
+      ...sessionRoutes(host, (name, task) => requireRunner().prepareSession(name, task)),
       ...commandRoute({
         self: peers.self,
         publishers: host.publishers,
-        async execute(name, service, command) {
-          if (runner !== undefined) return runner.execute(name, service, command)
-          throw new Fault('app/failed', notHere.why)
-        },
+        execute: async (name, service, command) => requireRunner().execute(name, service, command),
       }),
     },
     application: name =>
@@ -82,29 +91,31 @@ export async function openHosting(
   }
 }
 
-/** Returns undefined if this machine cannot run applications. */
+/** Faults of the engine. The offer of an earlier run is withdrawn then. */
 async function offerMachine(
   host: Host,
   own: Pick<RunnerOptions, 'find' | 'folder' | 'states'>,
   links: Links,
-): Promise<Runner | undefined> {
+): Promise<Runner> {
   const { settings, log, peers } = host
   // Most edges never need this code.
   const { Runner } = await import('./io/run-applications.ts')
-  const offer = createOfferPublication(peers, own.folder, err =>
-    log.warn({ err }, 'the offer of this machine could not be published'),
-  )
+  const publish = createOfferPublication(peers, own.folder)
+  const warn = (err: unknown): void => log.warn({ err }, 'the offer of this machine could not be published')
   try {
     const engine = await openEngine(host, own.folder, links)
     const onFree: RunnerOptions['onFree'] = free =>
-      offer.publish({ ...termsOf(settings), ...free, ...(engine.volumes === undefined && { diskBytes: 0 }) })
+      void publish({
+        ...termsOf(settings),
+        ...free,
+        ...(engine.volumes === undefined && { diskBytes: 0 }),
+      }).catch(warn)
     const runner = await Runner.open(host, { ...own, engine, onFree })
     onFree(runner.free())
     return runner
   } catch (error) {
-    if (!isFault(error)) throw error
-    log.warn({ what: error.message, hint: error.hint }, 'this machine runs no applications')
-    return undefined
+    withdrawOffer(peers, own.folder).catch(warn)
+    throw error
   }
 }
 

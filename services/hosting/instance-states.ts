@@ -5,7 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
 import type { InstanceState } from './placement.ts'
@@ -40,12 +40,8 @@ export function createInstanceStates(
   const apps = new LRUCache<string, Known>({ max: appsMax })
   const liveEdge = (peer: string): Peer | undefined => peers.members().find(edge => edge.peer === peer)
   const ask = async (name: string, edge: Peer, { answers }: Known): Promise<void> => {
-    try {
-      const answer = await request(edge, name)
-      answers.set(edge.peer, { answer, at: clock.now() })
-    } catch (error) {
-      if (!isFault(error)) throw error
-    }
+    const answer = await request(edge, name).catch(withoutFault)
+    if (answer !== undefined) answers.set(edge.peer, { answer, at: clock.now() })
   }
   const answerOf = (name: string, peer: string): AppResponse | undefined => {
     if (peer === peers.self) return own(name)

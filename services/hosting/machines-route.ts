@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { hostingApi } from '../../base/api/hosting.ts'
 import type { QueryOf } from '../../base/api/route.ts'
-import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
+import { Fault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -163,15 +163,14 @@ function createEarlierOffers(peers: Peers, now: () => number) {
     Number.NEGATIVE_INFINITY,
   ]
   const read = async (): Promise<ReadonlyMap<string, MachineOffer>> => {
-    const records = await peers.records.range(earlierPrefix, earlierMax)
+    const records = await peers.records.range(earlierPrefix, earlierMax).finally(() => (nextAt = now()))
     nextAt = now() + Math.max(answerMs, (1000 * records.length) / earlierPerS)
     return new Map(
       records.flatMap(({ publisher, value }) => {
         try {
           return [[publisher, decodeEarlierOffer(value)] as const]
         } catch (error) {
-          if (isFault(error)) return []
-          throw error
+          return withoutFault(error) ?? []
         }
       }),
     )

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type InstanceState, isChosen, misfit } from './placement.ts'
+import { type InstanceState, isChosen, misfit, refuses, runsNone } from './placement.ts'
 
 const machines = ['a', 'b', 'c', 'd']
 
@@ -94,4 +94,12 @@ test('a machine that declares more than others measured does not fit', () => {
   assert.equal(misfit(machine, needs), undefined)
   assert.equal(misfit({ ...machine, measured }, needs), 'it sends 10 of 100 Mbit/s, as others measured')
   assert.equal(misfit({ ...machine, bytesPerS: 125_000 }, needs), 'it sends 1 of 100 Mbit/s, as it says')
+})
+
+test('a machine without an engine refuses every version, and one that cannot read yet none', () => {
+  const refusesWith = (root: string, why: string): boolean => refuses({ state: 'refused', root, why }, 'new')
+  assert.ok(refusesWith('new', 'the machine has no room for it'))
+  assert.ok(refusesWith('', `${runsNone}: podman is not installed`))
+  assert.ok(!refusesWith('old', 'the machine has no room for it'))
+  assert.ok(!refusesWith('', 'the machine cannot read what is published'))
 })

@@ -71,7 +71,7 @@ class Disk implements CopyStore {
 class Machines extends TestNetwork {
   readonly containers = new Set<Container>()
   readonly hosts = new Map<number, Host>()
-  readonly cannotStart = new Set<number>()
+  readonly cannotStart = new Map<number, Error>()
   /** These machines are alive, and reach only each other. */
   readonly cutOff = new Set<number>()
   /** These edges are of release 42b76520, and give these answers. */
@@ -120,7 +120,7 @@ class Machines extends TestNetwork {
       copies: this.#copiesOf(number, host),
       containers: {
         start: async (deployment, makeRoom) => {
-          if (this.cannotStart.has(number)) throw new Fault('app/failed', 'the image is broken')
+          if (this.cannotStart.has(number)) throw this.cannotStart.get(number)
           await makeRoom()
           const disk = this.disks.get(`${number} ${deployment.tenure}`)!
           return { ...deployment, pod: '', instance: this.#run(number, deployment.application.build, disk) }
@@ -303,10 +303,21 @@ test('an instance that fails its health checks is replaced, and started again la
 
 test('a machine that cannot start the application says why, and the next one runs it', async () => {
   const machines = new Machines()
-  machines.cannotStart.add(1)
+  machines.cannotStart.set(1, new Fault('app/failed', 'the image is broken'))
   await machines.pass(15_000)
   assert.deepEqual(machines.running(), ['first at 2'])
   assert.partialDeepStrictEqual(machines.answerOf(1), { state: 'refused', why: 'the image is broken' })
+})
+
+test('a full disk is a failed start, whose reason names no path', async () => {
+  const machines = new Machines()
+  machines.cannotStart.set(1, Object.assign(new Error('cannot write /var/lib/inxt'), { code: 'ENOSPC' }))
+  await machines.pass(15_000)
+  assert.deepEqual(machines.running(), ['first at 2'])
+  assert.partialDeepStrictEqual(machines.answerOf(1), {
+    state: 'refused',
+    why: 'the machine has failed: ENOSPC',
+  })
 })
 
 test('an application stops while its owner has no funds', async () => {
@@ -504,7 +515,7 @@ test('no machine takes the volumes while an edge of the release runs the applica
 
 test('the volumes pass a machine by that cannot start the application', async () => {
   const machines = new Machines(withVolume)
-  machines.cannotStart.add(1)
+  machines.cannotStart.set(1, new Fault('app/failed', 'the image is broken'))
   await machines.pass(20_000)
   assert.deepEqual(machines.running(), ['first at 2'])
 })

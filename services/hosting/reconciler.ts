@@ -466,19 +466,24 @@ export class Reconciler {
       await before?.instance.stop()
       log.info({ application, version }, 'an application was started')
     } catch (error) {
-      if (!isFault(error)) throw error
       if (one.running !== next) await next?.instance.stop()
+      const { code, message } = error as NodeJS.ErrnoException
+      if (code === undefined) log.error({ err: error, application }, 'a start failed because of a bug')
+      // A full disk, for example, is no Fault. Its message has paths, and everybody can read the reason.
+      const why = isFault(error) ? message : `the machine has failed: ${code ?? 'its log says why'}`
       // The version is not to blame if the lease has ended meanwhile.
       if (!this.#mustLeave(one)) {
-        one.why = error.message
+        one.why = why
         one.retryAt = clock.now() + retryMs
         if (isPrepared && version === one.root) one.failedRoot = version
       }
-      log.warn({ application, what: error.message }, 'an application could not be started')
+      log.warn({ application, what: message }, 'an application could not be started')
     } finally {
       one.starting = undefined
     }
-    await this.#tidy()
+    // The previous version starts sooner if its images are still here.
+    const isFallbackNext = one.fallsBack && one.running === undefined && one.failedRoot === version
+    if (!isFallbackNext) await this.#tidy()
   }
 
   #mustLeave({ replica }: Hosted): boolean {

@@ -7,6 +7,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { type ApplicationResponse, type EngineName, hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
@@ -35,8 +36,13 @@ import { areVolumesApart, EngineChoice, isCluster } from '../../../services/host
 import { readCopies } from '../../../services/hosting/io/read-copies.ts'
 import { sealFiles } from '../../../services/hosting/io/sealed-files.ts'
 import { checkPlan } from '../../../services/hosting/kubernetes/cluster-plan.ts'
-import type { Needs } from '../../../services/hosting/placement.ts'
-import { imageArchitecture, type Machine, misfit } from '../../../services/hosting/placement.ts'
+import {
+  imageArchitecture,
+  type Machine,
+  misfit,
+  type Needs,
+  refuses,
+} from '../../../services/hosting/placement.ts'
 import {
   type FullService,
   parseSealedServices,
@@ -288,7 +294,7 @@ async function finish(
       if (ready.length >= count) return ready.map(({ edge }) => edge)
       const failed = machines.find(({ failedRoot }) => failedRoot === root)
       if (failed !== undefined) throw await failureOf(name, failed, options)
-      const refusals = machines.filter(one => one.state === 'refused' && one.root === root)
+      const refusals = machines.filter(one => refuses(one, root))
       const isLost = machines.length - refusals.length < count
       if (isLost || performance.now() > endsAt) {
         const reasons = (isLost ? refusals : machines).map(
@@ -381,9 +387,7 @@ async function readPublished({ edges }: Network, root: string): Promise<string> 
   const { get } = reader
   const found = await resolvePath(get, parseCid(root), applicationFile)
   if (found.kind !== 'file') throw new Fault('content/missing', `${root} contains no ${applicationFile}`)
-  const parts: Uint8Array[] = []
-  for await (const part of readFileContent({ get, cid: found.cid })) parts.push(part)
-  return Buffer.concat(parts).toString('utf8')
+  return (await buffer(readFileContent({ get, cid: found.cid }))).toString('utf8')
 }
 
 /** Fault input/invalid if the version `root` is an application that would not find the data of the published one. */

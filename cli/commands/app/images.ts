@@ -9,7 +9,7 @@ import { cp, mkdir, readFile, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import ignorePackage from 'ignore'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { ComposeService, Recipe } from '../../../services/hosting/compose/compose-service.ts'
 import { printWarning } from '../../terminal.ts'
 import { pathBeside } from './project.ts'
@@ -122,7 +122,7 @@ async function copyArchive(
 /** Podman first, because it needs no service. */
 async function findTool(): Promise<'podman' | 'docker'> {
   for (const tool of ['podman', 'docker'] as const)
-    if ((await runTool(tool, ['version']).catch(ignoreFault)) !== undefined) return tool
+    if ((await runTool(tool, ['version']).catch(withoutFault)) !== undefined) return tool
   throw new Fault('tool/missing', 'neither podman nor docker works on this machine', {
     hint: 'Install one of them, or name an archive: image: oci-archive:./app.tar',
   })
@@ -138,7 +138,7 @@ async function findImage(tool: string, image: string, { architecture }: ImageOpt
 type Inspected = { Architecture: string; Config?: ImageSettings } & Pick<ImageSettings, 'Healthcheck'>
 
 async function inspect(tool: string, image: string): Promise<Inspected | undefined> {
-  const text = await runTool(tool, ['image', 'inspect', image]).catch(ignoreFault)
+  const text = await runTool(tool, ['image', 'inspect', image]).catch(withoutFault)
   return text === undefined ? undefined : JSON.parse(text)[0]
 }
 
@@ -148,7 +148,7 @@ async function build(
   options: ImageOptions,
 ): Promise<string> {
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
-  if (!options.isPrivate) await refuseEnvFile(context, file)
+  if (!options.isPrivate) await refuseEnvFile(tool, context, file)
   if (!options.isPrivate && Object.keys(args).length > 0)
     printWarning(`everybody can read the build arguments ${Object.keys(args).join(', ')} in the image`)
   const output = await runTool(tool, [
@@ -166,15 +166,18 @@ async function build(
 }
 
 /** `COPY . .` would publish the passwords of `.env` inside the image. */
-async function refuseEnvFile(context: string, recipe: string): Promise<void> {
+async function refuseEnvFile(tool: string, context: string, recipe: string): Promise<void> {
   const textOf = async (...names: string[]): Promise<string> => {
     const file = names.map(name => resolve(context, name)).find(existsSync)
     return file === undefined ? '' : readFile(file, 'utf8').catch(() => '')
   }
   const copiesAll = /^\s*(COPY|ADD)\s+(?!.*--from=)(--\S+\s+)*\[?\s*"?(\.\/?|\*|\.env\*?)[\s"]/im
   if ((await textOf('.env')) === '') return
-  if (!copiesAll.test(await textOf(...(recipe === '' ? ['Containerfile', 'Dockerfile'] : [recipe])))) return
-  const ignored = ignorePackage.default().add(await textOf('.containerignore', '.dockerignore'))
+  // Docker reads neither of the files that have Podman's names.
+  const recipes = tool === 'podman' ? ['Containerfile', 'Dockerfile'] : ['Dockerfile']
+  const lists = tool === 'podman' ? ['.containerignore', '.dockerignore'] : ['.dockerignore']
+  if (!copiesAll.test(await textOf(...(recipe === '' ? recipes : [recipe])))) return
+  const ignored = ignorePackage.default().add(await textOf(...lists))
   if (ignored.ignores('.env')) return
   throw new Fault(
     'input/invalid',
@@ -183,11 +186,6 @@ async function refuseEnvFile(context: string, recipe: string): Promise<void> {
       hint: 'Add the line .env to .dockerignore, or write x-inxt: { private-images: true }.',
     },
   )
-}
-
-function ignoreFault(error: unknown): undefined {
-  if (!isFault(error)) throw error
-  return undefined
 }
 
 /** Returns the output. Fault build/failed. */

@@ -65,6 +65,11 @@ test('requests go to the nearest machine that runs the application, and to the n
   running.clear()
   // `busy` may be tried again at once; `down` would not.
   assert.partialDeepStrictEqual(await origin.request(request), { failure: 'busy' })
+  running.set('self', 'starting')
+  const held = origin.request(request)
+  await new Promise(setImmediate)
+  running.set('self', 'running')
+  assert.partialDeepStrictEqual(await held, { status: 200 }, 'it waits for a machine that is starting')
   await origin.close()
   const missing = createAppOrigin('other', options)
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })

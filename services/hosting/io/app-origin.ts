@@ -1,9 +1,11 @@
 // Forwards requests of a site's route to the machines that run an application, the nearest first.
 
 import type { Duplex } from 'node:stream'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
+import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { Peers } from '../../host.ts'
 import type { FindApplication } from '../applications.ts'
@@ -24,7 +26,16 @@ export interface AppOriginOptions {
 
 type Client = ReturnType<typeof createOrigin>
 
-/** Requests go to a healthy machine. If there is none, they fail at once and may be retried at once. */
+/** A failed update of an application with volumes stops and starts it twice. */
+const holdMs = 30_000
+const heldMax = 500
+/** Machines are asked for their state at most this often. */
+const pollMs = 1000
+
+/**
+ * Requests go to a healthy machine. If there is none, they wait for one that is starting. Otherwise they fail, and may
+ * be retried at once.
+ */
 export function createAppOrigin(name: string, options: AppOriginOptions): Client {
   const { peers, find, states } = options
   const clients = new Map<string, Client>()
@@ -38,36 +49,51 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
   let turn = 0
   const distance = (peer: string): number =>
     peer === peers.self ? 0 : (peers.rttMs(peer) ?? Number.MAX_VALUE)
+  /** Returns `down` if the machines that seemed to run the application refuse the connection. */
+  const send = async (request: OriginRequest, machines: readonly string[]) => {
+    // Equally near machines take turns, and busy ones less often.
+    const running = (): string[] => {
+      const all = machines.filter(peer => states.stateOf(name, peer) === 'running')
+      const weight = (peer: string) => Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0))
+      return inProportion(bandsOf(all, distance), turn++, all.length, weight)
+    }
+    const refreshed = states.refresh(name, machines)
+    let chosen = running()
+    if (chosen.length === 0) {
+      await refreshed
+      chosen = running()
+    }
+    for (const peer of chosen) {
+      const outcome = await clientFor(peer).request(request)
+      // Nothing was sent, so the next machine can have the request.
+      if ('failure' in outcome && outcome.failure === 'down') {
+        states.failed(name, peer)
+        continue
+      }
+      options.onRequest(name, peer)
+      return outcome
+    }
+    return chosen.length === 0 ? 'none' : 'down'
+  }
+  let held = 0
   return {
     name: `app:${name}`,
     async request(request) {
-      const found = await find(name, request.signal).catch(error => {
-        if (isFault(error)) return undefined
-        throw error
-      })
+      const found = await find(name, request.signal).catch(withoutFault)
       if (found === undefined) return { failure: 'refused', what: `there is no application ${name}` }
       const { machines } = found.application
-      // Equally near machines take turns, and busy ones less often.
-      const running = (): string[] => {
-        const all = machines.filter(peer => states.stateOf(name, peer) === 'running')
-        const weight = (peer: string) => Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0))
-        return inProportion(bandsOf(all, distance), turn++, all.length, weight)
-      }
-      const refreshed = states.refresh(name, machines)
-      let chosen = running()
-      if (chosen.length === 0) {
-        await refreshed
-        chosen = running()
-      }
-      for (const peer of chosen) {
-        const outcome = await clientFor(peer).request(request)
-        // Nothing was sent, so the next machine can have the request.
-        if ('failure' in outcome && outcome.failure === 'down') {
-          states.failed(name, peer)
-          continue
-        }
-        options.onRequest(name, peer)
-        return outcome
+      const endsAt = performance.now() + holdMs
+      for (let tries = 0; !request.signal.aborted; tries++) {
+        const outcome = await send(request, machines)
+        if (typeof outcome !== 'string') return outcome
+        // A machine that has just stopped the application says why at the next question.
+        const isComing =
+          (outcome === 'down' && tries === 0) ||
+          machines.some(peer => states.stateOf(name, peer) === 'starting')
+        if (!isComing || held >= heldMax || performance.now() > endsAt) break
+        held++
+        await delay(pollMs, request.signal)
+        held--
       }
       return { failure: 'busy', what: `no machine runs ${name} at the moment` }
     },

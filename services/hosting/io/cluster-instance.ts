@@ -17,7 +17,7 @@ import { type ClusterApi, ClusterFault, pathOf } from './cluster-api.ts'
 import type { Execution } from './cluster-command.ts'
 import { ClusterLogs } from './cluster-logs.ts'
 import type { ClusterNamespace } from './cluster-namespace.ts'
-import { answers, slowMs } from './entrance-check.ts'
+import { answers, EntranceHealth, slowMs } from './entrance-check.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
 export interface ClusterInstanceOptions extends Launch {
@@ -38,13 +38,10 @@ export type Place = Pick<Execution, 'namespace' | 'pod' | 'container'>
 const intervalMs = 1000
 /** The pods of an application that answers are read this often. */
 const steadyIntervalMs = 3000
-/** An instance counts as failing after this many failed checks in a row. */
-const failuresMax = 3
 const volumePodMs = 120_000
 
 export class ClusterInstance implements Instance {
   readonly socket: string
-  readonly pid = 0
   readonly #options: ClusterInstanceOptions
   readonly #logs: ClusterLogs
   readonly #server = createServer({ allowHalfOpen: true }, incoming => this.#forward(incoming))
@@ -60,9 +57,7 @@ export class ClusterInstance implements Instance {
   #clusterProblem = ''
   #warning = ''
   #failure = ''
-  #state: ReturnType<Instance['state']> = 'starting'
-  #stateAt: number
-  #failures = 0
+  readonly #health: EntranceHealth
   #load = 0
 
   constructor(options: ClusterInstanceOptions) {
@@ -73,13 +68,13 @@ export class ClusterInstance implements Instance {
     this.#logs = new ClusterLogs(api, namespace.name, (service, text) => onLine(service, 'stdout', text))
     this.#paces = [createPacer(bytesPerSMax), createPacer(bytesPerSMax)]
     this.#rollout = new Rollout(services)
-    this.#stateAt = now()
+    this.#health = new EntranceHealth(now)
   }
 
   async open(): Promise<void> {
     await this.#logs.readWarnings()
     await once(this.#server.listen(this.socket), 'listening')
-    const turnMs = (): number => (this.#state === 'running' ? steadyIntervalMs : intervalMs)
+    const turnMs = (): number => (this.#health.state === 'running' ? steadyIntervalMs : intervalMs)
     void this.#repeat(turnMs, () => this.#exclusively('', () => this.#turn()))
     void this.#repeat(
       () => intervalMs,
@@ -88,21 +83,19 @@ export class ClusterInstance implements Instance {
   }
 
   state(): ReturnType<Instance['state']> {
-    return this.#state
+    return this.#health.state
   }
 
   stateMs(): number {
-    return this.#options.now() - this.#stateAt
+    return this.#health.stateMs
   }
 
   problem(): string {
     const known = this.#clusterProblem || this.#rollout.problem()
-    if (known !== '' || this.#state === 'running') return known
+    if (known !== '' || this.#health.state === 'running') return known
     if (!this.#rollout.isReady) return this.#warning && `the cluster warns: ${this.#warning}`
     const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
-    return isReady && this.#failures >= failuresMax
-      ? 'its pod is ready, but the edge gets no answer from it'
-      : ''
+    return isReady && this.#health.isSilent ? 'its pod is ready, but the edge gets no answer from it' : ''
   }
 
   failure(): string {
@@ -143,7 +136,7 @@ export class ClusterInstance implements Instance {
       if (this.#stopped.signal.aborted) throw new Fault('app/failed', 'the application has been stopped')
       this.#rollout = new Rollout(services)
       this.#due.clear()
-      this.#setState('starting')
+      this.#health.begin('starting')
       try {
         await namespace.endPods()
         this.#pods = []
@@ -166,7 +159,7 @@ export class ClusterInstance implements Instance {
   /** Fault app/failed if the application does not answer again. */
   async untilRunning(): Promise<void> {
     const endsAt = performance.now() + volumePodMs
-    for (; this.#state !== 'running'; await delay(intervalMs))
+    for (; this.#health.state !== 'running'; await delay(intervalMs))
       if (this.#failure !== '' || this.#stopped.signal.aborted || performance.now() > endsAt) {
         this.#failure ||= this.problem() || 'it does not answer its health check'
         throw new Fault('app/failed', `the application did not start again: ${this.#failure}`)
@@ -203,7 +196,7 @@ export class ClusterInstance implements Instance {
       await api.apply(objects.workloads.get(service)!)
       this.#due.delete(service)
     }
-    if (this.#state !== 'running' || this.#rollout.problem() !== '')
+    if (this.#health.state !== 'running' || this.#rollout.problem() !== '')
       this.#warning = (await this.#logs.readWarnings()).at(-1) ?? this.#warning
     for (const service of finished) await api.remove(pathOf('Deployment', namespace.name, idOf(service)))
     if (this.#rollout.failure === '') return
@@ -218,14 +211,7 @@ export class ClusterInstance implements Instance {
     const isHealthy = await answers(this.socket, deployment.application.entrance.health)
     if (rollout !== this.#rollout) return
     this.#load = 0.8 * this.#load + (0.2 * (now() - askedAt)) / slowMs
-    this.#failures = isHealthy ? 0 : this.#failures + 1
-    if (isHealthy) this.#setState('running')
-    else if (this.#state === 'running' && this.#failures >= failuresMax) this.#setState('failing')
-  }
-
-  #setState(state: ReturnType<Instance['state']>): void {
-    if (state !== this.#state) this.#stateAt = this.#options.now()
-    this.#state = state
+    this.#health.add(isHealthy)
   }
 
   /** The address of a pod that has ended may belong to another application already. */

@@ -19,6 +19,7 @@ import type { ClusterApi } from './cluster-api.ts'
 import { type Execution, runCommand } from './cluster-command.ts'
 import type { ClusterInstance, Place } from './cluster-instance.ts'
 import { ClusterNamespace } from './cluster-namespace.ts'
+import { limitBytes } from './limit-bytes.ts'
 
 interface Kept {
   readonly namespace: string
@@ -150,18 +151,7 @@ export class ClusterVolumes {
   /** An archive has headers beside the data. */
   #receive(archive: Readable, file: string): Promise<void> {
     const bytesMax = 2 * this.#host.settings['hosting.volumeBytesMax']
-    const limited = async function* (parts: AsyncIterable<Uint8Array>) {
-      let bytes = 0
-      for await (const part of parts) {
-        if ((bytes += part.length) > bytesMax)
-          throw new Fault(
-            'bytes/too-large',
-            `the archive has more than the ${bytesMax} bytes that this machine allows`,
-          )
-        yield part
-      }
-    }
-    return pipeline(archive, limited, createWriteStream(file, { mode: 0o600 }))
+    return pipeline(archive, limitBytes(bytesMax), createWriteStream(file, { mode: 0o600 }))
   }
 
   async #run(

@@ -17,8 +17,9 @@ import type { Host } from '../../host.ts'
 import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
 import type { EarlierHolder } from '../engine.ts'
-import { runTool } from './loop-disk.ts'
+import { limitBytes } from './limit-bytes.ts'
 import { firstUser, type Podman } from './podman.ts'
+import { runTool } from './run-tool.ts'
 import {
   archiveVolume,
   decryptArchive,
@@ -187,18 +188,19 @@ async function download(from: EarlierHolder, path: string, file: string, bytesMa
     await new Promise<void>((resolve, reject) => {
       const at = { host: from.address, port: from.httpPort, path, signal, timeout: silentMs }
       const request = http.get(at, response => {
-        let left = bytesMax
         const hash = createHash('sha256')
-        const limited = async function* (parts: AsyncIterable<Uint8Array>) {
+        const verified = async function* (parts: AsyncIterable<Uint8Array>) {
           if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`)
           for await (const part of parts) {
-            if ((left -= part.length) < 0) throw new Error('it is too large')
             hash.update(part)
             yield part
           }
           if (hash.digest('hex') !== basename(file)) throw new Error('it has another hash')
         }
-        pipeline(response, limited, createWriteStream(file, { mode: 0o600 })).then(resolve, reject)
+        pipeline(response, limitBytes(bytesMax), verified, createWriteStream(file, { mode: 0o600 })).then(
+          resolve,
+          reject,
+        )
       })
       request.once('timeout', () => request.destroy(new Error('the machine is silent')))
       request.once('error', reject)

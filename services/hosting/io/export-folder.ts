@@ -1,6 +1,6 @@
 // Writes a folder of a published site to the disk, for programs that need files.
 
-import { mkdir, open } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../../base/fault.ts'
@@ -42,21 +42,10 @@ export async function exportFolder(
     if (bytes > bytesMax) throw new Fault('bytes/too-large', `${path} has more than ${bytesMax} bytes`)
     const file = join(to, at)
     await mkdir(dirname(file), { recursive: true })
-    const handle = await open(file, 'w')
-    try {
-      const range = { start: 0, end: found.sizeBytes }
-      const signal = new AbortController().signal
-      for await (const part of readFile({
-        get: getBlock,
-        now: realClock.now,
-        cid: found.cid,
-        ...range,
-        signal,
-      }))
-        await handle.writeFile(part)
-    } finally {
-      await handle.close()
-    }
+    await writeFile(
+      file,
+      readFile({ get: getBlock, now: realClock.now, cid: found.cid, end: found.sizeBytes }),
+    )
   }
   await write(path)
 }

@@ -10,7 +10,10 @@ import { serveWaysOut } from './links.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-internet-'))
 const socketPath = join(folder, 'proxy')
-const server = createServer((request, response) => response.end(`${request.headers.host} ${request.url}`))
+const server = createServer(({ headers, url, socket }, response) => {
+  if (url === '/odd') socket.end('HTTP/1.1 099 Odd\r\nContent-Length: 0\r\n\r\n')
+  else response.end(`${headers.host} ${url}`)
+})
 await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
 const { port } = server.address() as AddressInfo
 const mail = createServer((_, response) => response.end('mail'))
@@ -84,6 +87,10 @@ test("there is no way to the operator's network, to this machine, or to other po
   assert.equal(await get(`http://public.example:${mailPort}/`), '403 its port is not allowed')
   assert.match(await tunnelled(`public.example:${mailPort}`), /^403/)
   assert.match(await tunnelled(`public.example:${port}/x`), /^400/)
+})
+
+test('a response that cannot be passed on ends its connection, and not the edge', async () => {
+  await assert.rejects(get(`http://public.example:${port}/odd`), { code: 'ECONNRESET' })
 })
 
 test('programs learn of the proxy by the usual variables', () => {

@@ -94,9 +94,14 @@ function forward(internet: Internet, request: IncomingMessage, response: ServerR
   const headers = Object.fromEntries(
     Object.entries(request.headers).filter(([name]) => !ownFields.test(name)),
   )
-  const { method, lookup } = { method: request.method, lookup: internet.lookup }
-  const outgoing = http.request(url, { method, lookup, headers, agent: false, timeout: idleMs }, answer => {
-    response.writeHead(answer.statusCode!, answer.headers)
+  const options = { method: request.method, lookup: internet.lookup, headers, agent: false, timeout: idleMs }
+  const outgoing = http.request(url, options, answer => {
+    try {
+      response.writeHead(answer.statusCode!, answer.headers)
+    } catch {
+      // Node.js reads heads that it refuses to write, such as one with the status 099.
+      return void response.destroy()
+    }
     answer.pipe(response)
     answer.on('error', () => response.destroy())
   })

@@ -11,6 +11,7 @@ import type { Host } from '../../host.ts'
 import type { FullService } from '../sealed-services.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
+import type { Internet } from './internet-proxy.ts'
 import { linkAddress } from './pod-bridge.ts'
 
 export interface Links {
@@ -18,6 +19,13 @@ export interface Links {
   acceptCacheClient(socket: Socket, site: string | undefined): void
   /** Connects one application to the entrance of another one. Faults: access/denied, app/failed, net/unreachable. */
   connect(from: string, to: string): Promise<Duplex>
+}
+
+/** These are the ways out of the network of an application. */
+export interface Outside {
+  /** It is undefined if applications may not reach the Internet. */
+  readonly internet: Internet | undefined
+  readonly links: Links
 }
 
 export interface WayOut {

@@ -1,12 +1,12 @@
 // A file system in a file, whose size bounds what an application can write.
 
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdir, open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
-import { pathOf, shellLine } from './podman.ts'
+import { isInstalled, lastWords, runTool, shellLine } from './run-tool.ts'
 
 export interface MountedDisk extends AsyncDisposable {
   /** Works like `runTool`, one program at a time. A small shell starts programs much faster than the edge does. */
@@ -28,7 +28,7 @@ const formats = {
 /** Says why this machine cannot make such disks. It is undefined if it can. */
 export async function diskProblem(type: keyof typeof formats): Promise<string | undefined> {
   const [program] = formats[type]
-  if ((await pathOf(program)) === undefined) return `${program} is not installed`
+  if (!isInstalled(program)) return `${program} is not installed`
   return open('/dev/loop-control', 'r+').then(
     handle => handle.close().then(() => undefined),
     () => 'the edge may not use loop devices',
@@ -89,22 +89,4 @@ export async function mountDisk(
 /** Succeeds also if nothing is mounted there. */
 export async function unmount(folder: string): Promise<void> {
   if (existsSync(folder)) await runTool('umount', '-l', folder).catch(() => {})
-}
-
-/** Returns the output of a program. Fault app/failed. */
-export function runTool(program: string, ...words: readonly string[]): Promise<string> {
-  return new Promise((resolve, reject) =>
-    execFile(program, words, (cause, stdout, stderr) => {
-      if (cause === null) resolve(stdout)
-      else reject(new Fault('app/failed', `${program}: ${lastWords(stderr) || 'it failed'}`, { cause }))
-    }),
-  )
-}
-
-/** Everybody can read why an application does not run, so the text has no paths. */
-export function lastWords(text: string): string {
-  return text
-    .trim()
-    .replaceAll(/\S*\/\S*/g, '…')
-    .slice(-300)
 }

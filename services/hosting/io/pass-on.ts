@@ -27,5 +27,9 @@ export function passOn(from: Socket, to: Socket, pace: ReturnType<typeof createP
   from.pipe(slowed).pipe(to)
   // An error is followed by `close`.
   from.on('error', () => {})
-  from.on('close', () => to.destroy())
+  from.on('close', () => {
+    // Bytes that have arrived may still wait for their turn.
+    if (from.readableEnded && !to.writableFinished) to.once('finish', () => to.destroy())
+    else to.destroy()
+  })
 }

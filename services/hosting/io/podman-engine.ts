@@ -2,7 +2,6 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { chmod, chown, mkdir, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
@@ -11,22 +10,14 @@ import type { Host } from '../../host.ts'
 import { volumesOf } from '../application.ts'
 import type { Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch, ServiceUsage } from '../engine.ts'
-import type { Internet } from './internet-proxy.ts'
-import type { Links } from './links.ts'
+import type { Outside } from './links.ts'
 import { diskProblem } from './loop-disk.ts'
-import { firstUser, openPodman, type Podman } from './podman.ts'
+import { firstUser, Podman } from './podman.ts'
 import { Volumes } from './replicate-volumes.ts'
 import { type InstanceOptions, startInstance } from './run-application.ts'
 import type { Session } from './sessions.ts'
 import { extractVolume, openUserNamespace } from './volume-archive.ts'
 import { removeWritableLayers } from './writable-layers.ts'
-
-/** These are the ways out of the network of an application. */
-export interface Outside {
-  /** It is undefined if applications may not reach the Internet. */
-  readonly internet: Internet | undefined
-  readonly links: Links
-}
 
 export class PodmanEngine implements Engine {
   readonly name = 'podman'
@@ -41,8 +32,7 @@ export class PodmanEngine implements Engine {
 
   /** Faults: tool/missing, app/failed. */
   static async open(host: Host, folder: string, outside: Outside): Promise<PodmanEngine> {
-    const podman = await openPodman(folder)
-    if (existsSync(join(folder, 'store'))) await podman.removeAll()
+    const podman = await Podman.open(folder)
     await removeWritableLayers(join(folder, 'layers'))
     // The volumes are opened in any case, so that those of an earlier version stay with their owner.
     const volumes = await Volumes.open(host, podman, join(folder, 'volumes'))
@@ -66,19 +56,11 @@ export class PodmanEngine implements Engine {
     this.#outside = outside
   }
 
-  async start({
-    deployment,
-    pod,
-    services,
-    folder,
-    stateFolder,
-    makeRoom,
-    onLine,
-    onBug,
-  }: Launch): Promise<Instance> {
+  async start(launch: Launch): Promise<Instance> {
+    const { deployment, services, folder } = launch
     const { settings, clock } = this.#host
     const bytesMax = settings['hosting.imageBytesMax']
-    const { name, tenure, application } = deployment
+    const { tenure, application } = deployment
     const hasVolumes = volumesOf(application).length > 0
     if (hasVolumes && this.volumes === undefined)
       throw new Fault('app/failed', `the machine keeps no volumes: ${await diskProblem('btrfs')}`)
@@ -86,16 +68,12 @@ export class PodmanEngine implements Engine {
     const imported = []
     for (const service of services)
       imported.push({ ...service, imageId: await this.#podman.importImage(folder, service.image, bytesMax) })
-    await makeRoom()
+    await launch.makeRoom()
     return startInstance({
+      ...launch,
       podman: this.#podman,
-      pod,
-      name,
-      application,
       services: imported,
-      folder,
       writtenBytesMax: settings['hosting.volumeBytesMax'],
-      stateFolder,
       now: clock.now,
       layersFolder: join(this.#folder, 'layers'),
       volumeFolders: await this.#volumeFolders(tenure, imported),
@@ -105,8 +83,6 @@ export class PodmanEngine implements Engine {
           : undefined,
       ...this.#outside,
       bytesPerSMax: settings['hosting.bytesPerSMax'],
-      onLine,
-      onBug,
     })
   }
 
@@ -142,7 +118,7 @@ export class PodmanEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    if (existsSync(join(this.#folder, 'store'))) await this.#podman.close()
+    await this.#podman.close()
     await removeWritableLayers(join(this.#folder, 'layers'))
     await this.volumes?.closeAll()
   }

@@ -3,16 +3,20 @@
 // Podman gives the containers no network (see pod-bridge.ts). They have no devices, a range of users that the
 // machine does not use, and limits for CPU, memory and processes. Their capabilities hold within that range only.
 
-import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { access, mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises'
+import type { Socket } from 'node:net'
+import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { Command } from '../engine.ts'
 import type { FullService } from '../sealed-services.ts'
 import type { Exit } from '../supervisor.ts'
+import { unmount } from './loop-disk.ts'
+import { isInstalled, shellLine } from './run-tool.ts'
 
 const run = promisify(execFile)
 
@@ -36,47 +40,6 @@ export interface ContainerUsage {
   readonly container: string
   readonly cpuMs: number
   readonly memoryBytes: number
-}
-
-export interface Podman {
-  /** `reference` is within `folder`, such as `oci:images/web`. Returns the id of the image. Fault bytes/too-large. */
-  importImage(folder: string, reference: string, bytesMax: number): Promise<string>
-  /** Starts no program yet. Returns the process whose network is that of the application. */
-  create(pod: Pod): Promise<number>
-  /** Calls `connect` before the program of the service runs. Returns its process. */
-  start(pod: string, service: string, connect: (pid: number) => Promise<void>): Promise<number>
-  /** Waits until the program of a service has ended. */
-  exitOf(pod: string, service: string): Promise<Exit>
-  /** Ends the programs, each with its own signal and time. */
-  stop(pod: string, services: readonly string[]): Promise<void>
-  /** Returns the folders with the files that the containers have written outside their volumes. */
-  layersOf(pod: string, services: readonly string[]): Promise<string[]>
-  /** Succeeds also if the pod does not exist. */
-  remove(pod: string): Promise<void>
-  /** Returns a command that removes the pod after this process has ended, and then Podman's runtime state. */
-  removal(pod: string): { readonly words: readonly string[]; readonly env: NodeJS.ProcessEnv }
-  /** Runs a command in the container of a service. */
-  execute(
-    pod: string,
-    service: string,
-    command: readonly string[],
-    timeoutMs?: number,
-  ): Promise<CommandResponse>
-  /** Starts a command with standard input, and without limits of time and output. */
-  attach(pod: string, command: Command): ChildProcessWithoutNullStreams
-  /** Passes the folder with the files of an image to `read`. */
-  withImage(id: string, read: (folder: string) => Promise<void>): Promise<void>
-  /** Release 42b76520 kept the data in volumes of Podman. This folder has one for each of them. */
-  readonly volumesFolder: string
-  removeVolumes(names: readonly string[]): Promise<void>
-  /** The figures count from the start of each container. */
-  usage(): Promise<ContainerUsage[]>
-  /** Removes the images that no container uses. If no pod is left, it also removes Podman's runtime state. */
-  prune(): Promise<void>
-  /** Removes all containers, such as those of an edge that was killed, and Podman's state beside the store. */
-  removeAll(): Promise<void>
-  /** Waits for running commands, and then calls `removeAll`. Later commands fail. */
-  close(): Promise<void>
 }
 
 const commandMs = 120_000
@@ -113,7 +76,15 @@ until podman "$@" pod rm --force --ignore --time "$time" "$pod"; do
   tries=$((tries + 1)); test $tries -lt 5 || exit; sleep 0.5
 done
 `
-const removal = `${podRemoval}set -- "$store" "$@"${tidying}`
+/** The commands of an edge that was killed go on, and would make containers after their removal. */
+const awaitStarts = `
+tries=0
+starting="^podman.--root.*$0.(--runtime.runc.)?(pod.)?(create|init|start)"
+while test $tries -lt 100 && LC_ALL=C grep -qsaE "$starting" /proc/[0-9]*/cmdline; do
+  tries=$((tries + 1)); sleep 0.1
+done
+`
+const removal = `${awaitStarts}${podRemoval}set -- "$store" "$@"${tidying}`
 const usageFormat = '{{.Name}} {{.CPUNano}} {{.ContainerStats.MemUsage}}'
 /** Users in containers are these on the machine, where nobody else has them. */
 export const firstUser = 1_000_000_000
@@ -132,7 +103,7 @@ export async function containerProblem(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'containers need Linux'
   if (process.getuid?.() !== 0) return 'containers need an edge that runs as root'
   for (const program of ['podman', 'nsenter', 'ip'])
-    if ((await pathOf(program)) === undefined) return `${program} is not installed`
+    if (!isInstalled(program)) return `${program} is not installed`
   return undefined
 }
 
@@ -141,199 +112,224 @@ async function freeBytes(folder: string): Promise<number> {
   return bavail * bsize
 }
 
-export async function pathOf(program: string): Promise<string | undefined> {
-  for (const folder of (process.env['PATH'] ?? '').split(':')) {
-    const path = join(folder, program)
-    const isThere = await access(path).then(
-      () => true,
-      () => false,
-    )
-    if (isThere) return path
-  }
-  return undefined
-}
-
 /** Podman keeps its runtime state in this folder, and accepts at most 50 characters for the path. */
 export function runningFolder(folder: string): string {
   return `/run/inxt-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`
 }
 
-/** Podman refuses a store that was made at another path. It has only images, which are imported again. */
-async function dropMovedStore(folder: string): Promise<void> {
-  const file = join(folder, 'store-path')
-  const before = await readFile(file, 'utf8').catch(() => folder)
-  if (before !== folder) await rm(join(folder, 'store'), { recursive: true, force: true })
-  await writeFile(file, folder)
-}
+/** Its methods fail with Fault app/failed, which has what Podman says. */
+export class Podman {
+  /** Release 42b76520 kept the data in volumes of Podman. This folder has one for each of them. */
+  readonly volumesFolder: string
+  readonly #folder: string
+  readonly #store: string
+  readonly #options: readonly string[]
+  readonly #env: NodeJS.ProcessEnv
+  /** A command that outlives the edge would leave mounts behind. */
+  readonly #commands = new Set<Promise<unknown>>()
+  #guard: ChildProcess | undefined
+  #isClosed = false
 
-/** Faults tool/missing, and `app/failed` with what Podman says. */
-export async function openPodman(folder: string): Promise<Podman> {
-  const problem = await containerProblem()
-  if (problem !== undefined) throw new Fault('tool/missing', problem)
-  await mkdir(folder, { recursive: true })
-  await dropMovedStore(folder)
-  const file = join(folder, 'containers.conf')
-  await writeFile(file, settings)
-  const running = runningFolder(folder)
-  // crun refuses machines with both versions of control groups.
-  const runtime = (await pathOf('runc')) === undefined ? [] : ['--runtime', 'runc']
-  const common = ['--root', join(folder, 'store'), '--runroot', running, ...runtime]
-  const env = { PATH: process.env['PATH'], HOME: folder, CONTAINERS_CONF: file }
-  const store = join(folder, 'store')
-  /** These scripts run one at a time, or one would remove state that another uses. */
-  const scriptOf = (script: string, words: readonly string[]) => ({
-    words: ['flock', join(folder, 'lock'), 'sh', '-c', script, running, store, ...words, ...common],
-    env,
-  })
-  const runScript = async (script: string, words: readonly string[]): Promise<void> => {
-    const { code, stderr } = await execute(scriptOf(script, words).words, env)
-    if (code !== 0) throw new Fault('app/failed', `podman: ${stderr.trim().slice(-500)}`)
+  /** Removes the containers of an earlier run. Further fault: tool/missing. */
+  static async open(folder: string): Promise<Podman> {
+    const problem = await containerProblem()
+    if (problem !== undefined) throw new Fault('tool/missing', problem)
+    // Podman runs in other working folders.
+    const podman = new Podman(resolve(folder))
+    await mkdir(folder, { recursive: true })
+    await writeFile(join(folder, 'containers.conf'), settings)
+    if (existsSync(podman.#store)) {
+      await podman.#dropMovedStore()
+      await podman.#runScript(removal, ['0', '--all'])
+    }
+    return podman
   }
-  const commands = createCommands()
-  const podman = (
-    words: readonly string[],
-    where: { signal?: AbortSignal; cwd?: string } = {},
-  ): Promise<string> => commands.run(() => runPodman(words, where))
-  const runPodman = async (
-    words: readonly string[],
-    where: { signal?: AbortSignal; cwd?: string } = {},
-  ): Promise<string> => {
+
+  private constructor(folder: string) {
+    this.#folder = folder
+    this.#store = join(folder, 'store')
+    this.volumesFolder = join(this.#store, 'volumes')
+    // crun refuses machines with both versions of control groups.
+    const runtime = isInstalled('runc') ? ['--runtime', 'runc'] : []
+    this.#options = ['--root', this.#store, '--runroot', runningFolder(folder), ...runtime]
+    this.#env = { PATH: process.env['PATH'], HOME: folder, CONTAINERS_CONF: join(folder, 'containers.conf') }
+  }
+
+  /** `reference` is within `from`, such as `oci:images/web`. Returns the id of the image. Fault bytes/too-large. */
+  async importImage(from: string, reference: string, bytesMax: number): Promise<string> {
+    // A small archive can unpack to any size, so the import ends when the disk has lost too much.
+    const before = await freeBytes(this.#folder)
+    const over = new AbortController()
+    const timer = setInterval(async () => {
+      if (before - (await freeBytes(this.#folder)) > bytesMax) over.abort()
+    }, 500)
     try {
-      const { stdout } = await run('podman', [...common, ...words], {
-        timeout: commandMs,
-        maxBuffer: outputBytesMax,
-        ...where,
-        env,
-      })
-      return stdout.trim()
+      const output = await this.#run(['pull', '--quiet', reference], { signal: over.signal, cwd: from })
+      const id = output.split('\n').at(-1)!
+      // An archive chooses its names. With that of Podman's pause image, it would run in the pods of others.
+      await this.#run(['untag', id])
+      return id
     } catch (error) {
-      // Everybody can read this text, and the message of the error has the command line with private values.
-      const text = (error as { stderr?: string }).stderr?.trim() || 'it did not finish'
-      throw new Fault('app/failed', `podman ${words[0]}: ${text.split('\n').at(-1)!.slice(0, 500)}`)
+      if (!over.signal.aborted) throw error
+      throw new Fault('bytes/too-large', `the images take more than ${bytesMax} bytes when they are unpacked`)
+    } finally {
+      clearInterval(timer)
     }
   }
-  const inspect = (field: string, ...containers: string[]): Promise<string> =>
-    podman(['container', 'inspect', '--format', `{{.${field}}}`, ...containers])
-  return {
-    importImage: (from, reference, bytesMax) => importImage(podman, folder, from, reference, bytesMax),
-    async create(pod) {
-      const { name, services, prepare } = pod
-      const network = ['--share', 'net', '--network', 'none', '--no-hosts']
-      await podman(['pod', 'create', '--name', name, ...network, '--uidmap', users, '--gidmap', users])
-      await podman(['pod', 'start', name])
-      const infra = await podman(['pod', 'inspect', '--format', '{{.InfraContainerID}}', name])
-      const pid = Number(await inspect('State.Pid', infra))
-      await prepare(pid)
-      for (const service of services) await podman(createWords(pod, service))
-      return pid
-    },
-    async start(pod, service, connect) {
-      await podman(['init', containerName(pod, service)])
-      const pid = Number(await inspect('State.Pid', containerName(pod, service)))
-      await connect(pid)
-      await podman(['start', containerName(pod, service)])
-      return pid
-    },
-    async exitOf(pod, service) {
-      const code = Number(await podman(['wait', containerName(pod, service)]))
-      return {
-        code,
-        isOutOfMemory: (await inspect('State.OOMKilled', containerName(pod, service))) === 'true',
+
+  /** Starts no program yet. Returns the process whose network is that of the application. */
+  async create(pod: Pod): Promise<number> {
+    const { name, services, prepare } = pod
+    if (!this.#isClosed) this.#guard ??= this.#startGuard()
+    const network = ['--share', 'net', '--network', 'none', '--no-hosts']
+    await this.#run(['pod', 'create', '--name', name, ...network, '--uidmap', users, '--gidmap', users])
+    await this.#run(['pod', 'start', name])
+    const infra = await this.#run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', name])
+    const pid = Number(await this.#inspect('State.Pid', infra))
+    await prepare(pid)
+    for (const service of services) await this.#run(createWords(pod, service))
+    return pid
+  }
+
+  /** Calls `connect` before the program of the service runs. Returns its process. */
+  async start(pod: string, service: string, connect: (pid: number) => Promise<void>): Promise<number> {
+    const container = containerName(pod, service)
+    await this.#run(['init', container])
+    const pid = Number(await this.#inspect('State.Pid', container))
+    await connect(pid)
+    await this.#run(['start', container])
+    return pid
+  }
+
+  /** Waits until the program of a service has ended. */
+  async exitOf(pod: string, service: string): Promise<Exit> {
+    const container = containerName(pod, service)
+    const code = Number(await this.#run(['wait', container]))
+    return { code, isOutOfMemory: (await this.#inspect('State.OOMKilled', container)) === 'true' }
+  }
+
+  /** Ends the programs, each with its own signal and time. */
+  async stop(pod: string, services: readonly string[]): Promise<void> {
+    // Podman reports an error now and then while it cleans up after a program. `remove` ends whatever is left.
+    await Promise.allSettled(services.map(name => this.#run(['stop', '--ignore', containerName(pod, name)])))
+  }
+
+  /** Returns the folders with the files that the containers have written outside their volumes. */
+  async layersOf(pod: string, services: readonly string[]): Promise<string[]> {
+    const names = services.map(service => containerName(pod, service))
+    return (await this.#inspect('GraphDriver.Data.UpperDir', ...names)).split('\n')
+  }
+
+  /** Succeeds also if the pod does not exist. */
+  remove(pod: string): Promise<void> {
+    return this.#track(() => this.#runScript(podRemoval, ['2', pod]))
+  }
+
+  /** The figures count from the start of each container. */
+  async usage(): Promise<ContainerUsage[]> {
+    const lines = await this.#run(['stats', '--no-stream', '--format', usageFormat])
+    return lines.split('\n').flatMap(usageOf)
+  }
+
+  /** Runs a command in the container of a service. */
+  execute(
+    pod: string,
+    service: string,
+    command: readonly string[],
+    timeoutMs?: number,
+  ): Promise<CommandResponse> {
+    const words = ['podman', ...this.#options, 'exec', containerName(pod, service), ...command]
+    return execute(words, this.#env, timeoutMs)
+  }
+
+  /** Starts a command with standard input, and without limits of time and output. */
+  attach(pod: string, { service, command, hasTerminal, size }: Command): ChildProcessWithoutNullStreams {
+    const env = this.#env
+    const options = ['--interactive', '--detach-keys=', ...(hasTerminal ? ['--tty'] : [])]
+    const words = [...this.#options, 'exec', ...options, containerName(pod, service), ...command]
+    if (!hasTerminal || size === undefined) return spawn('podman', words, { env })
+    // Podman takes the size from its own terminal, which `script` provides.
+    const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(words)}`
+    return spawn('script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null'], { env })
+  }
+
+  /** Passes the folder with the files of an image to `read`. */
+  async withImage(id: string, read: (folder: string) => Promise<void>): Promise<void> {
+    await read(await this.#run(['image', 'mount', id])).finally(() => this.#run(['image', 'unmount', id]))
+  }
+
+  async removeVolumes(names: readonly string[]): Promise<void> {
+    // Podman no longer knows the volumes of a store that was moved.
+    if (names.length > 0) await this.#run(['volume', 'rm', '--force', ...names]).catch(withoutFault)
+    for (const name of names) await rm(join(this.volumesFolder, name), { recursive: true, force: true })
+  }
+
+  /** Removes the images that no container uses. If no pod is left, it also removes Podman's runtime state. */
+  async prune(): Promise<void> {
+    await this.#run(['image', 'prune', '--all', '--force'])
+    await this.#track(() => this.#runScript(tidying, []))
+  }
+
+  /** Waits for running commands, and removes all containers and the runtime state. Later commands fail. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.allSettled(this.#commands)
+    if (existsSync(this.#store)) await this.#runScript(removal, ['0', '--all'])
+    this.#guard?.kill()
+  }
+
+  /** Podman refuses a store that was made at another path. Images are imported again, but volumes must stay. */
+  async #dropMovedStore(): Promise<void> {
+    const { stderr } = await execute(['podman', ...this.#options, 'pod', 'ls', '--quiet'], this.#env)
+    if (!stderr.includes('database configuration mismatch')) return
+    await unmount(join(this.#store, 'overlay'))
+    for (const name of await readdir(this.#store))
+      if (name !== 'volumes') await rm(join(this.#store, name), { recursive: true, force: true })
+  }
+
+  /** The edge holds the input of this shell open. So it removes the containers if the edge is killed. */
+  #startGuard(): ChildProcess {
+    const words = ['-c', 'read line; exec "$@"', 'sh', ...this.#scriptWords(removal, ['2', '--all'])]
+    const guard = spawn('sh', words, { env: this.#env, detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
+    guard.on('error', () => (this.#guard = undefined)).unref()
+    ;(guard.stdin as Socket | undefined)?.unref()
+    return guard
+  }
+
+  /** These scripts run one at a time, or one would remove state that another uses. */
+  #scriptWords(script: string, words: readonly string[]): string[] {
+    const places = [runningFolder(this.#folder), this.#store]
+    return ['flock', join(this.#folder, 'lock'), 'sh', '-c', script, ...places, ...words, ...this.#options]
+  }
+
+  async #runScript(script: string, words: readonly string[]): Promise<void> {
+    const { code, stderr } = await execute(this.#scriptWords(script, words), this.#env)
+    if (code !== 0) throw new Fault('app/failed', `podman: ${stderr.trim().slice(-500)}`)
+  }
+
+  #inspect(field: string, ...containers: string[]): Promise<string> {
+    return this.#run(['container', 'inspect', '--format', `{{.${field}}}`, ...containers])
+  }
+
+  #run(words: readonly string[], where?: { signal: AbortSignal; cwd: string }): Promise<string> {
+    const options = { timeout: commandMs, maxBuffer: outputBytesMax, ...where, env: this.#env }
+    return this.#track(async () => {
+      try {
+        return (await run('podman', [...this.#options, ...words], options)).stdout.trim()
+      } catch (error) {
+        // Everybody can read this text, and the message of the error has the command line with private values.
+        const text = (error as { stderr?: string }).stderr?.trim() || 'it did not finish'
+        throw new Fault('app/failed', `podman ${words[0]}: ${text.split('\n').at(-1)!.slice(0, 500)}`)
       }
-    },
-    async stop(pod, services) {
-      // Podman reports an error now and then while it cleans up after a program. `remove` ends whatever is left.
-      await Promise.allSettled(
-        services.map(service => podman(['stop', '--ignore', containerName(pod, service)])),
-      )
-    },
-    async layersOf(pod, services) {
-      const names = services.map(service => containerName(pod, service))
-      return (await inspect('GraphDriver.Data.UpperDir', ...names)).split('\n')
-    },
-    remove: name => commands.run(() => runScript(podRemoval, ['2', name])),
-    removal: pod => scriptOf(removal, ['2', pod]),
-    async usage() {
-      const lines = await podman(['stats', '--no-stream', '--format', usageFormat])
-      return lines.split('\n').flatMap(usageOf)
-    },
-    execute: (pod, service, command, timeoutMs) =>
-      execute(['podman', ...common, 'exec', containerName(pod, service), ...command], env, timeoutMs),
-    attach(pod, { service, command, hasTerminal, size }) {
-      const options = ['--interactive', '--detach-keys=', ...(hasTerminal ? ['--tty'] : [])]
-      const words = [...common, 'exec', ...options, containerName(pod, service), ...command]
-      if (!hasTerminal || size === undefined) return spawn('podman', words, { env })
-      // Podman takes the size from its own terminal, which `script` provides.
-      const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(words)}`
-      return spawn('script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null'], { env })
-    },
-    async withImage(id, read) {
-      await read(await podman(['image', 'mount', id])).finally(() => podman(['image', 'unmount', id]))
-    },
-    volumesFolder: join(store, 'volumes'),
-    async removeVolumes(names) {
-      if (names.length > 0) await podman(['volume', 'rm', '--force', ...names])
-    },
-    async prune() {
-      await podman(['image', 'prune', '--all', '--force'])
-      await commands.run(() => runScript(tidying, []))
-    },
-    removeAll: () => runScript(removal, ['0', '--all']),
-    async close() {
-      await commands.end()
-      await runScript(removal, ['0', '--all'])
-    },
+    })
   }
-}
 
-/** A command that outlives the edge would leave mounts behind. */
-function createCommands() {
-  const running = new Set<Promise<unknown>>()
-  let isEnded = false
-  return {
-    async run<T>(command: () => Promise<T>): Promise<T> {
-      if (isEnded) throw new Fault('app/failed', 'the edge is shutting down')
-      const result = command()
-      running.add(result)
-      return result.finally(() => running.delete(result))
-    },
-    async end(): Promise<void> {
-      isEnded = true
-      await Promise.allSettled(running)
-    },
+  async #track<T>(command: () => Promise<T>): Promise<T> {
+    if (this.#isClosed) throw new Fault('app/failed', 'the edge is shutting down')
+    const result = command()
+    this.#commands.add(result)
+    return result.finally(() => this.#commands.delete(result))
   }
-}
-
-/** A small archive can unpack to any size, so the import ends when the disk has lost too much. */
-async function importImage(
-  podman: (words: readonly string[], where?: { signal: AbortSignal; cwd: string }) => Promise<string>,
-  folder: string,
-  from: string,
-  reference: string,
-  bytesMax: number,
-): Promise<string> {
-  const before = await freeBytes(folder)
-  const over = new AbortController()
-  const timer = setInterval(async () => {
-    if (before - (await freeBytes(folder)) > bytesMax) over.abort()
-  }, 500)
-  try {
-    const output = await podman(['pull', '--quiet', reference], { signal: over.signal, cwd: from })
-    const id = output.split('\n').at(-1)!
-    // An archive chooses its names. With that of Podman's pause image, it would run in the pods of others.
-    await podman(['untag', id])
-    return id
-  } catch (error) {
-    if (!over.signal.aborted) throw error
-    throw new Fault('bytes/too-large', `the images take more than ${bytesMax} bytes when they are unpacked`)
-  } finally {
-    clearInterval(timer)
-  }
-}
-
-/** Quotes words for a shell. */
-export function shellLine(words: readonly string[]): string {
-  return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
 }
 
 function containerName(pod: string, service: string): string {

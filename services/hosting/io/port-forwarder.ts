@@ -1,17 +1,16 @@
 // A process of its own in the network of an application: passes connections of a Unix socket on to a port there, and
 // those of some ports there on to a socket of the edge (links.ts).
 //
-// The network has no link to the machine, so there is no other way in or out. If the edge that started it is
-// killed, the process removes the containers, which nobody else would do, and ends. It also keeps the application
-// within its bandwidth.
+// The network has no link to the machine, so there is no other way in or out. The process also keeps the application
+// within its bandwidth. It ends with the edge that started it.
 
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { createPacer } from '../limit-byte-rate.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
-const [bytesPerS, path, addresses, port, outPath = '', listeners = '', ...removal] = process.argv.slice(2)
+const [bytesPerS, path, addresses, port, outPath = '', listeners = ''] = process.argv.slice(2)
+process.on('disconnect', () => process.exit())
 
 const [incomingPace, outgoingPace] = [createPacer(Number(bytesPerS)), createPacer(Number(bytesPerS))]
 
@@ -32,8 +31,3 @@ const waysOut = (listeners.match(/[^,]+/g) ?? []).map((listener, i) => {
 })
 await Promise.all([server.listen(path), ...waysOut].map(one => once(one, 'listening')))
 process.send?.('ready')
-process.on('disconnect', () => {
-  for (const one of [server, ...waysOut]) one.close()
-  const [program, ...words] = removal as [string, ...string[]]
-  spawn(program, words, { stdio: 'ignore' }).once('close', () => process.exit())
-})

@@ -3,9 +3,10 @@
 // The key of an offer changes with what is free. It is kept in a file, so that a process that starts again can withdraw
 // the offer of the one before.
 
-import { access, mkdir, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -20,21 +21,16 @@ import { type PriceName, parsePrices } from '../../../registry-contract/payments
 import type { Peers } from '../../host.ts'
 import { imageArchitecture } from '../placement.ts'
 
-export interface OfferPublication {
-  publish(offer: Offer): void
-  /** Resolves when other edges have what was published last. */
-  settled(): Promise<unknown>
-  withdraw(): Promise<void>
-}
-
 const ttlMs = 60 * 60_000
+/** These have the volumes under Podman, and the list of those in a cluster. */
+const dataNames = ['volumes', 'claims.json']
 const nothing = { processors: 0, memoryBytes: 0, cpuHourInxt: 0, gbMonthInxt: 0 }
 
+/** The returned function replaces the offer. Without an offer, it withdraws the last one. */
 export function createOfferPublication(
   { records, self: peer }: Pick<Peers, 'records' | 'self'>,
   folder: string,
-  onError: (error: unknown) => void,
-): OfferPublication {
+): (next: Offer | undefined) => Promise<void> {
   const file = join(folder, 'offer.json')
   let last: Promise<Offer | undefined> = readOffer(file)
   /** Only what was published in this run can be withdrawn, so it is published again first. */
@@ -54,28 +50,29 @@ export function createOfferPublication(
     await records.publish(keys[1]!, encodeOffer(next), ttlMs)
     await records.publish(earlierKey(peer), encodeEarlierOffer(next), ttlMs)
   }
-  const change = (next: Offer | undefined): Promise<void> => {
-    const changed = last.then(before => replace(before, next))
-    last = changed.then(() => next)
-    last.catch(() => {})
+  return next => {
+    const before = last
+    const changed = before.then(offer => replace(offer, next))
+    // A failure, such as a full disk, must not block later offers.
+    last = changed.then(
+      () => next,
+      () => before,
+    )
     return changed
-  }
-  return {
-    publish: offer => void change(offer).catch(onError),
-    withdraw: () => change(undefined),
-    settled: () => last,
   }
 }
 
-/** Withdraws the offer of an earlier run, and deletes `folder`. */
-export async function removeOffer(peers: Peers, folder: string): Promise<void> {
-  const isUsed = await access(folder).then(
-    () => true,
-    () => false,
-  )
-  if (!isUsed) return
-  await createOfferPublication(peers, folder, () => {}).withdraw()
-  await rm(folder, { recursive: true, force: true })
+/** Withdraws the offer of an earlier run. A machine without the folder has made none. */
+export async function withdrawOffer(peers: Pick<Peers, 'records' | 'self'>, folder: string): Promise<void> {
+  if (existsSync(folder)) await createOfferPublication(peers, folder)(undefined)
+}
+
+/** Withdraws the offer of an earlier run, and deletes its images. The volumes stay, because they may have no copy. */
+export async function removeOffer(peers: Pick<Peers, 'records' | 'self'>, folder: string): Promise<void> {
+  const left = (existsSync(folder) ? await readdir(folder) : []).filter(name => !dataNames.includes(name))
+  if (left.length === 0) return
+  await withdrawOffer(peers, folder)
+  for (const name of left) await rm(join(folder, name), { recursive: true, force: true })
 }
 
 /** Returns the parts of an offer that do not depend on the free room. */
@@ -94,9 +91,6 @@ export function termsOf(settings: Settings): Omit<Offer, 'processors' | 'memoryB
 
 /** Returns undefined if there is no offer in a format that this version knows. */
 async function readOffer(file: string): Promise<Offer | undefined> {
-  const json = (await readJson(file).catch(error => {
-    if (!isFault(error)) throw error
-    return undefined
-  })) as { version?: number; offer?: Offer } | undefined
+  const json = (await readJson(file).catch(withoutFault)) as { version?: number; offer?: Offer } | undefined
   return json?.version === 1 ? json.offer : undefined
 }

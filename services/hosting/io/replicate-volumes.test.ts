@@ -100,6 +100,9 @@ test('a volume has a quota, and moves with all that was written', { skip }, asyn
   await writeFile(join(folder, 'rows'), 'three rows')
   await assert.rejects(importing(Buffer.alloc(2000, 'no archive')), /data is unchanged/)
   assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'three rows')
+  // The names in an archive that a person has made need not begin with `./`.
+  await importing(execFileSync('tar', ['-C', folder, '--owner=0', '--group=0', '-cf', '-', 'rows']))
+  assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'three rows')
   await importing(archive)
   await writeFile(join(folder, 'last'), 'unconfirmed')
   await symlink('/', join(folder, '../link'))

@@ -3,7 +3,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { createReadStream, createWriteStream, existsSync } from 'node:fs'
-import { chown, mkdir, readdir, rm } from 'node:fs/promises'
+import { chown, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -23,6 +23,7 @@ import {
   type PodmanVolumes,
   removeEarlierVolumes,
 } from './earlier-copies.ts'
+import { limitBytes } from './limit-bytes.ts'
 import { unmount } from './loop-disk.ts'
 import { firstUser } from './podman.ts'
 import { archiveVolume, extractVolume, openUserNamespace } from './volume-archive.ts'
@@ -191,21 +192,10 @@ export class Volumes implements Copies, EngineVolumes {
   async #unpack(archive: Readable, folder: string): Promise<void> {
     const bytesMax = this.#host.settings['hosting.volumeBytesMax']
     const file = join(this.#folder, draftsFolder, randomUUID())
-    let bytes = 0
-    const limited = async function* (parts: AsyncIterable<Uint8Array>) {
-      for await (const part of parts) {
-        if ((bytes += part.length) > bytesMax)
-          throw new Fault(
-            'bytes/too-large',
-            `the archive has more than the ${bytesMax} bytes that this machine allows`,
-          )
-        yield part
-      }
-    }
     await mkdir(join(this.#folder, draftsFolder), { recursive: true })
     try {
-      await pipeline(archive, limited, createWriteStream(file, { mode: 0o600 }))
-      if (bytes === 0) throw new Fault('bytes/malformed', 'the archive is empty')
+      await pipeline(archive, limitBytes(bytesMax), createWriteStream(file, { mode: 0o600 }))
+      if ((await stat(file)).size === 0) throw new Fault('bytes/malformed', 'the archive is empty')
       await mkdir(folder)
       await chown(folder, firstUser, firstUser)
       using users = await openUserNamespace()

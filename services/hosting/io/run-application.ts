@@ -10,51 +10,37 @@ import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { type Application, needsOf } from '../application.ts'
 import type { Instance } from '../deployment.ts'
+import type { Launch } from '../engine.ts'
 import type { FullService } from '../sealed-services.ts'
 import { type Containers, Supervisor } from '../supervisor.ts'
 import { followLog } from './container-log.ts'
 import { readCpuMs } from './cpu-time.ts'
-import { answers, slowMs } from './entrance-check.ts'
+import { answers, EntranceHealth, slowMs } from './entrance-check.ts'
 import { type Holding, holdResponses } from './hold-responses.ts'
-import { type Internet, proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
-import { type Links, linksOf, serveWaysOut, type WayOut } from './links.ts'
+import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
+import { linksOf, type Outside, serveWaysOut, type WayOut } from './links.ts'
 import { bridgeAddress, connectService, createBridge, serviceAddress } from './pod-bridge.ts'
 import type { Podman } from './podman.ts'
 import { extractCopies } from './sealed-files.ts'
 import { WritableLayers } from './writable-layers.ts'
 
-export interface InstanceOptions {
+export interface InstanceOptions extends Launch, Outside {
   readonly podman: Podman
-  /** The name is unique among the pods of this machine. */
-  readonly pod: string
-  readonly name: string
-  readonly application: Application
   readonly services: readonly (FullService & { readonly imageId: string })[]
-  /** This folder has the published files, decrypted. */
-  readonly folder: string
   /** The containers may write this much outside their volumes. */
   readonly writtenBytesMax: number
   readonly layersFolder: string
-  /** The socket and the logs go into this folder, which must exist. */
-  readonly stateFolder: string
-  /** It is undefined if the application may not reach the Internet. */
-  readonly internet: Internet | undefined
-  readonly links: Links
   /** The limit applies to each direction. */
   readonly bytesPerSMax: number
   readonly volumeFolders: ReadonlyMap<string, string>
   /** It is undefined if responses wait for nothing. */
   readonly holding: Holding | undefined
-  readonly onBug: (error: unknown) => void
-  readonly onLine: (service: string, stream: string, text: string) => void
   readonly now: () => number
 }
 
 const program = fileURLToPath(new URL('./port-forwarder.ts', import.meta.url))
 const startMs = 10_000
 const checkIntervalMs = 1000
-/** An instance counts as failing after this many failed checks in a row. */
-const failuresMax = 3
 const diskIntervalMs = 10_000
 
 /** Faults app/failed, bytes/malformed. Nothing is left then. */
@@ -85,18 +71,16 @@ class PodInstance implements Instance {
   readonly #stopped = new AbortController()
   #watching: Promise<unknown> = Promise.resolve()
   #load: ReturnType<typeof measureLoad> | undefined
-  #state: ReturnType<Instance['state']> = 'starting'
-  #stateAt: number
-  #failures = 0
+  readonly #health: EntranceHealth
 
   constructor(options: InstanceOptions) {
-    const { podman, pod, services, application, now } = options
+    const { podman, pod, services, deployment, now } = options
     this.#options = options
     this.#names = services.map(({ name }) => name)
-    this.#stateAt = now()
+    this.#health = new EntranceHealth(now)
     this.#direct = this.#file('sock')
     this.socket = options.holding === undefined ? this.#direct : this.#file('held')
-    this.#isSealed = application.serviceKeys !== undefined
+    this.#isSealed = deployment.application.serviceKeys !== undefined
     const containers = containersOf(podman, pod, async (service, pid) => {
       if (this.#isSealed) await connectService(this.#pid, pid, this.#names.indexOf(service))
     })
@@ -104,7 +88,8 @@ class PodInstance implements Instance {
   }
 
   async open(): Promise<void> {
-    const { podman, pod, name, application, internet, holding, volumeFolders, now } = this.#options
+    const { podman, pod, internet, holding, volumeFolders, now } = this.#options
+    const { name, application } = this.#options.deployment
     const sharesLoopback = !this.#isSealed
     const hosts = this.#options.services.map(({ name, hostName, aliases, isEntrance }, i) => ({
       address: sharesLoopback ? '127.0.0.1' : serviceAddress(i),
@@ -156,22 +141,22 @@ class PodInstance implements Instance {
     const listeners = waysOut.map(({ address, port }) => `${address}:${port}`).join()
     const ways = [this.#direct, entrances, `${application.entrance.port}`, outSocket, listeners]
     const words = [`${this.#options.bytesPerSMax}`, ...ways]
-    this.#connections.defer(await forward(this.#pid, words, podman.removal(pod)))
+    this.#connections.defer(await forward(this.#pid, words))
     if (holding !== undefined)
       this.#connections.defer(await holdResponses(this.socket, this.#direct, holding))
     if (application.countMax !== undefined) this.#load = measureLoad(this.#pid, application, now)
-    this.#stateAt = now()
+    this.#health.begin('starting')
     this.#watching = this.#repeat(checkIntervalMs, () => this.#supervisor.turn())
     void this.#repeat(checkIntervalMs, () => this.#checkEntrance())
     void this.#repeat(diskIntervalMs, () => this.#checkDisk(layers))
   }
 
   state(): ReturnType<Instance['state']> {
-    return this.#state
+    return this.#health.state
   }
 
   stateMs(): number {
-    return this.#options.now() - this.#stateAt
+    return this.#health.stateMs
   }
 
   problem(): string {
@@ -218,15 +203,12 @@ class PodInstance implements Instance {
   }
 
   async #checkEntrance(): Promise<void> {
-    const { application, now } = this.#options
+    const { deployment, now } = this.#options
+    const { health } = deployment.application.entrance
     const askedAt = now()
-    const isHealthy = this.#supervisor.isReady && (await answers(this.#direct, application.entrance.health))
+    const isHealthy = this.#supervisor.isReady && (await answers(this.#direct, health))
     await this.#load?.measure(now() - askedAt)
-    this.#failures = isHealthy ? 0 : this.#failures + 1
-    const isFailing = this.#state === 'running' && this.#failures >= failuresMax
-    const next = isHealthy ? 'running' : isFailing ? 'failing' : this.#state
-    if (next !== this.#state) this.#stateAt = now()
-    this.#state = next
+    this.#health.add(isHealthy)
   }
 
   async #checkDisk(layers: WritableLayers): Promise<void> {
@@ -270,13 +252,12 @@ function measureLoad(pid: number, application: Application, now: () => number) {
 }
 
 /** Returns the end of the process. Fault app/failed. */
-async function forward(
-  pid: number,
-  ways: readonly string[],
-  removal: ReturnType<Podman['removal']>,
-): Promise<() => void> {
-  const words = [`--net=/proc/${pid}/ns/net`, process.execPath, program, ...ways, ...removal.words]
-  const child = spawn('nsenter', words, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'], env: removal.env })
+async function forward(pid: number, ways: readonly string[]): Promise<() => void> {
+  const words = [`--net=/proc/${pid}/ns/net`, process.execPath, program, ...ways]
+  const child = spawn('nsenter', words, {
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    env: { PATH: process.env['PATH'] },
+  })
   let text = ''
   child.stderr!.on('data', chunk => (text = `${text}${chunk}`.slice(-2000)))
   const timer = setTimeout(() => child.kill('SIGKILL'), startMs)

@@ -1,8 +1,9 @@
 // Connects the reconciler to an engine and to the disk: starts containers, measures them, and remembers their names.
 
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AppResponse, CommandResponse, SessionRequest } from '../../../base/api/hosting.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
@@ -26,13 +27,15 @@ export interface RunnerOptions extends Pick<ReconcilerOptions, 'find' | 'states'
 
 const usageIntervalMs = 30_000
 const imageFilesMax = 2000
+const imagesPrefix = 'images-'
 
 export class Runner {
   readonly #host: Host
   readonly #options: RunnerOptions
   readonly #engine: Engine
   readonly #reconciler: Reconciler
-  #lastImageWork: Promise<unknown> = Promise.resolve()
+  /** Pruning must not remove an image that no container uses yet. */
+  readonly #exclusively = createKeyedMutex()
   #measuredAt: number
 
   static async open(host: Host, options: RunnerOptions): Promise<Runner> {
@@ -40,6 +43,9 @@ export class Runner {
     // The sockets of an earlier run would keep the same application from starting.
     await rm(join(folder, 'sockets'), { recursive: true, force: true })
     await mkdir(join(folder, 'sockets'), { recursive: true })
+    // An edge that was killed during a start has left the decrypted files of the application.
+    for (const name of await readdir(folder))
+      if (name.startsWith(imagesPrefix)) await rm(join(folder, name), { recursive: true, force: true })
     const kept = (await readJson(join(folder, 'applications.json'))) as { names?: string[] } | undefined
     const runner = new Runner(host, options)
     for (const name of kept?.names ?? []) runner.#reconciler.learn(name)
@@ -62,8 +68,8 @@ export class Runner {
       ...options,
       copies: engine.copies,
       containers: {
-        start: (deployment, makeRoom) => this.#exclusively(() => this.#start(deployment, makeRoom)),
-        prune: () => this.#exclusively(() => engine.prune()),
+        start: (deployment, makeRoom) => this.#exclusively('', () => this.#start(deployment, makeRoom)),
+        prune: () => this.#exclusively('', () => engine.prune()),
       },
       async onChange(names, free) {
         await writeWhole(
@@ -130,13 +136,6 @@ export class Runner {
     return running
   }
 
-  /** Pruning must not remove an image that no container uses yet. */
-  #exclusively<T>(action: () => Promise<T>): Promise<T> {
-    const next = this.#lastImageWork.then(action)
-    this.#lastImageWork = next.catch(() => {})
-    return next
-  }
-
   async #start(deployment: Deployment, makeRoom: () => Promise<void>): Promise<Running> {
     const { settings, sites, date, log } = this.#host
     const { folder } = this.#options
@@ -145,7 +144,7 @@ export class Runner {
     if (problem !== undefined) throw new Fault('app/failed', problem)
     const pod = `${name}-${root.slice(-8).toLowerCase()}`
     const bytesMax = settings['hosting.imageBytesMax']
-    const images = await mkdtemp(join(folder, 'images-'))
+    const images = await mkdtemp(join(folder, imagesPrefix))
     try {
       const limits = { bytesMax, filesMax: imageFilesMax }
       await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images, limits)

@@ -16,7 +16,7 @@ import {
   servicesFile,
 } from '../sealed-services.ts'
 import { firstUser } from './podman.ts'
-import { decryptArchive, encryptArchive, extractVolume } from './volume-archive.ts'
+import { asRootOf, decryptArchive, encryptArchive, extractVolume } from './volume-archive.ts'
 
 /** Encrypts the private files below `folder` in place. */
 export async function sealFiles(folder: string, key: Uint8Array, hasPrivateImages: boolean): Promise<void> {
@@ -75,14 +75,13 @@ export async function extractCopies(
       throw new Fault('bytes/malformed', `the copy ${entry} of the application is no file or folder`)
     // The users of the publisher's machine mean nothing here. MySQL ignores files that everybody may write.
     const script = `chmod -R a+rX,a-s "$0"${isReadOnly ? '' : ' && find "$0" -type d -exec chmod a+w {} +'}`
-    const user = ['--user', '--target', `${pid}`, '--setuid', '0', '--setgid', '0']
-    await promisify(execFile)('nsenter', [...user, 'sh', '-c', script, `./${entry}`], { cwd: to }).catch(
-      cause => {
-        throw new Fault('app/failed', `the copy ${entry} of the application cannot be made readable`, {
-          cause,
-        })
-      },
-    )
+    await promisify(execFile)('nsenter', [...asRootOf(pid), 'sh', '-c', script, `./${entry}`], {
+      cwd: to,
+    }).catch(cause => {
+      throw new Fault('app/failed', `the copy ${entry} of the application cannot be made readable`, {
+        cause,
+      })
+    })
   }
   // The archive has replaced the mode of the folder.
   await chmod(to, 0o700)

@@ -15,7 +15,9 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault } from '../../../base/fault.ts'
+import { limitBytes } from './limit-bytes.ts'
 import { firstUser, userCount } from './podman.ts'
+import { endOf } from './run-tool.ts'
 
 const version = 1
 const headBytes = 13
@@ -43,8 +45,8 @@ export async function archiveVolume(
   folder: string,
   read: (archive: Readable) => Promise<void>,
 ): Promise<void> {
-  const child = tarIn(pid, folder, ['--create', '--sparse'])
-  await Promise.all([read(child.stdout), endOf(child)]).finally(() => child.kill())
+  const child = tarIn(pid, folder, ['--create', '--sparse', '.'])
+  await Promise.all([read(child.stdout), endOf(child, tarFailure)]).finally(() => child.kill())
 }
 
 /** Makes a copy of an archive in `folder`, and returns its hash, which is the name of the file. */
@@ -80,7 +82,7 @@ export async function decryptArchive(
   bytesMax: number,
 ): Promise<void> {
   const { size } = await stat(copy)
-  const file = await open(copy, 'r')
+  await using file = await open(copy, 'r')
   try {
     const ends = Buffer.alloc(headBytes + tagBytes)
     await file.read(ends, 0, headBytes, 0)
@@ -88,23 +90,13 @@ export async function decryptArchive(
     if (size < headBytes + tagBytes || ends[0] !== version) throw malformed()
     const decipher = createDecipheriv('aes-256-gcm', key, ends.subarray(1, headBytes))
     decipher.setAuthTag(ends.subarray(headBytes))
-    const limited = async function* (parts: AsyncIterable<Uint8Array>) {
-      let left = bytesMax
-      for await (const part of parts) {
-        left -= part.length
-        if (left < 0)
-          throw new Fault('bytes/too-large', `the copy of a volume has more than ${bytesMax} bytes`)
-        yield part
-      }
-    }
+    const limited = limitBytes(bytesMax, 'the copy of a volume')
     const input = createReadStream(copy, { start: headBytes, end: size - tagBytes - 1 })
     await pipeline(input, decipher, createGunzip(), limited, createWriteStream(archive, { mode: 0o600 }))
   } catch (error) {
     await rm(archive, { force: true })
     if (error instanceof Fault) throw error
     throw malformed()
-  } finally {
-    await file.close()
   }
 }
 
@@ -119,23 +111,23 @@ export async function extractVolume(
   child.stdout.resume()
   // tar ends after the last file, before it has read the zeros behind it. Its exit code says whether it worked.
   const written = pipeline(archive, child.stdin).catch(() => {})
-  await Promise.all([written, endOf(child)])
+  await Promise.all([written, endOf(child, tarFailure)])
 }
 
 function malformed(): Fault {
   return new Fault('bytes/malformed', 'the copy of a volume has another key, or was changed')
 }
 
+/** With these options, `nsenter` runs a program as root of the application. */
+export function asRootOf(pid: number): string[] {
+  return ['--user', '--target', `${pid}`, '--setuid', '0', '--setgid', '0']
+}
+
 function tarIn(pid: number, folder: string, words: readonly string[]) {
-  const user = ['--user', '--target', `${pid}`, '--setuid', '0', '--setgid', '0']
-  const all = [...user, 'tar', ...words, '--numeric-owner', '--file', '-', '.']
+  const all = [...asRootOf(pid), 'tar', '--numeric-owner', '--file', '-', ...words]
   return spawn('nsenter', all, { cwd: folder })
 }
 
-/** Rejects with Fault app/failed. */
-async function endOf(child: ReturnType<typeof tarIn>): Promise<void> {
-  let text = ''
-  ;(child.stderr as Readable).on('data', part => (text = `${text}${part}`.slice(-500)))
-  const [code] = await once(child, 'close')
-  if (code !== 0) throw new Fault('app/failed', `the files of a volume cannot be copied: ${text.trim()}`)
+function tarFailure(text: string): string {
+  return `the files of a volume cannot be copied: ${text.slice(-500)}`
 }

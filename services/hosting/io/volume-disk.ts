@@ -9,7 +9,6 @@
 
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs'
 import { lstat, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,7 +19,8 @@ import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import type { Vote } from '../../lease.ts'
 import { type Copy, type CopyStore, copy } from '../volume-replica.ts'
-import { lastWords, type MountedDisk, mountDisk, runTool } from './loop-disk.ts'
+import { type MountedDisk, mountDisk } from './loop-disk.ts'
+import { endOf, lastWords, runTool } from './run-tool.ts'
 
 const state = v.object({
   version: v.literal(2),
@@ -152,7 +152,10 @@ export class VolumeDisk implements CopyStore {
     try {
       // Another machine chooses the paths in the stream, so the program sees the copies only.
       const child = spawn('btrfs', ['--quiet', 'receive', '--chroot', this.#path('copies')])
-      const [sent, received] = await Promise.allSettled([pipeline(stream.parts, child.stdin), endOf(child)])
+      const [sent, received] = await Promise.allSettled([
+        pipeline(stream.parts, child.stdin),
+        endOf(child, btrfsFailure),
+      ])
       if (sent.status === 'rejected' && sent.reason instanceof Fault) throw sent.reason
       if (received.status === 'rejected') throw received.reason
       if (sent.status === 'rejected') throw new Fault('net/unreachable', 'the copy has broken off')
@@ -176,7 +179,7 @@ export class VolumeDisk implements CopyStore {
       await this.#mount()
       const parent = base === undefined ? [] : ['-p', await this.#pathOf(base.id)]
       const child = spawn('btrfs', ['--quiet', 'send', ...parent, await this.#pathOf(copy.id)])
-      const ended = endOf(child)
+      const ended = endOf(child, btrfsFailure)
       ended.catch(() => {})
       // Without a listener, Node.js drops the unread output of a program that has ended.
       const output = child.stdout.on('readable', () => {})
@@ -335,14 +338,10 @@ function btrfs(...words: readonly string[]): Promise<string> {
   return runTool('btrfs', '--quiet', ...words)
 }
 
-function newId(): string {
-  return randomBytes(8).toString('hex')
+function btrfsFailure(text: string): string {
+  return `btrfs: ${lastWords(text)}`
 }
 
-/** Rejects with Fault app/failed. */
-async function endOf(child: ReturnType<typeof spawn>): Promise<void> {
-  let text = ''
-  child.stderr!.on('data', part => (text = `${text}${part}`.slice(-1000)))
-  const [code] = await once(child, 'close')
-  if (code !== 0) throw new Fault('app/failed', `btrfs: ${lastWords(text)}`)
+function newId(): string {
+  return randomBytes(8).toString('hex')
 }

@@ -5,7 +5,8 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, rm, symlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { diskProblem, mountDisk, runTool, unmount } from './loop-disk.ts'
+import { diskProblem, mountDisk, unmount } from './loop-disk.ts'
+import { runTool } from './run-tool.ts'
 
 export class WritableLayers implements AsyncDisposable {
   /** Further files that the containers may write belong into this folder. */

@@ -96,7 +96,6 @@ export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | '
       if (services.some(other => mentions(other, host) && other !== service)) problems.push(`${key}: ${what}`)
       else if (services.length > 1) notes.push(`${key}: ${what}`)
     }
-    if (service.externalLinks?.length) problems.push(`${key}.external_links: a cluster has no links`)
     if (stopSignal !== '') notes.push(`${key}.stop_signal: a cluster sends the signal of the image`)
     for (const { path, isReadOnly } of service.copies)
       if (!isReadOnly) notes.push(`${key}.volumes: ${path} is read-only in a cluster`)
