@@ -163,6 +163,16 @@ test('a proof is used for five seconds, and for longer if nobody can make a new 
   assert.equal(state.proofs, 2)
 })
 
+test('a proof is forgotten after a week without a new one', async () => {
+  const { ask, state, clock, names } = setUp({ hasEdges: false })
+  await ask('mysite.inxt A')
+  state.endpoint = false
+  clock.advance(6 * 86_400_000)
+  assert.match(await ask('mysite.inxt A'), /^NOERROR/)
+  clock.advance(86_400_000)
+  assert.deepEqual([await ask('mysite.inxt A'), names.latest('mysite')], ['SERVFAIL', undefined])
+})
+
 test('a flood of names that do not exist leaves room for a name that was answered before', async () => {
   const { ask, state, clock, names } = setUp()
   await ask('mysite.inxt A')

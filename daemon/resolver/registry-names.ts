@@ -126,6 +126,8 @@ export class RegistryNames {
     if (earlier !== undefined && ageMs < freshMs) return earlier
     if (!isLabel(label)) throw new Fault('name/invalid', `${JSON.stringify(label)} is not a label.`)
     const proving = this.#proofs.join(label, () => this.#prove(label))
+    // The gateway serves the latest proof, even if this one fails.
+    if (ageMs >= keptMs) this.#names.delete(label)
     if (earlier === undefined || ageMs >= keptMs) return proving
     // Without a network, requests may take longer to fail than clients wait.
     return (await within(clock, patienceMs, proving).catch(withoutFault)) ?? earlier
