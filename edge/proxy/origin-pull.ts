@@ -68,6 +68,10 @@ function notForwarded(what: string): IngressResponse {
 }
 
 const sitesMax = 1000
+/** An edge that is cut off uses a response for this long. It may be the last edge, so it must still spare the origin. */
+const cutOffAgeS = 10
+
+type Knowledge = boolean | 'cut off'
 
 export function createOriginPull(options: OriginPullOptions): OriginPull {
   const { storeOf, otherEdges, meter, tenureOf = label => label } = options
@@ -92,7 +96,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     sites.set(tenure, site)
     return site
   }
-  const forward = (context: RequestContext, target: OriginTarget, knowsPurges: boolean): Answer => {
+  const forward = (context: RequestContext, target: OriginTarget, knowsPurges: Knowledge): Answer => {
     const { request } = context
     const { origin, paths } = target
     const settings = required(context, 'rules').proxy?.origins.get(origin)
@@ -113,8 +117,10 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
   return (context, target) => {
     const why = options.refuses(target.origin)
     if (why !== undefined) return notForwarded(why)
-    const knows = otherEdges?.knowsPurges() ?? true
-    return knows === true ? forward(context, target, true) : knows.then(all => forward(context, target, all))
+    const knows: Knowledge | Promise<Knowledge> = otherEdges?.knowsPurges() ?? true
+    return knows instanceof Promise
+      ? knows.then(known => forward(context, target, known))
+      : forward(context, target, knows)
   }
 }
 
@@ -122,7 +128,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
 function changesFor(
   context: RequestContext,
   { path, alias }: OriginTarget,
-  knowsPurges: boolean,
+  knowsPurges: Knowledge,
 ): OriginChanges {
   const { method, fields } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
@@ -130,7 +136,10 @@ function changesFor(
   if (method !== 'GET' && method !== 'HEAD') return plain
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
   const changes = rule === undefined ? plain : applyCacheRule(rule, plain)
-  return knowsPurges ? changes : { ...changes, fields: [...changes.fields, ['Cache-Control', 'no-cache']] }
+  if (knowsPurges === true) return changes
+  // The first of two equal directives counts.
+  const control = knowsPurges === false ? 'no-cache' : `max-age=${cutOffAgeS}`
+  return { ...changes, fields: [['Cache-Control', control], ...changes.fields] }
 }
 
 /** Content-Encoding in `_headers` describes published files. */

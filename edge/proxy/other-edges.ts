@@ -6,8 +6,11 @@ import type { Origin } from './origin-messages.ts'
 export interface OtherEdges {
   /** Calls `apply` with each purge, before the edge confirms it. */
   onPurge(apply: (label: string, purge: Purge) => void): void
-  /** Whether this edge knows all purges. It returns a promise only if it has to ask other edges first. */
-  knowsPurges(): true | Promise<boolean>
+  /**
+   * Whether this edge knows all purges. It returns a promise only if it has to ask other edges first, and 'cut off' if
+   * it has reached none of them for long.
+   */
+  knowsPurges(): true | 'cut off' | Promise<boolean>
   /**
    * Returns the way to the shield of an origin, or undefined if this edge must contact the origin itself. `choice` is
    * the address of an edge, or true for the one nearest to the origin.

@@ -129,6 +129,16 @@ describe('a purge', () => {
     const { send } = await startEdge(t, { origin, otherEdges, cache: [{ path: '/*', ignoreReloads: true }] })
     for (const isHit of [false, true, false]) assert.equal((await send('/')).isHit, isHit)
   })
+
+  test('takes effect within ten seconds at an edge that is cut off', async t => {
+    const { url: origin } = await startOrigin(t, (_, to) => to.writeHead(200, hour).end())
+    let passedMs = 0
+    const pull = { now: () => Date.now() + passedMs }
+    const { send } = await startEdge(t, { origin, pull, otherEdges: { knowsPurges: () => 'cut off' } })
+    for (const isHit of [false, true]) assert.equal((await send('/')).isHit, isHit)
+    passedMs = 11_000
+    assert.equal((await send('/', { headers: { 'cache-control': 'max-age=60' } })).isHit, false)
+  })
 })
 
 describe('compression', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Peer } from '../host.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { Purges } from './purges.ts'
 import { TestExchange } from './testing-exchange.ts'
@@ -8,8 +9,12 @@ function bench() {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
   const exchange = new TestExchange()
+  const registered: Peer[] = []
   const start = (number: number) => {
-    const host = network.start(number, { peers: { nearest: (edges, count) => edges.slice(0, count) } })
+    const host = network.start(number, {
+      peers: { nearest: (edges, count) => edges.slice(0, count), registered: () => registered },
+    })
+    registered.push(host.peers.members().at(-1)!)
     const purges = new Purges(host, exchange.of(host))
     const applied: string[] = []
     purges.onPurge((label, { urls, all }) => applied.push(`${label} ${all ? 'all' : urls}`))
@@ -17,11 +22,11 @@ function bench() {
   }
   const edges = [start(1), start(2), start(3)] as const
   /** Lets the time pass that `promise` may need. */
-  const awaited = async <T>(promise: T | Promise<T>, ms = 4000): Promise<T> => {
+  const awaited = async <T>(promise: T, ms = 4000): Promise<Awaited<T>> => {
     await network.pass(ms)
-    return promise
+    return await promise
   }
-  return { network, exchange, edges, start, awaited }
+  return { network, exchange, registered, edges, start, awaited }
 }
 
 test('every edge removes exactly what is named, once', async () => {
@@ -55,17 +60,25 @@ test('an edge that was cut off doubts its cache, and learns of the purge from an
   assert.equal(away.purges.hasAll('shop', first.purges.recentOf('shop')), true)
 })
 
-test('an edge that reaches nobody for long serves again, and waits when an edge returns', async () => {
+test('an edge that reaches nobody for long knows that it is cut off, and waits when an edge returns', async () => {
   const { network, exchange, edges, start, awaited } = bench()
   const { purges, peer } = edges[2]
   await purges.knowsAll()
   exchange.cutOff.add(peer)
   await network.pass(15_000)
-  assert.equal(purges.knowsAll(), true)
+  assert.equal(purges.knowsAll(), 'cut off')
   start(4)
   const waiting = purges.knowsAll()
-  assert.notEqual(waiting, true)
+  assert.ok(waiting instanceof Promise)
   await awaited(waiting)
+})
+
+test('an edge that takes all others for dead is cut off, unless the network has no other', async () => {
+  const { network, registered, edges } = bench()
+  for (const number of [2, 3]) await network.stop(number)
+  assert.equal(edges[0].purges.knowsAll(), 'cut off')
+  registered.length = 1
+  assert.equal(edges[0].purges.knowsAll(), true)
 })
 
 test('a gap between two purges empties the cache of the site', async () => {

@@ -9,6 +9,7 @@ import * as v from 'valibot'
 import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
+import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
@@ -34,7 +35,7 @@ const travelMs = 1000
 /** A request waits this long for a comparison. */
 const catchUpMs = 1500
 const retryMs = 200
-/** An edge that reaches nobody for longer serves from its cache again. */
+/** After this time without a comparison, requests no longer wait for one. */
 const doubtMs = 10_000
 /** Comparisons end after this time without a request for an origin. */
 const activeMs = 600_000
@@ -94,9 +95,12 @@ export class Purges {
   }
 
   /** Returns a promise only if the edge has to ask others first. */
-  knowsAll(): true | Promise<boolean> {
+  knowsAll(): ReturnType<OtherEdges['knowsPurges']> {
     const now = (this.#usedAt = this.#host.clock.now())
-    if (now < this.#leaseEndsAt || this.#turns.size === 0 || now > this.#failingSince + doubtMs) return true
+    if (now < this.#leaseEndsAt) return true
+    // An edge cannot tell whether the others are dead, or accept purges that do not reach it.
+    if (this.#turns.size === 0) return this.#host.peers.registered().length > 1 ? 'cut off' : true
+    if (now > this.#failingSince + doubtMs) return 'cut off'
     return (this.#catchingUp ??= this.#compare(catchUpMs).finally(() => {
       this.#catchingUp = undefined
     }))
