@@ -51,11 +51,11 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   })
   if (options.folder !== undefined) await writeFiles(options.folder, files)
   warnOfExpiry(name, published)
+  await warnOfFailure(network, published)
   if (options.json) return printJson({ ...published, origin })
   const serving = published.edges.filter(({ address }) => !published.refusedBy.includes(address))
   terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(serving.length, 'edge')}`)
   printAddresses(terminal, published.urls, network)
-  await warnOfFailure(network, published)
   terminal.line(
     options.folder === undefined
       ? '\n  For cache and access rules, run this again with --folder FOLDER, and edit the files there.\n'
@@ -92,9 +92,9 @@ export async function originSettings(typed: string | undefined, options: OriginO
     publishFolder({ ...request, folder, source: { message: 'Change the origin settings' } }),
   )
   for (const note of published.ruleNotes) printWarning(note)
+  await warnOfFailure(network, published)
   if (options.json) return printJson(published)
   terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
-  await warnOfFailure(network, published)
 }
 
 /** Only a request shows whether the edges may contact the origin, and whether it answers. */
