@@ -199,10 +199,13 @@ describe('the certificate manager', () => {
   })
 
   test('a handshake waits for a limited time', async () => {
-    const { certificates, timers } = world({ obtain: () => new Promise(() => {}) })
+    const order = Promise.withResolvers<undefined>()
+    const { certificates, timers } = world({ obtain: () => order.promise })
     const waiting = certificates.find('a.example')
     for (const fire of timers) fire()
     assert.equal(await waiting, undefined)
+    order.resolve(undefined)
+    await new Promise(resolve => setImmediate(resolve))
     assert.equal(certificates.counts().waiting, 0)
   })
 

@@ -316,18 +316,14 @@ export class CertificateManager implements Certificates {
   }
 
   /** Waits for the running order, at most `waitMs`. */
-  #wait(managed: ManagedHost, waitMs: number): Promise<Certificate | undefined> {
-    const { after } = this.#options
+  async #wait(managed: ManagedHost, waitMs: number): Promise<Certificate | undefined> {
+    const late = Promise.withResolvers<void>()
+    const cancel = this.#options.after(waitMs, late.resolve)
     this.#waiting++
-    return new Promise(resolve => {
-      const end = (): void => {
-        cancel()
-        this.#waiting--
-        resolve(managed.certificate)
-      }
-      const cancel = after(waitMs, end)
-      void managed.running?.then(end)
-    })
+    await Promise.race([managed.running, late.promise])
+    this.#waiting--
+    cancel()
+    return managed.certificate
   }
 }
 
