@@ -161,10 +161,14 @@ async function createLeaf(
   return { chain: certificate.toString('pem'), key: await keyPem(keys.privateKey) }
 }
 
-/** `permittedSubtrees` of these names and of 127.0.0.0/8, in DER; every length here is below 128. */
+/** `permittedSubtrees` of these names and of 127.0.0.0/8, in DER. */
 function nameConstraints(names: readonly string[]): Uint8Array<ArrayBuffer> {
-  const wrap = (tag: number, content: Buffer): Buffer =>
-    Buffer.concat([Buffer.from([tag, content.length]), content])
+  const wrap = (tag: number, content: Buffer): Buffer => {
+    const { length } = content
+    // X.690 §8.1.3: a length above 127 follows the number of its octets.
+    const octets = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length]
+    return Buffer.concat([Buffer.from([tag, ...octets]), content])
+  }
   const dns = names.map(name => wrap(0x82, Buffer.from(name, 'latin1')))
   const loopback = wrap(0x87, Buffer.from([127, 0, 0, 0, 255, 0, 0, 0]))
   const subtrees = [...dns, loopback].map(base => wrap(0x30, base))
