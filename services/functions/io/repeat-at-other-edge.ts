@@ -29,7 +29,7 @@ const bytesMax = 64 * 1024
 const answerMs = 10_000
 
 export function withResultCheck(
-  { settings, log, meter, sites, date }: Host,
+  { settings, log, meter, sites, tenures, date }: Host,
   functions: Required<SiteFunctions>,
   { edgesOf, sentBy, pipeline, requestAt }: ResultCheckSources,
 ): SiteFunctions {
@@ -70,7 +70,7 @@ export function withResultCheck(
       const text =
         `The edge ${address} answers ${path} differently than two other edges. ` +
         'Either the function keeps state in memory, or that edge is faulty.'
-      sites.logs.add(site, { at: date(), level: 'warn', text })
+      sites.logs.add(tenures.keyOf(site), { at: date(), level: 'warn', text })
     },
     onBug: error => log.error({ err: error }, 'checking a function failed because of a bug'),
   })
