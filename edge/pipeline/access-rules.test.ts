@@ -130,3 +130,36 @@ test('the current rules protect the host of an earlier version too', async t => 
   )
   assert.equal(await statusOf('/admin/a', basic('ann:right').headers), 200)
 })
+
+test('COPY and MOVE need the password of their destination, and of all below both paths', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end())
+  const access = [
+    { path: '/dav/locked/*', except: '/dav/locked/open/*', passwordSecret: 'USERS' },
+    { path: '/archive/*', methods: 'PUT', passwordSecret: 'USERS' },
+  ]
+  const { send } = await startEdge(t, { origin, access, secrets: { USERS: 'shared' } })
+  const cases = [
+    ['/dav/a', 'http://shop.example/dav/b', 200],
+    ['/dav/a', '/dav/locked/open/a', 200],
+    ['/dav/a', 'https://shop.example/dav/locked/a', 401],
+    ['/dav/a', '/dav//%4Cocked%2Fa', 401],
+    ['/dav/a', '/dav/b/../locked/a', 401],
+    ['/dav/a', `${origin}/dav/b`, 401],
+    ['/dav/a', '/archive/a', 401],
+    ['/dav', '/copy', 401],
+    ['/copy', '/dav/', 401],
+  ] as const
+  for (const method of ['COPY', 'MOVE'])
+    for (const [path, destination, status] of cases) {
+      assert.equal((await send(path, { method, headers: { destination } })).status, status, destination)
+      const headers = { destination, ...basic(':shared').headers }
+      assert.equal((await send(path, { method, headers })).status, 200, destination)
+    }
+})
+
+test('a placeholder keeps the text beside it', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end())
+  const access = [{ path: '/*', except: '/:name.PNG', passwordSecret: 'USERS' }]
+  const { send } = await startEdge(t, { origin, access, secrets: { USERS: 'shared' } })
+  assert.deepEqual([(await send('/logo.png')).status, (await send('/salaries.csv')).status], [200, 401])
+})

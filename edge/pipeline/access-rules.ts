@@ -12,6 +12,7 @@ import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { readSecrets } from '../proxy/origin-server.ts'
+import { destinationOf, isCopyOrMove } from '../proxy/webdav-destination.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import {
@@ -23,7 +24,7 @@ import {
   withChanges,
 } from '../semantics/message.ts'
 import type { AccessRule } from '../sites/proxy-file.ts'
-import type { NumberedAccessRule } from '../sites/proxy-settings.ts'
+import type { NumberedAccessRule, ProxySettings } from '../sites/proxy-settings.ts'
 
 /** Returns the country code of an address, or undefined if it is unknown. Throws a Fault without a database. */
 export type CountryOf = (address: string) => string | undefined | Promise<string | undefined>
@@ -49,14 +50,9 @@ export function accessRules(sources: AccessSources): IngressStep {
     const { proxy } = required(context, 'rules')
     if (proxy === undefined || context.request.isForFiles) return next(context)
     if (proxy.error !== undefined) return closed(`_proxy.json is invalid: ${proxy.error}`)
-    const { method, secure } = context.request
-    const redirect = proxy.file.httpsOnly && !secure && toHttps(context, sources.httpsPort)
+    const redirect = proxy.file.httpsOnly && !context.request.secure && toHttps(context, sources.httpsPort)
     if (redirect) return redirect
-    const rules = proxy
-      .accessRulesFor(required(context, 'target').segments)
-      .filter(
-        ({ methods }) => methods?.some(one => one === method || (one === 'GET' && method === 'HEAD')) ?? true,
-      )
+    const rules = rulesFor(context, proxy)
     if (rules.length === 0) return next(context)
     if (sources.atEdge !== undefined) return sources.atEdge(context)
     return guard.refusal(context, rules).then(refusal => {
@@ -69,6 +65,19 @@ export function accessRules(sources: AccessSources): IngressStep {
     })
   }
 }
+
+/** COPY and MOVE read, write and delete whole folders at two URLs. A destination that is unknown may be any. */
+function rulesFor(context: RequestContext, proxy: ProxySettings): readonly NumberedAccessRule[] {
+  const { method } = context.request
+  const { segments } = required(context, 'target')
+  if (!isCopyOrMove(method))
+    return proxy.accessRulesFor(segments).filter(isFor(method === 'HEAD' ? ['HEAD', 'GET'] : [method]))
+  const both = [segments, destinationOf(context)?.segments ?? []].flatMap(one => proxy.accessRulesWithin(one))
+  return [...new Set(both)].filter(isFor([method, 'GET', 'PUT', 'DELETE']))
+}
+
+const isFor = (used: readonly string[]) => (rule: AccessRule) =>
+  rule.methods?.some(one => used.includes(one)) ?? true
 
 /** A proxy in front of the edge would give a shared response to visitors whom the rules refuse. */
 function asPrivate(response: IngressResponse): IngressResponse {

@@ -9,11 +9,11 @@ import { labelIn } from '../gateway/cid-subdomains.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
 import { fieldValue, type IngressResponse } from '../semantics/message.ts'
+import { withoutEmptySegments } from '../semantics/request-target.ts'
 import { mayBeHashed } from '../sites/file-cache-control.ts'
 import type { RuleCache } from '../sites/rule-files.ts'
 import { splitVersionLabel } from '../sites/version-hosts.ts'
 import { faultPage } from './handle-faults.ts'
-import { withoutEmptySegments } from './rules-and-security-headers.ts'
 
 /** Hosts that name a version pass `guard` first. Others go to `otherwise`. */
 export function versionHosts(

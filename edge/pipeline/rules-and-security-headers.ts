@@ -15,7 +15,7 @@ import {
   type IngressResponse,
   withFields,
 } from '../semantics/message.ts'
-import type { Target } from '../semantics/request-target.ts'
+import { withoutEmptySegments } from '../semantics/request-target.ts'
 import type { RuleCache, SiteRules } from '../sites/rule-files.ts'
 
 export const securityFields: readonly Field[] = [
@@ -61,10 +61,4 @@ export function rulesAndSecurityHeaders(
     content.resolve(root, target.segments.join('/'), signal).catch(() => {})
     return Promise.resolve(ruleCache.load(root, signal)).then(onward)
   }
-}
-
-/** "/a//b" means "/a/b": many programs join paths carelessly, and nginx merges slashes too. */
-export function withoutEmptySegments(target: Target): Target {
-  if (!target.segments.includes('')) return target
-  return { ...target, segments: target.segments.filter(segment => segment !== '') }
 }

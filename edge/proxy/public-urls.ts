@@ -17,6 +17,7 @@ import {
   type IngressResponse,
   withChanges,
 } from '../semantics/message.ts'
+import { foreignDestination, isCopyOrMove, withOriginDestination } from './webdav-destination.ts'
 
 export interface PublicAddress {
   /** The origin, as in URL.origin. */
@@ -45,6 +46,11 @@ export function forwardPublicly(
 ): Answer {
   const { request } = context
   const { secure, method, target } = request
+  if (isCopyOrMove(method)) {
+    const fields = withOriginDestination(context, origin)
+    if (fields === undefined) return foreignDestination()
+    changes = { ...changes, fields }
+  }
   const address = { origin, otherNames, paths, secure, authority: required(context, 'authority') }
   const interim: IngressRequest['interim'] = (status, fields) =>
     request.interim?.(status, withPublicUrls(fields, address))

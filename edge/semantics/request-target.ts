@@ -60,6 +60,12 @@ export function parseFileTarget(text: string): Target {
   return target
 }
 
+/** "/a//b" means "/a/b": many programs join paths carelessly, and nginx merges slashes too. */
+export function withoutEmptySegments(target: Target): Target {
+  if (!target.segments.includes('')) return target
+  return { ...target, segments: target.segments.filter(segment => segment !== '') }
+}
+
 /** Returns the segments as servers read them that decode a path before they split it, such as nginx. */
 export function splitAtEncodedSlashes(segments: readonly string[]): string[] {
   return segments.flatMap(segment => segment.split('/')).filter(segment => segment !== '')

@@ -1,8 +1,9 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
-import { type Pattern, parsePattern, samplePath } from './path-pattern.ts'
+import { samplePath } from './path-pattern.ts'
 import type { AccessRule } from './proxy-file.ts'
 import type { ProxySettings } from './proxy-settings.ts'
+import { patternOf } from './proxy-settings.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
 
 /** `files` are the paths of the site. */
@@ -68,8 +69,7 @@ function restricts({ allow, deny, passwordSecret }: AccessRule): boolean {
   return (allow ?? deny ?? passwordSecret) !== undefined
 }
 
-/** `path` is valid. */
-const sampleOf = (path: string): string[] => samplePath(parsePattern(path) as Pattern)
+const sampleOf = (path: string): string[] => samplePath(patternOf(path))
 
 /** Other servers read "/admin/" as a prefix, and here it is one page. A name with a dot is taken for a file. */
 function foldersLeftOpen(proxy: ProxySettings): { place: string; path: string }[] {
@@ -87,7 +87,7 @@ function overruledCachePaths(proxy: ProxySettings): string[] {
   const { cache } = proxy.file
   return cache.flatMap((rule, i) =>
     rule.path.flatMap(path => {
-      const { before, star } = parsePattern(path) as Pattern
+      const { before, star } = patternOf(path)
       const short = sampleOf(path)
       const deep = star && `${star.prefix}${'y/'.repeat(9)}y${star.suffix}`.split('/')
       const samples = [short, deep ? short.toSpliced(before.length, 1, ...deep) : short]

@@ -3,7 +3,7 @@
 // Servers differ in how they read a path: some ignore letter case, decode "%2F", or drop ";parameters". An access rule
 // therefore applies if any such reading matches its paths, and an exception counts only if every reading matches it.
 
-import { createMatcher, type Matcher, type Pattern, parsePattern } from './path-pattern.ts'
+import { createMatcher, type Matcher, type Pattern, parsePattern, samplePath } from './path-pattern.ts'
 import type { AccessRule, CacheRule, OriginEntry, ProxyFile } from './proxy-file.ts'
 
 export interface OriginSettings extends OriginEntry {
@@ -27,19 +27,24 @@ export class ProxySettings {
   readonly origins: ReadonlyMap<string, OriginSettings>
   readonly #cacheRules: readonly CacheRule[]
   readonly #cachePaths: Matcher
-  readonly #access: readonly { rule: NumberedAccessRule; paths: Matcher; exceptions: Matcher }[]
+  readonly #access: readonly {
+    rule: NumberedAccessRule
+    patterns: readonly Pattern[]
+    paths: Matcher
+    exceptions: Matcher
+  }[]
 
   constructor(file: ProxyFile, error?: string) {
     this.file = file
     this.error = error
     this.origins = new Map(Object.entries(file.origins).map(([url, entry]) => [url, settingsOf(url, entry)]))
     this.#cacheRules = file.cache.flatMap(rule => rule.path.map(() => rule))
-    this.#cachePaths = matcherOf(file.cache.flatMap(rule => rule.path))
-    this.#access = file.access.map((rule, i) => ({
-      rule: { ...rule, number: i + 1 },
-      paths: matcherOf(rule.path, folded),
-      exceptions: matcherOf(rule.except ?? [], folded),
-    }))
+    this.#cachePaths = matcherOf(file.cache.flatMap(rule => rule.path).map(patternOf))
+    this.#access = file.access.map((rule, i) => {
+      const patterns = rule.path.map(foldedPatternOf)
+      const exceptions = matcherOf((rule.except ?? []).map(foldedPatternOf))
+      return { rule: { ...rule, number: i + 1 }, patterns, paths: matcherOf(patterns), exceptions }
+    })
   }
 
   static closed(error: string): ProxySettings {
@@ -57,10 +62,24 @@ export class ProxySettings {
   accessRulesFor(segments: Segments): readonly NumberedAccessRule[] {
     if (this.#access.length === 0) return []
     const readings = readingsOf(segments)
-    const isIn = (matcher: Matcher) => (reading: Segments) => !matcher({ segments: reading }).next().done
     return this.#access
       .filter(({ paths, exceptions }) => readings.some(isIn(paths)) && !readings.every(isIn(exceptions)))
       .map(({ rule }) => rule)
+  }
+
+  /** Returns the rules for a path, and those that could apply to anything below it. */
+  accessRulesWithin(segments: Segments): readonly NumberedAccessRule[] {
+    const readings = readingsOf(segments)
+    const below = this.#access.filter(({ patterns, paths, exceptions }) =>
+      patterns.some(pattern =>
+        readings.some(reading => {
+          const depth = Math.min(reading.length, pattern.before.length)
+          const sample = [...reading, ...samplePath(pattern).slice(depth)]
+          return isIn(paths)(sample) && (depth < pattern.before.length || !isIn(exceptions)(sample))
+        }),
+      ),
+    )
+    return [...this.accessRulesFor(segments), ...below.map(({ rule }) => rule)]
   }
 }
 
@@ -73,16 +92,19 @@ function settingsOf(url: string, entry: OriginEntry): OriginSettings {
 
 const folded = (text: string): string => text.normalize('NFC').toLowerCase()
 
-/** The paths are valid. */
-function matcherOf(paths: readonly string[], change = (text: string) => text): Matcher {
-  const changed = (parts: Pattern['before']) => parts.map(({ kind, text }) => ({ kind, text: change(text) }))
-  return createMatcher(
-    paths.map(path => {
-      const { before, star, after } = parsePattern(path) as Pattern
-      const beside = star && { prefix: change(star.prefix), suffix: change(star.suffix) }
-      return { pattern: { before: changed(before), star: beside, after: changed(after) } }
-    }),
-  )
+const isIn = (matcher: Matcher) => (segments: Segments) => !matcher({ segments }).next().done
+const matcherOf = (patterns: readonly Pattern[]): Matcher =>
+  createMatcher(patterns.map(pattern => ({ pattern })))
+
+/** The path is valid. */
+export const patternOf = (path: string): Pattern => parsePattern(path) as Pattern
+
+function foldedPatternOf(path: string): Pattern {
+  const { before, star, after } = patternOf(path)
+  const ends = ({ prefix = '', suffix = '' }) => ({ prefix: folded(prefix), suffix: folded(suffix) })
+  const parts = (all: Pattern['before']) =>
+    all.map(part => ({ kind: part.kind, text: folded(part.text), ...ends(part) }))
+  return { before: parts(before), star: star && ends(star), after: parts(after) }
 }
 
 function readingsOf(segments: Segments): readonly Segments[] {

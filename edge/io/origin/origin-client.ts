@@ -14,9 +14,10 @@ import {
   type OriginFailure,
   type OriginRequest,
 } from '../../proxy/origin-messages.ts'
+import { isCopyOrMove, withAbsoluteDestination } from '../../proxy/webdav-destination.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Field } from '../../semantics/message.ts'
-import { fieldLines, hasField } from '../../semantics/message.ts'
+import { fieldLines, hasField, withChanges } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import type { Http2Origin } from './http2-origin.ts'
 import { type ConnectorOptions, createConnector, failureOf } from './origin-connector.ts'
@@ -40,8 +41,13 @@ export async function loadClient(): Promise<typeof Pool> {
   return Client
 }
 
+export interface OriginClient extends Origin {
+  /** Ends the requests in progress, or with 'finish' lets them finish. */
+  close(requests?: 'finish'): Promise<void>
+}
+
 /** Throws Fault `config/invalid` for a URL with more than scheme, host and port. */
-export function createOrigin(options: OriginOptions): Origin & { close(): Promise<void> } {
+export function createOrigin(options: OriginOptions): OriginClient {
   const { headMs, idleMs, http2, tlsName } = options
   const url = originUrl(options.url)
   const open = async (): Promise<Pool> => {
@@ -65,13 +71,18 @@ export function createOrigin(options: OriginOptions): Origin & { close(): Promis
   let multiplexed: Promise<Http2Origin> | undefined
   return {
     name: url,
-    request(request) {
+    request(given) {
+      const request = isCopyOrMove(given.method)
+        ? withChanges(given, { fields: withAbsoluteDestination(given.fields, url) })
+        : given
       if (http2 ? request.upgrade === undefined : request.body !== undefined && isGrpc(request.fields))
         return (multiplexed ??= openHttp2()).then(origin => origin.request(request))
       if (pool !== undefined) return send(pool, request, idleMs, tlsName)
       return (opening ??= open()).then(opened => send((pool = opened), request, idleMs, tlsName))
     },
-    async close() {
+    async close(requests) {
+      // Unused connections of HTTP/2 close by themselves.
+      if (requests === 'finish') return (await opening)?.close()
       ;(await multiplexed)?.close()
       await (await opening)?.destroy()
     },
