@@ -63,8 +63,12 @@ export function openOrigins(
   const isOff = settings['origin.proxy'] === 'off'
   if (isOff && openApplication === undefined) return undefined
   const options = originTimeouts(settings)
-  const left = new AbortController()
-  stack.defer(() => left.abort())
+  // Sites drop the origins of their earlier settings, so this list must not keep those in memory.
+  const opened = new Set<WeakRef<ReturnType<OpenApplication>>>()
+  const dropped = new FinalizationRegistry<WeakRef<ReturnType<OpenApplication>>>(one => opened.delete(one))
+  stack.defer(() => {
+    for (const one of opened) void one.deref()?.close()
+  })
   const { storedBytesMax, ...common } = proxyOptions(context)
   /** Counts each site's refused requests since the last log line. */
   const refused = new Map<string, number>()
@@ -100,7 +104,9 @@ export function openOrigins(
       const origin = isApplication
         ? openApplication(name)
         : createOrigin({ url, ...options, ...connection, guard })
-      left.signal.addEventListener('abort', () => void origin.close(), { once: true })
+      const reference = new WeakRef(origin)
+      opened.add(reference)
+      dropped.register(origin, reference)
       return origin
     },
   })

@@ -1,9 +1,9 @@
 // `fetch` of functions: requests to public servers, under the rules for the origins of sites.
 
-import { LRUCache } from 'lru-cache'
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { createOrigin } from '../../edge/io/origin/origin-client.ts'
+import { createOrigin, type OriginClient } from '../../edge/io/origin/origin-client.ts'
+import { createOriginClients } from '../../edge/io/origin/origin-clients.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { endToEnd } from '../../edge/proxy/origin-messages.ts'
 import type { Binding } from './binding-messages.ts'
@@ -15,13 +15,10 @@ export function createOutbound(
   settings: Settings,
   { guard, refuses }: OriginRules,
 ): Binding & { close(): void } {
-  const servers = new LRUCache<string, ReturnType<typeof createOrigin>>({
-    max: serversMax,
-    dispose: server => void server.close(),
-  })
+  const servers = createOriginClients(serversMax)
   const requestsMax = settings['functions.requestsMax']
   let active = 0
-  const open = (origin: string): ReturnType<typeof createOrigin> => {
+  const open = (origin: string): OriginClient => {
     const server = servers.get(origin) ?? createOrigin({ url: origin, ...originTimeouts(settings), guard })
     servers.set(origin, server)
     return server

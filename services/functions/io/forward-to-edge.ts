@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { createOrigin, type OriginOptions } from '../../../edge/io/origin/origin-client.ts'
+import { createOriginClients } from '../../../edge/io/origin/origin-clients.ts'
 import type { OriginAnswer, OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
@@ -42,10 +43,7 @@ const urlOf = ({ address, httpPort }: OtherEdge): string => `http://${address}:$
 const poolOf = (edge: OtherEdge): string => edge.pool ?? urlOf(edge)
 
 export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions): OtherEdges {
-  const origins = new LRUCache<string, ReturnType<typeof createOrigin>>({
-    max: edgesMax,
-    dispose: origin => void origin.close(),
-  })
+  const origins = createOriginClients(edgesMax)
   const skippedUntil = new LRUCache<string, number>({ max: edgesMax })
   const requestAt: OtherEdges['requestAt'] = async (edge, request) => {
     const { connect } = edge

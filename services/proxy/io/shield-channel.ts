@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
-import { createOrigin } from '../../../edge/io/origin/origin-client.ts'
+import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-client.ts'
 import { originTimeouts } from '../../../edge/io/origin/origin-rules.ts'
 import { type StreamRequest, StreamServer } from '../../../edge/io/serve-stream.ts'
 import type { Origin } from '../../../edge/proxy/origin-messages.ts'
@@ -29,7 +29,7 @@ const purgesField = 'inxt-purges'
 const skippedMs = 5000
 
 interface Shield {
-  readonly client: ReturnType<typeof createOrigin>
+  readonly client: OriginClient
   skippedUntil: number
 }
 
