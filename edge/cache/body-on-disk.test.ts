@@ -7,7 +7,7 @@ import { concatBytes } from '../../base/bytes.ts'
 import type { BodyPart } from '../../base/file-part.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { createBodyFiles } from '../io/body-files.ts'
-import { createBodyOnDisk } from './body-on-disk.ts'
+import { BodyOnDisk } from './body-on-disk.ts'
 import type { SharedBody } from './replayable-body.ts'
 import { createTestCache } from './testing-cache.ts'
 
@@ -48,7 +48,7 @@ const open = (bytesMax = 2 * whole.length, remove = (): void => {}) =>
 
 describe('a body on the disk', () => {
   test('is complete for every reader, at any time', async () => {
-    const body = createBodyOnDisk(arriving(), whole.length, open())
+    const body = new BodyOnDisk(arriving(), whole.length, open())
     const [start, end] = [100_001, 1_900_007]
     const early = [body.read(), body.read({ start, end }), body.read(undefined, true)].map(received)
     assert.equal(await body.kept, true)
@@ -64,7 +64,7 @@ describe('a body on the disk', () => {
   test('is not fetched to its end for nobody', async () => {
     let arrived = 0
     const source = arriving(async () => void arrived++)
-    const body = createBodyOnDisk(source, whole.length, open())
+    const body = new BodyOnDisk(source, whole.length, open())
     for await (const _ of body.read()) break
     assert.equal(await body.kept, false)
     assert.ok(arrived < chunks / 2, `${arrived} chunks`)
@@ -72,7 +72,7 @@ describe('a body on the disk', () => {
 
   test('stays readable after its removal for those who read it, and for some seconds', async context => {
     context.mock.timers.enable({ apis: ['setTimeout'] })
-    const body = createBodyOnDisk(arriving(), whole.length, open())
+    const body = new BodyOnDisk(arriving(), whole.length, open())
     assert.equal(await body.kept, true)
     body.setStored(false)
     const reader = body.read()[Symbol.asyncIterator]()
@@ -97,7 +97,7 @@ describe('a body on the disk', () => {
       stored: undefined,
       append: () => Promise.reject(new Error('full')),
     }
-    const body = createBodyOnDisk(arriving(), whole.length, full)
+    const body = new BodyOnDisk(arriving(), whole.length, full)
     await assert.rejects(received(body.read()), /full/)
     assert.equal(await body.kept, false)
   })
@@ -111,7 +111,7 @@ describe('a body on the disk', () => {
         removed.push(number)
         bodies[number]!.setStored(false)
       })!
-      bodies.push(createBodyOnDisk(arriving(), whole.length, file))
+      bodies.push(new BodyOnDisk(arriving(), whole.length, file))
       assert.equal(await bodies[number]!.kept, true)
     }
     await received(bodies[0]!.read())

@@ -40,165 +40,154 @@ const partsMax = 64
 /** Of the latest chunks, which stay in memory for readers that keep up and for the next write. */
 const recentBytesMax = 1024 * 1024
 
-interface Arrival {
-  sizeBytes: number
-  writtenBytes: number
-  /** The last chunks, in order. */
-  readonly recent: Uint8Array[]
-  recentBytes: number
-  end: { readonly error?: unknown } | undefined
+export class BodyOnDisk implements SharedBody {
+  readonly #file: BodyFile
+  readonly #announcedBytes: number
+  /** Holds the last chunks, in order. */
+  readonly #recent: Uint8Array[] = []
+  #recentBytes = 0
+  #writtenBytes = 0
+  #end: { readonly error?: unknown } | undefined
   /** Resolves at the next change. */
-  changed: PromiseWithResolvers<void>
-}
+  #changed = Promise.withResolvers<void>()
+  #readers = 0
+  #hadReader = false
+  #isStored = true
+  sizeBytes = 0
+  readonly memoryBytes = 0
+  readonly done: Promise<void>
+  readonly kept: Promise<boolean>
 
-export function createBodyOnDisk(
-  source: AsyncIterable<Uint8Array>,
-  wholeBytes: number,
-  file: BodyFile,
-): SharedBody {
-  const arrival: Arrival = {
-    sizeBytes: 0,
-    writtenBytes: 0,
-    recent: [],
-    recentBytes: 0,
-    end: undefined,
-    changed: Promise.withResolvers(),
+  constructor(source: AsyncIterable<Uint8Array>, announcedBytes: number, file: BodyFile) {
+    this.#file = file
+    this.#announcedBytes = announcedBytes
+    this.done = this.#receive(source).then(() => {
+      if (this.wholeBytes === announcedBytes) file.finish()
+      else this.#isStored = false
+      this.#closeUnused()
+    })
+    this.kept = this.done.then(() => this.#isStored)
   }
-  let readers = 0
-  let [hadReader, isStored] = [false, true]
-  const closeUnused = (): void => {
-    if (readers === 0 && !isStored) file.close()
+
+  get isGone(): boolean {
+    return this.#file.isClosed
   }
-  const isWanted = (): boolean => readers > 0 || !hadReader || arrival.sizeBytes >= wholeBytes / 2
-  const done = receive(arrival, source, file, isWanted).then(() => {
-    if (arrival.sizeBytes === wholeBytes && arrival.end?.error === undefined) file.finish()
-    else isStored = false
-    closeUnused()
-  })
-  return {
-    async *read({ start, end } = { start: 0, end: Number.POSITIVE_INFINITY }, acceptsFiles = false) {
-      if (file.isClosed) throw new Fault('net/unreachable', 'The body was evicted from the cache.')
-      file.noteUse()
-      readers++
-      hadReader = true
-      try {
-        yield* partsOf(arrival, file, [start, Math.min(end, wholeBytes)], acceptsFiles)
-      } finally {
-        readers--
-        closeUnused()
+
+  get wholeBytes(): number | undefined {
+    return this.#end === undefined || 'error' in this.#end ? undefined : this.sizeBytes
+  }
+
+  singleChunk(): undefined {}
+
+  setStored(isStored: boolean): void {
+    this.#isStored = isStored
+    if (isStored) this.#file.keep()
+    else this.#closeUnused()
+  }
+
+  async *read(
+    { start, end } = { start: 0, end: this.#announcedBytes },
+    acceptsFiles = false,
+  ): AsyncGenerator<BodyPart> {
+    if (this.#file.isClosed) throw new Fault('net/unreachable', 'The body was evicted from the cache.')
+    this.#file.noteUse()
+    this.#readers++
+    this.#hadReader = true
+    try {
+      yield* this.#parts(start, Math.min(end, this.#announcedBytes), acceptsFiles)
+    } finally {
+      this.#readers--
+      this.#closeUnused()
+    }
+  }
+
+  #closeUnused(): void {
+    if (this.#readers === 0 && !this.#isStored) this.#file.close()
+  }
+
+  async #receive(source: AsyncIterable<Uint8Array>): Promise<void> {
+    let writing: Promise<void> | undefined
+    try {
+      for await (const chunk of source) {
+        if (chunk.length === 0) continue
+        this.#recent.push(chunk)
+        this.#recentBytes += chunk.length
+        this.sizeBytes += chunk.length
+        this.#noteChange()
+        if (this.#hadReader && this.#readers === 0 && this.sizeBytes < this.#announcedBytes / 2)
+          throw new Fault('net/unreachable', 'Nobody waits for the response any more.')
+        // The next chunks arrive during a write, and share the one after it.
+        writing ??= this.#writeNew().finally(() => {
+          writing = undefined
+        })
+        if (this.sizeBytes - this.#writtenBytes >= recentBytesMax) await writing
+        else writing.catch(() => {})
       }
-    },
-    singleChunk: () => undefined,
-    get sizeBytes() {
-      return arrival.sizeBytes
-    },
-    memoryBytes: 0,
-    get isGone() {
-      return file.isClosed
-    },
-    get wholeBytes() {
-      return arrival.end === undefined || 'error' in arrival.end ? undefined : arrival.sizeBytes
-    },
-    kept: done.then(() => isStored),
-    done,
-    setStored(value) {
-      isStored = value
-      if (isStored) file.keep()
-      else closeUnused()
-    },
-  }
-}
-
-async function receive(
-  arrival: Arrival,
-  source: AsyncIterable<Uint8Array>,
-  file: BodyFile,
-  isWanted: () => boolean,
-): Promise<void> {
-  let writing: Promise<void> | undefined
-  try {
-    for await (const chunk of source) {
-      if (chunk.length === 0) continue
-      arrival.recent.push(chunk)
-      arrival.recentBytes += chunk.length
-      arrival.sizeBytes += chunk.length
-      noteChange(arrival)
-      if (!isWanted()) throw new Fault('net/unreachable', 'Nobody waits for the response any more.')
-      // The next chunks arrive during a write, and share the one after it.
-      writing ??= writeNew(arrival, file).finally(() => {
-        writing = undefined
-      })
-      if (arrival.sizeBytes - arrival.writtenBytes >= recentBytesMax) await writing
-      else writing.catch(() => {})
+      await writing
+      await this.#writeNew()
+      this.#end = {}
+    } catch (error) {
+      this.#end = { error }
     }
-    await writing
-    await writeNew(arrival, file)
-    arrival.end = {}
-  } catch (error) {
-    arrival.end = { error }
+    this.#recent.length = 0
+    this.#recentBytes = 0
+    this.#noteChange()
   }
-  arrival.recent.length = 0
-  arrival.recentBytes = 0
-  noteChange(arrival)
-}
 
-function noteChange(arrival: Arrival): void {
-  arrival.changed.resolve()
-  arrival.changed = Promise.withResolvers()
-}
-
-async function writeNew(arrival: Arrival, file: BodyFile): Promise<void> {
-  const { recent, sizeBytes } = arrival
-  const chunks: Uint8Array[] = []
-  for (let [i, at] = [recent.length, sizeBytes]; at > arrival.writtenBytes; at -= chunks[0]!.length)
-    chunks.unshift(recent[--i]!)
-  if (chunks.length > 0) await file.append(chunks)
-  arrival.writtenBytes = sizeBytes
-  while (arrival.recentBytes > recentBytesMax) {
-    const start = arrival.sizeBytes - arrival.recentBytes
-    if (start + recent[0]!.length > arrival.writtenBytes) break
-    arrival.recentBytes -= recent.shift()!.length
+  #noteChange(): void {
+    this.#changed.resolve()
+    this.#changed = Promise.withResolvers()
   }
-}
 
-/** The rest of the chunk with the byte `at`; undefined if it is only in the file. */
-function recentBytesAt({ sizeBytes, recentBytes, recent }: Arrival, at: number): Uint8Array | undefined {
-  let start = sizeBytes - recentBytes
-  if (at < start) return undefined
-  for (const chunk of recent) {
-    if (at < start + chunk.length) return chunk.subarray(at - start)
-    start += chunk.length
-  }
-  return undefined
-}
-
-async function* partsOf(
-  arrival: Arrival,
-  file: BodyFile,
-  [start, end]: readonly [number, number],
-  acceptsFiles: boolean,
-): AsyncGenerator<BodyPart> {
-  let hasPaused = false
-  for (let at = start; at < end; ) {
-    if (arrival.end !== undefined && 'error' in arrival.end) throw arrival.end.error
-    if (at >= arrival.sizeBytes) {
-      if (arrival.end !== undefined) return
-      await arrival.changed.promise
-      continue
+  async #writeNew(): Promise<void> {
+    const [recent, sizeBytes] = [this.#recent, this.sizeBytes]
+    const chunks: Uint8Array[] = []
+    for (let [i, at] = [recent.length, sizeBytes]; at > this.#writtenBytes; at -= chunks[0]!.length)
+      chunks.unshift(recent[--i]!)
+    if (chunks.length > 0) await this.#file.append(chunks)
+    this.#writtenBytes = sizeBytes
+    while (this.#recentBytes > recentBytesMax) {
+      const start = this.sizeBytes - this.#recentBytes
+      if (start + recent[0]!.length > this.#writtenBytes) break
+      this.#recentBytes -= recent.shift()!.length
     }
-    const run: FileRun | undefined = acceptsFiles && !hasPaused ? runOf(file.stored, at, end) : undefined
-    if (run !== undefined) {
-      yield run
-      at += run.sentBytes
-      // The client reads slowly: the next part waits for it.
-      hasPaused = run.sentBytes < run.length
-      continue
+  }
+
+  /** Returns the rest of the chunk with the byte `at`, or undefined if it is only in the file. */
+  #recentFrom(at: number): Uint8Array | undefined {
+    let start = this.sizeBytes - this.#recentBytes
+    if (at < start) return undefined
+    for (const chunk of this.#recent) {
+      if (at < start + chunk.length) return chunk.subarray(at - start)
+      start += chunk.length
     }
-    hasPaused = false
-    const recent = recentBytesAt(arrival, at)?.subarray(0, end - at)
-    const bytes = recent ?? (await file.read(at, Math.min(at + partBytes, arrival.writtenBytes, end)))
-    yield bytes
-    at += bytes.length
+    return undefined
+  }
+
+  async *#parts(start: number, end: number, acceptsFiles: boolean): AsyncGenerator<BodyPart> {
+    let hasPaused = false
+    for (let at = start; at < end; ) {
+      if (this.#end !== undefined && 'error' in this.#end) throw this.#end.error
+      if (at >= this.sizeBytes) {
+        if (this.#end !== undefined) return
+        await this.#changed.promise
+        continue
+      }
+      const run: FileRun | undefined =
+        acceptsFiles && !hasPaused ? runOf(this.#file.stored, at, end) : undefined
+      if (run !== undefined) {
+        yield run
+        at += run.sentBytes
+        // The client reads slowly: the next part waits for it.
+        hasPaused = run.sentBytes < run.length
+        continue
+      }
+      hasPaused = false
+      const recent = this.#recentFrom(at)?.subarray(0, end - at)
+      const bytes = recent ?? (await this.#file.read(at, Math.min(at + partBytes, this.#writtenBytes, end)))
+      yield bytes
+      at += bytes.length
+    }
   }
 }
 

@@ -12,16 +12,16 @@ export type Use = 'fresh' | 'stale' | 'validate'
 
 export function useOf(freshness: Freshness, request: readonly Field[], now: number): Use {
   const left = freshForMs(freshness, now)
-  const requestDirectivesOf = requestDirectives(request)
-  if (freshness.directives.has('no-cache') || requestDirectivesOf.has('no-cache')) return 'validate'
-  const ageMaxS = deltaSeconds(requestDirectivesOf.get('max-age'))
+  const requested = requestDirectives(request)
+  if (freshness.directives.has('no-cache') || requested.has('no-cache')) return 'validate'
+  const ageMaxS = deltaSeconds(requested.get('max-age'))
   if (ageMaxS !== undefined && ageMs(freshness, now) > ageMaxS * 1000) return 'validate'
-  if (left > (deltaSeconds(requestDirectivesOf.get('min-fresh')) ?? 0) * 1000) return 'fresh'
-  if (requestDirectivesOf.has('min-fresh') || forbidsStale(freshness)) return 'validate'
+  if (left > (deltaSeconds(requested.get('min-fresh')) ?? 0) * 1000) return 'fresh'
+  if (requested.has('min-fresh') || forbidsStale(freshness)) return 'validate'
   if (-left < staleMs(freshness, 'stale-while-revalidate', 0)) return 'stale'
   // §5.2.1.2: without argument any staleness is accepted.
-  if (!requestDirectivesOf.has('max-stale')) return 'validate'
-  const staleMaxS = deltaSeconds(requestDirectivesOf.get('max-stale')) ?? Number.POSITIVE_INFINITY
+  if (!requested.has('max-stale')) return 'validate'
+  const staleMaxS = deltaSeconds(requested.get('max-stale')) ?? Number.POSITIVE_INFINITY
   return -left <= staleMaxS * 1000 ? 'fresh' : 'validate'
 }
 

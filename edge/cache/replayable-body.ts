@@ -92,7 +92,7 @@ export function createSharedBody(source: Bytes, options: SharedBodyOptions): Sha
       notify(buffer)
     })
   return {
-    read: (part = { start: 0, end: Number.POSITIVE_INFINITY }) => readFrom({ buffer: buffer, at: 0 }, part),
+    read: (part = { start: 0, end: Number.POSITIVE_INFINITY }) => readFrom({ buffer, at: 0 }, part),
     singleChunk() {
       if (buffer.end === undefined || 'error' in buffer.end || buffer.chunks.length > 1) return undefined
       return buffer.chunks[0] ?? new Uint8Array(0)
@@ -201,12 +201,12 @@ function leave(reader: Reader): void {
 
 /** Reserves memory for a body that only its readers hold, or cuts them off; releases it after the last reader. */
 function updateReservation(buffer: BodyBuffer): void {
-  const { readers, share: room } = buffer
+  const { readers, share } = buffer
   if (buffer.isStored || readers.size === 0) {
-    room.release(buffer.reservedBytes)
+    share.release(buffer.reservedBytes)
     buffer.reservedBytes = 0
   } else if (buffer.reservedBytes === 0) {
-    if (room.acquire(buffer.sizeBytes)) buffer.reservedBytes = buffer.sizeBytes
+    if (share.acquire(buffer.sizeBytes)) buffer.reservedBytes = buffer.sizeBytes
     else {
       for (const reader of readers) reader.buffer = undefined
       readers.clear()
@@ -217,9 +217,9 @@ function updateReservation(buffer: BodyBuffer): void {
 /** A kept body stays complete; otherwise chunks are dropped when all readers have read them. */
 function dropRead(buffer: BodyBuffer): void {
   if (buffer.keeping) return
-  const { chunks, readers, dropped: forgotten } = buffer
-  const slowest = Math.min(...[...readers].map(({ at }) => at), forgotten + chunks.length)
-  chunks.splice(0, slowest - forgotten)
+  const { chunks, readers, dropped } = buffer
+  const slowest = Math.min(...[...readers].map(({ at }) => at), dropped + chunks.length)
+  chunks.splice(0, slowest - dropped)
   buffer.dropped = slowest
 }
 

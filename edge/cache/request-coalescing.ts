@@ -7,7 +7,7 @@
 // resource are forwarded at once for a while.
 
 import type { Clock } from '../../base/io/clock.ts'
-import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
+import { createSieve } from '../../base/sieve-cache.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
@@ -59,26 +59,6 @@ interface PassedOutcome {
   readonly isTemporary: boolean
 }
 
-export interface RequestCoalescer {
-  /** Rejects with the reason of the request's signal. */
-  fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome>
-  /** Fetches for one request, without the means to share the response. It is still stored if that is allowed. */
-  fetchAlone(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome>
-  /** Fetches in the background, unless a request is already in progress. */
-  refresh(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<void>
-  /**
-   * Fetches a resource of `bytes` after a client received a part of it, if there is room for it and few others are
-   * being fetched this way. Resolves when it has arrived.
-   */
-  complete(key: string, request: IngressRequest, bytes: number, fetchOrigin: FetchFromOrigin): Promise<void>
-  /** Whether recent responses for such requests could not be shared. */
-  isUnshared(key: string, request: readonly Field[]): boolean
-  /** Removes the resource; responses in progress are not stored either. */
-  invalidate(key: string): void
-  /** No response in progress is stored, or shared with later requests. */
-  outdateAll(): void
-}
-
 interface Flight {
   readonly key: string
   readonly outcome: Promise<Outcome>
@@ -105,281 +85,270 @@ const unsharedBytesMax = 1024 * 1024
  */
 const completingMax = 4
 
-interface CoalescerState {
-  readonly options: CoalescerOptions
-  /** Requests that others may wait for. */
-  readonly flights: Map<string, Flight>
+export class RequestCoalescer {
+  readonly #options: CoalescerOptions
+  /** Others may wait for these requests. */
+  readonly #flights = new Map<string, Flight>()
   /** Flights stay here until their responses are complete. */
-  readonly running: Set<Flight>
+  readonly #running = new Set<Flight>()
   /** Requests with one of these flight keys are not coalesced until its time. */
-  readonly unshared: Sieve<{ readonly until: number; readonly flightKey: string }>
-  completing: number
-  invalidations: number
-}
-
-export function createCoalescer(options: CoalescerOptions): RequestCoalescer {
-  const unshared = createSieve<{ until: number; flightKey: string }>({
+  readonly #unshared = createSieve<{ until: number; flightKey: string }>({
     bytesMax: unsharedBytesMax,
     bytesOf: ({ flightKey }) => 2 * flightKey.length,
   })
-  const state: CoalescerState = {
-    options,
-    flights: new Map(),
-    running: new Set(),
-    unshared,
-    completing: 0,
-    invalidations: 0,
-  }
-  const { store, meter } = options
-  const coalescer: RequestCoalescer = {
-    async fetch(key, request, fetchOrigin) {
-      const flightKey = store.flightKey(key, request.fields)
-      const until = options.now() + (store.has(key) ? waitMs.known : waitMs.unknown)
-      let previous: Flight | undefined
-      // After an error the first waiting request is forwarded, and the others wait for that one. So nothing may be
-      // awaited between this look-up and the start of the request.
-      while (!isUnshared(state, flightKey)) {
-        const flight = state.flights.get(flightKey)
-        if (flight === undefined || flight === previous) break
-        const shared = await waitFor(state, flight, request, until - options.now())
-        if (shared === 'late') markUnshared(state, flightKey)
-        else if (shared !== undefined) {
-          meter.count('cache.collapsed')
-          return { ...shared, cookies: [], collapsed: true }
-        }
-        previous = flight
-      }
-      const started = startFlight(state, key, request, fetchOrigin)
-      const leave = (): void => leaveFlight(started, request.signal.reason)
-      request.signal.addEventListener('abort', leave, { once: true })
-      return orAborted(started.outcome, request.signal)
-    },
-    fetchAlone(key, request, fetchOrigin) {
-      const [requestedAt, invalidations] = [options.now(), state.invalidations]
-      return fetchOrigin({ body: noBody }).then(response =>
-        evaluate(state, new LoneFetch(state, key, invalidations), request, undefined, {
-          response,
-          requestedAt,
-          receivedAt: options.now(),
-        }),
-      )
-    },
-    async refresh(key, request, fetchOrigin) {
-      await fetchUnawaited(state, key, request, fetchOrigin)
-    },
-    async complete(key, request, bytes, fetchOrigin) {
-      const flightKey = store.flightKey(key, request.fields)
-      if (!isRoom(state, bytes) || isUnshared(state, flightKey)) return
-      meter.count('cache.completed')
-      state.completing++
-      try {
-        const stored = await fetchUnawaited(state, key, request, fetchOrigin)
-        await stored?.body.done
-        // Do not try again with the next range request.
-        if (stored !== undefined && !(await stored.body.kept)) markUnshared(state, flightKey)
-      } finally {
-        state.completing--
-      }
-    },
-    isUnshared: (key, request) => isUnshared(state, store.flightKey(key, request)),
-    invalidate(key) {
-      store.remove(key)
-      outdate(state, flight => isSameOrSlice(flight.key, key))
-    },
-    outdateAll: () => outdate(state, () => true),
-  }
-  return coalescer
-}
+  readonly #invalidations = { count: 0 }
+  #completing = 0
 
-function outdate(state: CoalescerState, isAffected: (flight: Flight) => boolean): void {
-  state.invalidations++
-  for (const flight of state.running) if (isAffected(flight)) flight.outdated = true
-  for (const [flightKey, flight] of state.flights) if (flight.outdated) state.flights.delete(flightKey)
+  constructor(options: CoalescerOptions) {
+    this.#options = options
+  }
+
+  /** Rejects with the reason of the request's signal. */
+  async fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome> {
+    const { store, meter, now } = this.#options
+    const flightKey = store.flightKey(key, request.fields)
+    const until = now() + (store.has(key) ? waitMs.known : waitMs.unknown)
+    let previous: Flight | undefined
+    // After an error the first waiting request is forwarded, and the others wait for that one. So nothing may be
+    // awaited between this look-up and the start of the request.
+    while (!this.#isUnshared(flightKey)) {
+      const flight = this.#flights.get(flightKey)
+      if (flight === undefined || flight === previous) break
+      const shared = await this.#waitFor(flight, request, until - now())
+      if (shared === 'late') this.#markUnshared(flightKey)
+      else if (shared !== undefined) {
+        meter.count('cache.collapsed')
+        return { ...shared, cookies: [], collapsed: true }
+      }
+      previous = flight
+    }
+    const started = this.#start(key, request, fetchOrigin)
+    const leave = (): void => leaveFlight(started, request.signal.reason)
+    request.signal.addEventListener('abort', leave, { once: true })
+    return orAborted(started.outcome, request.signal)
+  }
+
+  /** Fetches for one request, without the means to share the response. It is still stored if that is allowed. */
+  fetchAlone(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Promise<Outcome> {
+    const requestedAt = this.#options.now()
+    const resource = new LoneFetch(key, this.#invalidations)
+    return fetchOrigin({ body: noBody }).then(response =>
+      this.#evaluate(resource, request, undefined, response, requestedAt),
+    )
+  }
+
+  /** Fetches in the background, unless a request is in progress already. Returns the response if it is stored. */
+  async refresh(
+    key: string,
+    request: IngressRequest,
+    fetchOrigin: FetchFromOrigin,
+  ): Promise<Stored | undefined> {
+    const { store } = this.#options
+    if (this.#flights.has(store.flightKey(key, request.fields))) return undefined
+    const result = await this.#start(key, request, fetchOrigin).outcome
+    if (result.kind === 'stored') return result.stored
+    discard(result.response.body)
+    // The resource is no longer cacheable.
+    if (result.response.status < 500 && !result.isTemporary) store.remove(key)
+    return undefined
+  }
+
+  /**
+   * Fetches a resource of `bytes` after a client received a part of it, if there is room for it and few others are
+   * being fetched this way. Resolves when it has arrived.
+   */
+  async complete(
+    key: string,
+    request: IngressRequest,
+    bytes: number,
+    fetchOrigin: FetchFromOrigin,
+  ): Promise<void> {
+    const { store, meter } = this.#options
+    const flightKey = store.flightKey(key, request.fields)
+    if (!this.#hasRoom(bytes) || this.#isUnshared(flightKey)) return
+    meter.count('cache.completed')
+    this.#completing++
+    try {
+      const stored = await this.refresh(key, request, fetchOrigin)
+      await stored?.body.done
+      // The next range request must not try again.
+      if (stored !== undefined && !(await stored.body.kept)) this.#markUnshared(flightKey)
+    } finally {
+      this.#completing--
+    }
+  }
+
+  /** Whether recent responses for such requests could not be shared. */
+  isUnshared(key: string, request: readonly Field[]): boolean {
+    return this.#isUnshared(this.#options.store.flightKey(key, request))
+  }
+
+  /** Removes the resource; responses in progress are not stored either. */
+  invalidate(key: string): void {
+    this.#options.store.remove(key)
+    this.#outdate(flight => isSameOrSlice(flight.key, key))
+  }
+
+  /** No response in progress is stored, or shared with later requests. */
+  outdateAll(): void {
+    this.#outdate(() => true)
+  }
+
+  #outdate(isAffected: (flight: Flight) => boolean): void {
+    this.#invalidations.count++
+    for (const flight of this.#running) if (isAffected(flight)) flight.outdated = true
+    for (const [flightKey, flight] of this.#flights) if (flight.outdated) this.#flights.delete(flightKey)
+  }
+
+  #hasRoom(bytes: number): boolean {
+    const { arriving, bodyBytesMax, files } = this.#options
+    if (this.#completing >= completingMax) return false
+    if (files !== undefined && bytes >= fileBytesMin) return true
+    if (bytes > bodyBytesMax || !arriving.acquire(bytes)) return false
+    arriving.release(bytes)
+    return true
+  }
+
+  #markUnshared(flightKey: string): void {
+    this.#unshared.set(flightKey, { until: this.#options.now() + unsharedMs, flightKey })
+  }
+
+  #isUnshared(flightKey: string): boolean {
+    return (this.#unshared.get(flightKey)?.until ?? 0) > this.#options.now()
+  }
+
+  /** Returns the response to another client's request, or undefined if it cannot be shared. */
+  async #waitFor(
+    flight: Flight,
+    request: IngressRequest,
+    ms: number,
+  ): Promise<StoredOutcome | 'late' | undefined> {
+    flight.clients++
+    const late = Promise.withResolvers<'late'>()
+    const cancel = this.#options.after(ms, () => late.resolve('late'))
+    try {
+      return await orAborted(
+        Promise.race([this.#sharedOutcome(flight, request), late.promise]),
+        request.signal,
+      )
+    } finally {
+      cancel()
+      leaveFlight(flight, request.signal.reason)
+    }
+  }
+
+  async #sharedOutcome(flight: Flight, request: IngressRequest): Promise<StoredOutcome | undefined> {
+    const outcome = await flight.outcome.catch(() => undefined)
+    if (outcome === undefined || !this.#isShared(outcome, request)) return undefined
+    const { body, sizeBytes } = outcome.stored
+    return sizeBytes !== undefined || (await body.kept) ? outcome : undefined
+  }
+
+  /** Whether the response may be used for other requests at this moment. */
+  #isShared(outcome: Outcome, request: IngressRequest): outcome is StoredOutcome {
+    if (outcome.kind !== 'stored') return false
+    const { stored } = outcome
+    return matches(stored, request.fields) && useOf(stored.freshness, [], this.#options.now()) !== 'validate'
+  }
+
+  #start(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin): Flight {
+    const { store, now } = this.#options
+    const flightKey = store.flightKey(key, request.fields)
+    const old = store.find(key, request.fields)
+    const conditions = old && conditionsFor(old.fields)
+    const abort = new AbortController()
+    const requestedAt = now()
+    const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
+    const isJoinable = !this.#isUnshared(flightKey) && !this.#flights.has(flightKey)
+    // The body of a GET is not part of the key, so it is not forwarded.
+    const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody, signal: abort.signal }
+    const outcome = fetchOrigin(changes, isJoinable).then(response =>
+      this.#evaluate(flight, request, old, response, requestedAt),
+    )
+    const flight: Flight = { key, outcome, abort, clients: 1, isStored: false, outdated: false }
+    this.#running.add(flight)
+    if (isJoinable) this.#flights.set(flightKey, flight)
+    const finish = (): void => {
+      this.#running.delete(flight)
+      if (this.#flights.get(flightKey) === flight) this.#flights.delete(flightKey)
+    }
+    outcome.then(result => {
+      flight.isStored = result.kind === 'stored'
+      const isConclusive = result.kind === 'stored' || !result.isTemporary
+      if (isJoinable && isConclusive && !this.#isShared(result, request)) this.#markUnshared(flightKey)
+      if (result.kind === 'stored') void result.stored.body.kept.then(finish)
+      else finish()
+    }, finish)
+    return flight
+  }
+
+  /** Evaluates a response: stores it, shares it, or passes it to one client. */
+  #evaluate(
+    resource: Resource,
+    request: IngressRequest,
+    old: Stored | undefined,
+    response: IngressResponse,
+    requestedAt: number,
+  ): Outcome {
+    const { heuristic, sharesCookies, meter, store, now } = this.#options
+    const receivedAt = now()
+    const staleOnErrorMs = request.proxied?.staleOnErrorMs ?? this.#options.staleOnErrorMs
+    const { status } = response
+    const fields = withDate(response.fields, receivedAt)
+    const times = { requestedAt, receivedAt }
+    if (status === 304 && old !== undefined) {
+      discard(response.body)
+      const cookies = sharesCookies ? [] : fields.filter(isCookie)
+      const confirmed = fields.filter(field => !cookies.includes(field))
+      const stored = { ...old, fields: updatedFields(old.fields, confirmed) }
+      const freshness = freshnessOf(stored, times, heuristic)
+      const renewed = { ...stored, freshness }
+      if (!storable({ request, response: stored, freshness, sharesCookies })) store.remove(resource.key)
+      else if (!resource.outdated) store.put(resource.key, renewed)
+      return { kind: 'stored', stored: renewed, status, cookies }
+    }
+    if (old !== undefined && isError(status) && mayReplaceError(old.freshness, staleOnErrorMs, receivedAt)) {
+      discard(response.body)
+      meter.count('cache.staleOnError')
+      return { kind: 'stored', stored: old, status, cookies: [] }
+    }
+    // This is an error page of the edge.
+    if (response.body instanceof Uint8Array && response.source === undefined)
+      return { kind: 'passed', response, isTemporary: true }
+    if (forbidsStoring(controlOf(fields))) return { kind: 'passed', response, isTemporary: false }
+    const freshness = freshnessOf({ status, fields }, times, heuristic)
+    if (!storable({ request, response, freshness, sharesCookies }))
+      return { kind: 'passed', response, isTemporary: false }
+    const names = variantNames(fields, request.fields)
+    const variant = variantOf(names, request.fields)
+    const publicTarget = request.proxied && detachedString(request.proxied.publicTarget)
+    const head = { status, fields, freshness, names, variant, sizeBytes: response.sizeBytes, publicTarget }
+    const stored = storeArriving(this.#options, resource, response, head)
+    if (typeof stored === 'string') return { kind: 'passed', response, isTemporary: stored === 'no memory' }
+    return { kind: 'stored', stored, status, cookies: [] }
+  }
 }
 
 /** Nobody keeps a list of these fetches, so each counts as outdated after any invalidation. */
 class LoneFetch implements Resource {
   readonly key: string
-  readonly #state: CoalescerState
-  readonly #invalidations: number
+  readonly #invalidations: { readonly count: number }
+  readonly #countAtStart: number
 
-  constructor(state: CoalescerState, key: string, invalidations: number) {
+  constructor(key: string, invalidations: { readonly count: number }) {
     this.key = key
-    this.#state = state
     this.#invalidations = invalidations
+    this.#countAtStart = invalidations.count
   }
 
   get outdated(): boolean {
-    return this.#state.invalidations !== this.#invalidations
+    return this.#invalidations.count !== this.#countAtStart
   }
-}
-
-/** The stored response, if it was cacheable. */
-async function fetchUnawaited(
-  state: CoalescerState,
-  key: string,
-  request: IngressRequest,
-  fetchOrigin: FetchFromOrigin,
-): Promise<Stored | undefined> {
-  const { store } = state.options
-  if (state.flights.has(store.flightKey(key, request.fields))) return undefined
-  const result = await startFlight(state, key, request, fetchOrigin).outcome
-  if (result.kind === 'stored') return result.stored
-  discard(result.response.body)
-  // The resource is no longer cacheable.
-  if (result.kind === 'passed' && result.response.status < 500 && !result.isTemporary) store.remove(key)
-  return undefined
-}
-
-function isRoom({ options, completing }: CoalescerState, bytes: number): boolean {
-  const { arriving, bodyBytesMax, files } = options
-  if (completing >= completingMax) return false
-  if (files !== undefined && bytes >= fileBytesMin) return true
-  if (bytes > bodyBytesMax || !arriving.acquire(bytes)) return false
-  arriving.release(bytes)
-  return true
-}
-
-function markUnshared({ unshared, options }: CoalescerState, flightKey: string): void {
-  unshared.set(flightKey, { until: options.now() + unsharedMs, flightKey })
-}
-
-function isUnshared({ unshared, options }: CoalescerState, flightKey: string): boolean {
-  return (unshared.get(flightKey)?.until ?? 0) > options.now()
-}
-
-/** The response to another client's request; undefined if it cannot be shared. */
-async function waitFor(
-  state: CoalescerState,
-  flight: Flight,
-  request: IngressRequest,
-  ms: number,
-): Promise<StoredOutcome | 'late' | undefined> {
-  flight.clients++
-  const late = Promise.withResolvers<'late'>()
-  const cancel = state.options.after(ms, () => late.resolve('late'))
-  try {
-    const shared = sharedOutcome(state, flight, request)
-    return await orAborted(Promise.race([shared, late.promise]), request.signal)
-  } finally {
-    cancel()
-    leaveFlight(flight, request.signal.reason)
-  }
-}
-
-async function sharedOutcome(
-  state: CoalescerState,
-  flight: Flight,
-  request: IngressRequest,
-): Promise<StoredOutcome | undefined> {
-  const outcome = await flight.outcome.catch(() => undefined)
-  if (outcome === undefined || !isShared(state, outcome, request)) return undefined
-  const { body, sizeBytes } = outcome.stored
-  return sizeBytes !== undefined || (await body.kept) ? outcome : undefined
-}
-
-/** Whether the response may be used for other requests at this moment. */
-function isShared(
-  { options }: CoalescerState,
-  outcome: Outcome,
-  request: IngressRequest,
-): outcome is StoredOutcome {
-  if (outcome.kind !== 'stored') return false
-  const { stored } = outcome
-  return matches(stored, request.fields) && useOf(stored.freshness, [], options.now()) !== 'validate'
 }
 
 /** Aborts a request that no client needs any more, unless its response is being stored. */
 function leaveFlight(flight: Flight, reason: unknown): void {
   if (--flight.clients === 0 && !flight.isStored) flight.abort.abort(reason)
-}
-
-function startFlight(
-  state: CoalescerState,
-  key: string,
-  request: IngressRequest,
-  fetchOrigin: FetchFromOrigin,
-): Flight {
-  const { store, now } = state.options
-  const flightKey = store.flightKey(key, request.fields)
-  const old = store.find(key, request.fields)
-  const conditions = old === undefined ? undefined : conditionsFor(old.fields)
-  const abort = new AbortController()
-  const requestedAt = now()
-  const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
-  const isJoinable = !isUnshared(state, flightKey) && !state.flights.has(flightKey)
-  // The body of a GET is not part of the key, so it is not forwarded.
-  const changes = { fields: [...kept, ...(conditions ?? [])], body: noBody, signal: abort.signal }
-  const pending = fetchOrigin(changes, isJoinable)
-  const outcome = pending.then(response =>
-    evaluate(state, flight, request, old, { response, requestedAt, receivedAt: now() }),
-  )
-  const flight: Flight = { key, outcome, abort, clients: 1, isStored: false, outdated: false }
-  state.running.add(flight)
-  if (isJoinable) state.flights.set(flightKey, flight)
-  const finish = (): void => {
-    state.running.delete(flight)
-    if (state.flights.get(flightKey) === flight) state.flights.delete(flightKey)
-  }
-  outcome.then(result => {
-    flight.isStored = result.kind === 'stored'
-    const isConclusive = result.kind === 'stored' || !result.isTemporary
-    if (isJoinable && isConclusive && !isShared(state, result, request)) markUnshared(state, flightKey)
-    if (result.kind === 'stored') void result.stored.body.kept.then(finish)
-    else finish()
-  }, finish)
-  return flight
-}
-
-/** Evaluates a response: stores it, shares it, or passes it to one client. */
-function evaluate(
-  state: CoalescerState,
-  flight: Resource,
-  request: IngressRequest,
-  old: Stored | undefined,
-  { response, requestedAt, receivedAt }: TimedResponse,
-): Outcome {
-  const { heuristic, sharesCookies, meter, store } = state.options
-  const staleOnErrorMs = request.proxied?.staleOnErrorMs ?? state.options.staleOnErrorMs
-  const { status } = response
-  const fields = withDate(response.fields, receivedAt)
-  const times = { requestedAt, receivedAt }
-  if (status === 304 && old !== undefined) {
-    discard(response.body)
-    const cookies = sharesCookies ? [] : fields.filter(isCookie)
-    const confirmed = fields.filter(field => !cookies.includes(field))
-    const stored = { ...old, fields: updatedFields(old.fields, confirmed) }
-    const freshness = freshnessOf(stored, times, heuristic)
-    const renewed = { ...stored, freshness }
-    if (!storable({ request, response: stored, freshness, sharesCookies })) store.remove(flight.key)
-    else if (!flight.outdated) store.put(flight.key, renewed)
-    return { kind: 'stored', stored: renewed, status, cookies }
-  }
-  if (old !== undefined && isError(status) && mayReplaceError(old.freshness, staleOnErrorMs, receivedAt)) {
-    discard(response.body)
-    meter.count('cache.staleOnError')
-    return { kind: 'stored', stored: old, status, cookies: [] }
-  }
-  // This is an error page of the edge.
-  if (response.body instanceof Uint8Array && response.source === undefined)
-    return { kind: 'passed', response, isTemporary: true }
-  if (forbidsStoring(controlOf(fields))) return { kind: 'passed', response, isTemporary: false }
-  const freshness = freshnessOf({ status, fields }, times, heuristic)
-  if (!storable({ request, response, freshness, sharesCookies }))
-    return { kind: 'passed', response, isTemporary: false }
-  const names = variantNames(fields, request.fields)
-  const variant = variantOf(names, request.fields)
-  const publicTarget = request.proxied && detachedString(request.proxied.publicTarget)
-  const head = { status, fields, freshness, names, variant, sizeBytes: response.sizeBytes, publicTarget }
-  const stored = storeArriving(state.options, flight, response, head)
-  if (typeof stored === 'string') return { kind: 'passed', response, isTemporary: stored === 'no memory' }
-  return { kind: 'stored', stored, status, cookies: [] }
-}
-
-interface TimedResponse {
-  readonly response: IngressResponse
-  readonly requestedAt: number
-  readonly receivedAt: number
 }
 
 /** RFC 5861 §4 */

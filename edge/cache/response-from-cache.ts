@@ -122,7 +122,7 @@ function several(
     sizeBytes: body.wholeBytes!,
     mediaType,
   }
-  const together = byteranges(parts, body.read, about)
-  const others = fields.filter(([name]) => name.toLowerCase() !== 'content-type')
+  const together = byteranges(parts, part => body.read(part), about)
+  const others = fields.filter(([name]) => !isNamed(name, 'content-type'))
   return { ...together, status: 206, fields: [...others, ...together.fields] }
 }

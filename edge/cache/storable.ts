@@ -68,8 +68,8 @@ export function hasStatedLifetime({ explicit, lifetimeMs }: Freshness): boolean 
 }
 
 function isUseful(present: ReadonlySet<string>, freshness: Freshness): boolean {
-  const { directives, lifetimeMs, explicit, allowsHeuristic: mayGuess } = freshness
-  if ((present.has('etag') || present.has('last-modified')) && (explicit || mayGuess)) return true
+  const { directives, lifetimeMs, explicit, allowsHeuristic } = freshness
+  if ((present.has('etag') || present.has('last-modified')) && (explicit || allowsHeuristic)) return true
   if (directives.has('no-cache')) return false
   return lifetimeMs > 0 || directives.has('stale-while-revalidate') || directives.has('stale-if-error')
 }

@@ -4,7 +4,7 @@ import type { Share } from '../../base/limits/fair-share.ts'
 import type { Meter } from '../../base/meter.ts'
 import { chunksOf } from '../semantics/body.ts'
 import type { IngressResponse } from '../semantics/message.ts'
-import { type BodyFiles, createBodyOnDisk, fileBytesMin } from './body-on-disk.ts'
+import { type BodyFiles, BodyOnDisk, fileBytesMin } from './body-on-disk.ts'
 import { createSharedBody, type SharedBody } from './replayable-body.ts'
 import type { Store, Stored } from './response-store.ts'
 
@@ -45,7 +45,7 @@ export function storeArriving(
   const roomBytes = sizeBytes ?? Math.min(bodyBytesMax, aheadBytesMax)
   if (file === undefined && !arriving.acquire(roomBytes)) return 'no memory'
   const body = file
-    ? createBodyOnDisk(chunksOf(source), sizeBytes!, file)
+    ? new BodyOnDisk(chunksOf(source), sizeBytes!, file)
     : bodyInMemory(options, chunksOf(source), roomBytes)
   const stored = { ...head, body, bodyId: ++bodies }
   void body.kept.then(isWhole => {

@@ -10,10 +10,9 @@ import { invalidated, isSafe } from '../cache/invalidation.ts'
 import { wholeBytesOf } from '../cache/partial-responses.ts'
 import {
   type CoalescerOptions,
-  createCoalescer,
   type FetchFromOrigin,
   isError,
-  type RequestCoalescer,
+  RequestCoalescer,
 } from '../cache/request-coalescing.ts'
 import { freshnessOf } from '../cache/response-age.ts'
 import {
@@ -24,7 +23,7 @@ import {
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
 import { requiresOrigin, sameRepresentation, updatedFields, withDate } from '../cache/revalidation.ts'
-import { SlicedFile } from '../cache/sliced-file.ts'
+import { type SliceCache, SlicedFile } from '../cache/sliced-file.ts'
 import { isCookie } from '../cache/storable.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
@@ -50,177 +49,162 @@ export interface CacheOptions extends CoalescerOptions {
 
 type Next = (context: RequestContext) => Answer
 
-interface CacheState extends CacheOptions {
-  readonly coalescer: RequestCoalescer
+export function proxyCache(options: CacheOptions, coalescer = new RequestCoalescer(options)): IngressStep {
+  const cache = { ...options, coalescer }
+  return (context, next) => new CacheRequest(cache, context, next).answer()
 }
 
-export function proxyCache(options: CacheOptions, coalescer = createCoalescer(options)): IngressStep {
-  const state = { ...options, coalescer }
-  return (context, next) => {
-    const { method, fields, proxied } = context.request
-    const { origins, path } = addressOf(context, options.origin)
-    if (method !== 'GET' && method !== 'HEAD') return forwardUnsafe(state, context, next, { origins, path })
-    const key = `${origins} ${path}`
+type Cache = CacheOptions & SliceCache
+
+/** One request on its way through the cache. */
+class CacheRequest {
+  readonly #cache: Cache
+  readonly #context: RequestContext
+  readonly #request: IngressRequest
+  readonly #next: Next
+  readonly #address: CacheAddress
+  readonly #key: string
+
+  constructor(cache: Cache, context: RequestContext, next: Next) {
+    this.#cache = cache
+    this.#context = context
+    this.#request = context.request
+    this.#next = next
+    this.#address = addressOf(context, cache.origin)
+    this.#key = `${this.#address.origins} ${this.#address.path}`
+  }
+
+  answer(): Answer {
+    const { method, fields, proxied } = this.#request
+    if (method !== 'GET' && method !== 'HEAD') return this.#otherMethod()
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
-    const odd = hasField(fields, 'upgrade') || announcesContent(context.request) === true
-    if (odd || proxied?.bypassesCache || loops(fields, options.name) || requiresOrigin(fields))
-      return bypass(state, context, next, 'bypass')
-    return method === 'GET' ? get(state, context, next, key) : head(state, context, next, key)
+    const odd = hasField(fields, 'upgrade') || announcesContent(this.#request) === true
+    if (odd || proxied?.bypassesCache || loops(fields, this.#cache.name) || requiresOrigin(fields))
+      return this.#bypass('bypass')
+    return method === 'GET' ? this.#get() : this.#head()
   }
-}
 
-/** One GET request on its way through the cache. */
-interface Lookup {
-  readonly key: string
-  readonly context: RequestContext
-  readonly next: Next
-  readonly fetchOrigin: FetchFromOrigin
-  /** A stored response needs validation. */
-  readonly isStale: boolean
-}
+  readonly #fetchOrigin: FetchFromOrigin = (changes, isShared = false) =>
+    Promise.resolve(this.#next({ ...this.#context, request: withChanges(this.#request, changes), isShared }))
 
-function get(state: CacheState, context: RequestContext, next: Next, key: string): Answer {
-  const { store, coalescer, meter, now, onBug } = state
-  const { request } = context
-  const stored = store.find(key, request.fields)
-  const use = stored && useOf(stored.freshness, request.fields, now())
-  const fetchOrigin: FetchFromOrigin = (changes, isShared = false) =>
-    Promise.resolve(next({ ...context, request: withChanges(request, changes), isShared }))
-  if (use === 'fresh' || use === 'stale') {
-    meter.count('cache.hits')
-    if (use === 'stale') void coalescer.refresh(key, request, fetchOrigin).catch(onBug)
-    return fromStored(state, stored!, request, { hit: true })
+  #get(): Answer {
+    const { store, coalescer, meter, now, onBug } = this.#cache
+    const { fields } = this.#request
+    const stored = store.find(this.#key, fields)
+    const use = stored && useOf(stored.freshness, fields, now())
+    if (use === 'fresh' || use === 'stale') {
+      meter.count('cache.hits')
+      if (use === 'stale') void coalescer.refresh(this.#key, this.#request, this.#fetchOrigin).catch(onBug)
+      return this.#fromStored(stored!, { hit: true })
+    }
+    if (wantsOnlyCached(fields)) return notCached()
+    const isStale = stored !== undefined
+    // A range of a large file must not wait for all bytes before it, if the file has changed.
+    if (hasField(fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
+      return this.#getPart(isStale)
+    if (isStale || !SlicedFile.isKnown(store, this.#key, this.#request)) return this.#fetchWhole(isStale)
+    return this.#fromSlices().then(response => response ?? this.#fetchWhole(isStale))
   }
-  if (wantsOnlyCached(request.fields)) return notCached()
-  const lookup = { key, context, next, fetchOrigin, isStale: stored !== undefined }
-  // A range of a large file must not wait for all bytes before it, if the file has changed.
-  if (hasField(request.fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
-    return getPart(state, lookup)
-  if (stored !== undefined || !SlicedFile.isKnown(store, key, request)) return fetchWhole(state, lookup)
-  return fromSlices(state, new SlicedFile(state, key, request, fetchOrigin), request).then(
-    response => response ?? fetchWhole(state, lookup),
-  )
-}
 
-function fetchWhole(state: CacheState, { key, context, next, fetchOrigin, isStale }: Lookup): Answer {
-  const { store, coalescer, meter } = state
-  const { request } = context
-  const isAlone = !isStale && coalescer.isUnshared(key, request.fields)
-  if (isAlone && isConditional(request)) return bypass(state, context, next, 'bypass')
-  meter.count('cache.misses')
-  const fwd = isStale ? 'stale' : store.has(key) ? 'vary-miss' : 'uri-miss'
-  return (isAlone ? coalescer.fetchAlone : coalescer.fetch)(key, request, fetchOrigin).then(outcome => {
-    if (outcome.kind === 'passed')
-      return withStatus(state, outcome.response, { fwd, fwdStatus: outcome.response.status })
-    const { status: fwdStatus, collapsed = false } = outcome
-    const answer = fromStored(state, outcome.stored, request, { fwd, fwdStatus, stored: true, collapsed })
-    return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
-  })
-}
-
-/** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
-async function getPart(state: CacheState, lookup: Lookup): Promise<IngressResponse> {
-  const { coalescer, now, onBug } = state
-  const { key, context, next, fetchOrigin } = lookup
-  const { request } = context
-  const file = new SlicedFile(state, key, request, fetchOrigin)
-  const sliced = await fromSlices(state, file, request)
-  if (sliced !== undefined) return sliced
-  const requestedAt = now()
-  const isShared = !coalescer.isUnshared(key, request.fields)
-  const response = await bypass(state, { ...context, isShared }, next, 'partial')
-  if (lookup.isStale && isError(response.status)) {
-    discard(response.body)
-    return fetchWhole(state, lookup)
+  /** `isStale` says that a stored response needs validation. */
+  #fetchWhole(isStale: boolean): Answer {
+    const { store, coalescer, meter } = this.#cache
+    const isAlone = !isStale && coalescer.isUnshared(this.#key, this.#request.fields)
+    if (isAlone && isConditional(this.#request)) return this.#bypass('bypass')
+    meter.count('cache.misses')
+    const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
+    return coalescer[isAlone ? 'fetchAlone' : 'fetch'](this.#key, this.#request, this.#fetchOrigin).then(
+      outcome => {
+        if (outcome.kind === 'passed') return this.#withStatus(outcome.response, fwd)
+        const { status: fwdStatus, collapsed = false } = outcome
+        const answer = this.#fromStored(outcome.stored, { fwd, fwdStatus, stored: true, collapsed })
+        return { ...answer, fields: [...answer.fields, ...outcome.cookies] }
+      },
+    )
   }
-  const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, state)
-  if (bytes === undefined) return response
-  const continued = file.continue(response)
-  if (continued === undefined) void coalescer.complete(key, request, bytes, fetchOrigin).catch(onBug)
-  return continued ?? response
-}
 
-async function fromSlices(
-  state: CacheState,
-  file: SlicedFile,
-  request: IngressRequest,
-): Promise<IngressResponse | undefined> {
-  const found = await file.open()
-  if (found === undefined) return undefined
-  state.meter.count('hit' in found.how ? 'cache.hits' : 'cache.misses')
-  return fromStored(state, found.whole, request, found.how)
-}
-
-/**
- * §4.3.5: HEAD is answered from a stored GET. If it is forwarded, its response refreshes or invalidates the stored
- * one.
- */
-async function head(
-  state: CacheState,
-  context: RequestContext,
-  next: Next,
-  key: string,
-): Promise<IngressResponse> {
-  const { store, coalescer, meter, now, heuristic, sharesCookies } = state
-  const { request } = context
-  const stored = store.find(key, request.fields)
-  if (stored && useOf(stored.freshness, request.fields, now()) === 'fresh') {
-    meter.count('cache.hits')
-    return fromStored(state, stored, request, { hit: true })
+  /** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
+  async #getPart(isStale: boolean): Promise<IngressResponse> {
+    const { coalescer, now, onBug } = this.#cache
+    const request = this.#request
+    const sliced = await this.#fromSlices()
+    if (sliced !== undefined) return sliced
+    const requestedAt = now()
+    const isShared = !coalescer.isUnshared(this.#key, request.fields)
+    const response = await this.#bypass('partial', { ...this.#context, isShared })
+    if (isStale && isError(response.status)) {
+      discard(response.body)
+      return this.#fetchWhole(isStale)
+    }
+    const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
+    if (bytes === undefined) return response
+    const continued = this.#slices().continue(response)
+    if (continued === undefined)
+      void coalescer.complete(this.#key, request, bytes, this.#fetchOrigin).catch(onBug)
+    return continued ?? response
   }
-  if (wantsOnlyCached(request.fields)) return notCached()
-  const requestedAt = now()
-  const response = await next(context)
-  const { fields, sizeBytes, status } = response
-  // The stored response may have been purged meanwhile.
-  if (stored?.status === 200 && status === 200 && store.find(key, request.fields) === stored) {
-    if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
-      const receivedAt = now()
-      const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
-      const updated = { ...stored, fields: updatedFields(stored.fields, withDate(confirmed, receivedAt)) }
-      const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
-      store.put(key, { ...updated, freshness })
-    } else coalescer.invalidate(key)
+
+  #slices(): SlicedFile {
+    return new SlicedFile(this.#cache, this.#key, this.#request, this.#fetchOrigin)
   }
-  return withStatus(state, response, { fwd: 'method', fwdStatus: status })
-}
 
-async function forwardUnsafe(
-  state: CacheState,
-  context: RequestContext,
-  next: Next,
-  { origins, path }: CacheAddress,
-): Promise<IngressResponse> {
-  const response = await bypass(state, context, next, 'method')
-  if (isSafe(context.request.method)) return response
-  for (const gone of invalidated(origins.split(' '), path, response))
-    state.coalescer.invalidate(`${origins} ${gone}`)
-  return response
-}
+  async #fromSlices(): Promise<IngressResponse | undefined> {
+    const found = await this.#slices().open()
+    if (found === undefined) return undefined
+    this.#cache.meter.count('hit' in found.how ? 'cache.hits' : 'cache.misses')
+    return this.#fromStored(found.whole, found.how)
+  }
 
-async function bypass(
-  state: CacheState,
-  context: RequestContext,
-  next: Next,
-  fwd: Fwd,
-): Promise<IngressResponse> {
-  state.meter.count('cache.bypassed')
-  const response = await next(context)
-  return withStatus(state, response, { fwd, fwdStatus: response.status })
-}
+  /** §4.3.5: a stored GET answers HEAD. The response to a forwarded one refreshes or invalidates the stored one. */
+  async #head(): Promise<IngressResponse> {
+    const { store, coalescer, meter, now, heuristic, sharesCookies } = this.#cache
+    const request = this.#request
+    const stored = store.find(this.#key, request.fields)
+    if (stored && useOf(stored.freshness, request.fields, now()) === 'fresh') {
+      meter.count('cache.hits')
+      return this.#fromStored(stored, { hit: true })
+    }
+    if (wantsOnlyCached(request.fields)) return notCached()
+    const requestedAt = now()
+    const response = await this.#next(this.#context)
+    const { fields, sizeBytes, status } = response
+    // The stored response may have been purged meanwhile.
+    if (stored?.status === 200 && status === 200 && store.find(this.#key, request.fields) === stored) {
+      if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
+        const receivedAt = now()
+        const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
+        const updated = { ...stored, fields: updatedFields(stored.fields, withDate(confirmed, receivedAt)) }
+        const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
+        store.put(this.#key, { ...updated, freshness })
+      } else coalescer.invalidate(this.#key)
+    }
+    return this.#withStatus(response, 'method')
+  }
 
-function fromStored(
-  { name, now }: CacheState,
-  stored: Readable,
-  request: IngressRequest,
-  how: CacheOutcome,
-): IngressResponse {
-  return responseFromStored(stored, request, { name, how, now: now() })
-}
+  async #otherMethod(): Promise<IngressResponse> {
+    const { origins, path } = this.#address
+    const response = await this.#bypass('method')
+    if (isSafe(this.#request.method)) return response
+    for (const gone of invalidated(origins.split(' '), path, response))
+      this.#cache.coalescer.invalidate(`${origins} ${gone}`)
+    return response
+  }
 
-function withStatus({ name }: CacheState, response: IngressResponse, how: CacheOutcome): IngressResponse {
-  return { ...response, fields: withCacheStatus(response.fields, cacheStatus(name, how)) }
+  async #bypass(fwd: Fwd, context = this.#context): Promise<IngressResponse> {
+    this.#cache.meter.count('cache.bypassed')
+    return this.#withStatus(await this.#next(context), fwd)
+  }
+
+  #fromStored(stored: Readable, how: CacheOutcome): IngressResponse {
+    const { name, now } = this.#cache
+    return responseFromStored(stored, this.#request, { name, how, now: now() })
+  }
+
+  #withStatus(response: IngressResponse, fwd: Fwd): IngressResponse {
+    const status = cacheStatus(this.#cache.name, { fwd, fwdStatus: response.status })
+    return { ...response, fields: withCacheStatus(response.fields, status) }
+  }
 }
 
 type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']

@@ -7,7 +7,7 @@
 import { LRUCache } from 'lru-cache'
 import type { Share } from '../../base/limits/fair-share.ts'
 import { joinSteps } from '../../base/pipeline.ts'
-import { createCoalescer, type RequestCoalescer } from '../cache/request-coalescing.ts'
+import { RequestCoalescer } from '../cache/request-coalescing.ts'
 import type { Store } from '../cache/response-store.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
@@ -84,7 +84,7 @@ export class SiteOrigins {
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
     const options = { ...this.#options, ...this.#cache, origin, passesHost: settings?.host === 'visitor' }
-    const coalescer = createCoalescer(options)
+    const coalescer = new RequestCoalescer(options)
     const steps = [proxyCache(options, coalescer)]
     const shield = settings?.shield
     if (shield && otherEdges)
