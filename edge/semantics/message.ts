@@ -183,3 +183,11 @@ export function bytesResponse(status: number, fields: readonly Field[], body: Ui
 export function emptyResponse(status: number, fields: readonly Field[]): IngressResponse {
   return { status, fields, body: undefined, sizeBytes: 0 }
 }
+
+/** Converts a list in which names and values alternate, as Node.js and undici give them. */
+export function fieldsFromRaw(raw: readonly (string | Buffer)[]): Field[] {
+  const text = (part: string | Buffer): string => (typeof part === 'string' ? part : part.toString('latin1'))
+  const fields: Field[] = []
+  for (let i = 0; i + 1 < raw.length; i += 2) fields.push([text(raw[i]!), text(raw[i + 1]!)])
+  return fields
+}

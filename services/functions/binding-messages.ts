@@ -1,6 +1,6 @@
 // The requests that a function sends: to its bindings, and to the Internet.
 
-export type Field = readonly [name: string, value: string]
+import type { Field } from '../../edge/semantics/message.ts'
 
 export interface BindingRequest {
   readonly method: string

@@ -4,11 +4,12 @@
 // A response arrives as the text of an HTTP/1.1 message. Its Cache-Control says how long it may be used.
 
 import { LRUCache } from 'lru-cache'
-import { utf8 } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { collect } from '../../edge/semantics/body.ts'
+import { type Field, fieldValue } from '../../edge/semantics/message.ts'
 import type { KeyValues } from '../cache/site-keys.ts'
-import { type Binding, type Field, textResponse } from './binding-messages.ts'
-import { readAll, valueBytesMax } from './key-value-binding.ts'
+import { type Binding, textResponse } from './binding-messages.ts'
+import { valueBytesMax } from './key-value-binding.ts'
 
 interface CachedResponse {
   readonly status: number
@@ -61,7 +62,7 @@ export function cacheBinding(
     }
     if (method !== 'PUT') return textResponse(405)
     try {
-      const response = parseResponse(await readAll(body, responseBytesMax), now())
+      const response = parseResponse(await collect(body, responseBytesMax), now())
       if (response === undefined) return { status: 204, fields: [] }
       if (isShared && (await writeShared(shared, url, response))) cache.delete(key)
       else cache.set(key, response)
@@ -78,15 +79,10 @@ async function readShared(
   shared: KeyValues,
   url: string,
 ): Promise<Omit<CachedResponse, 'expiresAt'> | undefined> {
-  try {
-    const found = await shared.get(url)
-    if (found?.metadata === undefined) return undefined
-    const { status, fields } = JSON.parse(found.metadata) as Pick<CachedResponse, 'status' | 'fields'>
-    return { status, fields, body: found.value }
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  const found = await shared.get(url).catch(withoutFault)
+  if (found?.metadata === undefined) return undefined
+  const { status, fields } = JSON.parse(found.metadata) as Pick<CachedResponse, 'status' | 'fields'>
+  return { status, fields, body: found.value }
 }
 
 /** Returns whether the edges have stored it. */
@@ -116,20 +112,16 @@ function parseResponse(message: Uint8Array, now: number): CachedResponse | undef
     const colon = line.indexOf(':')
     return [line.slice(0, colon), line.slice(colon + 1).trim()]
   })
-  const control = fields.filter(([name]) => name.toLowerCase() === 'cache-control').map(([, value]) => value)
-  const maxAge =
-    /(?:^|[\s,])s-maxage=(\d+)/.exec(control.join()) ?? /(?:^|[\s,])max-age=(\d+)/.exec(control.join())
-  const isPrivate = /no-store|private|no-cache/.test(control.join())
+  const control = fieldValue(fields, 'cache-control') ?? ''
+  const maxAge = /(?:^|[\s,])s-maxage=(\d+)/.exec(control) ?? /(?:^|[\s,])max-age=(\d+)/.exec(control)
+  const isPrivate = /no-store|private|no-cache/.test(control)
   if (end < 0 || !(status >= 200) || maxAge === null || isPrivate) return undefined
   const kept = fields.filter(
     ([name]) => !/^(content-length|transfer-encoding|connection|set-cookie)$/i.test(name),
   )
-  const body = isChunked(fields) ? unchunked(bytes.subarray(end + 4)) : bytes.subarray(end + 4)
+  const isChunked = /chunked/i.test(fieldValue(fields, 'transfer-encoding') ?? '')
+  const body = isChunked ? unchunked(bytes.subarray(end + 4)) : bytes.subarray(end + 4)
   return { status, fields: kept, body: Uint8Array.from(body), expiresAt: now + 1000 * Number(maxAge[1]) }
-}
-
-function isChunked(fields: readonly Field[]): boolean {
-  return fields.some(([name, value]) => name.toLowerCase() === 'transfer-encoding' && /chunked/i.test(value))
 }
 
 /** RFC 9112 §7.1. */
@@ -142,5 +134,5 @@ function unchunked(bytes: Buffer): Uint8Array {
     parts.push(bytes.subarray(end + 2, end + 2 + size))
     at = end + 4 + size
   }
-  return parts.length === 0 ? utf8('') : Buffer.concat(parts)
+  return Buffer.concat(parts)
 }

@@ -10,6 +10,7 @@ import type { ReplicatedValues } from '../cache/replicated-values.ts'
 import { spaceOf } from '../cache/value-spaces.ts'
 import type { Host } from '../host.ts'
 import { labelOfTenure } from '../tenures.ts'
+import { requireAdmitted } from './secret-routes.ts'
 
 /** Faults: function/unavailable if this edge may not read the key, function/failed if no edge has it. */
 export async function readCodeKey(
@@ -30,15 +31,12 @@ export async function readCodeKey(
   })
 }
 
-export function codeKeyRoutes({ sites, peers, publishers, tenures }: Host, values: ReplicatedValues): Routes {
+export function codeKeyRoutes(host: Host, values: ReplicatedValues): Routes {
+  const { peers, publishers, tenures } = host
   const spaceFor = (label: string): string => spaceOf(tenures.keyOf(label), 'code-keys')
-  const requireAdmitted = (label: string): void => {
-    if (!sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self))
-      throw new Fault('secret/refused', `the owner of ${label} does not admit this edge`)
-  }
   return {
     ...serve(publisherApi.setCodeKey, publishers, async ({ caller: { grant }, bytes }) => {
-      requireAdmitted(grant.name)
+      requireAdmitted(host, grant.name)
       const key = peers.open(await bytes(), codeKeyPurpose)
       if (key.length !== codeKeyBytes) throw new Fault('bytes/malformed', `a key has ${codeKeyBytes} bytes`)
       const lasting = { metadata: undefined, expiresAt: undefined }
@@ -46,7 +44,7 @@ export function codeKeyRoutes({ sites, peers, publishers, tenures }: Host, value
       return {}
     }),
     ...serve(publisherApi.hasCodeKey, publishers, async ({ caller: { grant }, params }) => {
-      requireAdmitted(grant.name)
+      requireAdmitted(host, grant.name)
       return { isStored: (await values.get(spaceFor(grant.name), params.id)) !== undefined }
     }),
   }

@@ -1,8 +1,6 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
 import { LRUCache } from 'lru-cache'
-import { fromUtf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { Cache } from '../cache/cache.ts'
 import { answerMs } from '../cache/io/value-exchange.ts'
@@ -16,10 +14,9 @@ import { withResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
 import { followPublications } from './published-schedules.ts'
 import { scheduleStore } from './schedule-store.ts'
-import { createSecretRoutes, type SecretRouteOptions } from './secret-route.ts'
+import { secretRoutes } from './secret-routes.ts'
 import { keysOf } from './site-key-values.ts'
-import { secretsPurpose } from './site-secret.ts'
-import { createSecretCheck, createSiteSecrets, type SiteSecrets } from './site-secrets.ts'
+import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
 
 /** An edge without functions considers this many others for a request. */
 const edgesMax = 8
@@ -88,29 +85,6 @@ export function openFunctions(host: Host, { store, values, keysOf: ownKeysOf }: 
       secretsOf: secrets.of,
       connect: handler => checked.connect((ingress = handler)),
     },
-    routes: {
-      ...createSecretRoutes({ secrets: sealedSecrets(host, secrets) }, host.publishers),
-      ...codeKeyRoutes(host, values),
-    },
-  }
-}
-
-/** An owner sends a secret to one edge, encrypted for that edge, which passes it on to the others. */
-function sealedSecrets({ sites, peers }: Host, secrets: SiteSecrets): SecretRouteOptions['secrets'] {
-  return {
-    list: secrets.list,
-    async set(label, box) {
-      if (!sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self))
-        throw new Fault('secret/refused', `the owner of ${label} does not admit this edge`)
-      await secrets.set(label, parseJson(fromUtf8(peers.open(box, secretsPurpose)) ?? ''))
-    },
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
+    routes: { ...secretRoutes(host, secrets), ...codeKeyRoutes(host, values) },
   }
 }

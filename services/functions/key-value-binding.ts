@@ -1,7 +1,9 @@
 // `env.KV`: the HTTP protocol by which workerd asks for keys (src/workerd/api/kv.c++ of its source).
 
-import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
+import { collect } from '../../edge/semantics/body.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
 import type { KeyValues } from '../cache/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
 
@@ -43,6 +45,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       return textResponse(200)
     } catch (error) {
       // The runtime shows the status to the function as an exception, and nothing else.
+      if (error instanceof SyntaxError) return textResponse(400, 'a value is no JSON')
       if (!isFault(error)) throw error
       const status = error.code === 'bytes/too-large' ? 413 : error.code === 'store/full' ? 507 : 503
       return textResponse(status, error.message)
@@ -65,12 +68,12 @@ async function put(
   query: URLSearchParams,
   now: number,
 ): Promise<BindingResponse> {
-  const metadata = request.fields.find(([name]) => name.toLowerCase() === metadataField.toLowerCase())?.[1]
+  const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
     return textResponse(413, `the metadata of a key has at most ${metadataBytesMax} bytes`)
   const [at, inS] = [Number(query.get('expiration') ?? 0), Number(query.get('expiration_ttl') ?? 0)]
   const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
-  await keys.put(key, await readAll(request.body, valueBytesMax), { metadata, expiresAt })
+  await keys.put(key, await collect(request.body, valueBytesMax), { metadata, expiresAt })
   return textResponse(200)
 }
 
@@ -90,7 +93,7 @@ async function list(keys: KeyValues, query: URLSearchParams): Promise<BindingRes
 
 /** Implements `get` with a list of keys. */
 async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<BindingResponse> {
-  const question = JSON.parse(fromUtf8(await readAll(body, bulkMax * 2 * keyBytesMax)) ?? '{}')
+  const question = JSON.parse(fromUtf8(await collect(body, bulkMax * 2 * keyBytesMax)) ?? '{}')
   const {
     keys: names = [],
     type,
@@ -114,16 +117,4 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
 
 function json(value: unknown): BindingResponse {
   return { status: 200, fields: [['Content-Type', 'application/json']], body: utf8(JSON.stringify(value)) }
-}
-
-/** Fault bytes/too-large. */
-export async function readAll(body: AsyncIterable<Uint8Array>, bytesMax: number): Promise<Uint8Array> {
-  const parts: Uint8Array[] = []
-  let total = 0
-  for await (const part of body) {
-    total += part.length
-    if (total > bytesMax) throw new Fault('bytes/too-large', `a value has at most ${bytesMax} bytes`)
-    parts.push(part)
-  }
-  return concatBytes(parts)
 }

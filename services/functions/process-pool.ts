@@ -3,6 +3,7 @@
 // An owner who exceeds a limit loses the process and has to wait, longer each time. Nobody else notices: processes
 // share nothing, and one owner never takes the last free slots of an edge.
 
+import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -100,7 +101,7 @@ export class ProcessPool<Process extends PooledProcess> {
   readonly #entries = new Map<string, Entry<Process>>()
   /** Also holds the processes that answer the last requests of an old version. */
   readonly #running = new Set<Entry<Process>>()
-  readonly #pauses = new Map<string, Pause>()
+  readonly #pauses = new LRUCache<string, Pause>({ max: pausesMax })
 
   constructor(options: PoolOptions<Process>) {
     this.#options = options
@@ -297,9 +298,7 @@ export class ProcessPool<Process extends PooledProcess> {
     const last = this.#pauses.get(slot)
     const isRepeated = last !== undefined && now - last.untilAt < pauseMsMax
     const lastMs = isRepeated ? Math.min(pauseMsMax, 2 * last.lastMs) : pauseMs
-    this.#pauses.delete(slot)
     this.#pauses.set(slot, { fault, version: versionOf(site), untilAt: now + lastMs, lastMs })
-    if (this.#pauses.size > pausesMax) this.#pauses.delete(this.#pauses.keys().next().value!)
   }
 }
 

@@ -7,34 +7,34 @@ import { FairShare } from '../../base/limits/fair-share.ts'
 
 /** A request waits this long for a slot before it gets an error. */
 const waitMsMax = 5000
-const waitingPerPlace = 16
+const waitingPerSlot = 16
 
 export class RequestQueue {
-  readonly #places: FairShare
-  readonly #waitingPlaces: FairShare
+  readonly #slots: FairShare
+  readonly #waitingSlots: FairShare
   readonly #clock: Clock
   /** The requests are grouped by client, the oldest first. */
   readonly #waiting = new Map<string, Set<() => void>>()
 
-  constructor(placesMax: number, clock: Clock) {
-    this.#places = new FairShare(placesMax)
-    this.#waitingPlaces = new FairShare(placesMax * waitingPerPlace)
+  constructor(slotsMax: number, clock: Clock) {
+    this.#slots = new FairShare(slotsMax)
+    this.#waitingSlots = new FairShare(slotsMax * waitingPerSlot)
     this.#clock = clock
   }
 
   /** Returns true if a slot is free, or else resolves to whether one became free in time. Then call `release`. */
   acquire(client: string): true | Promise<boolean> {
-    if (this.#places.acquire(client)) return true
-    if (!this.#waitingPlaces.acquire(client)) return Promise.resolve(false)
+    if (this.#slots.acquire(client)) return true
+    if (!this.#waitingSlots.acquire(client)) return Promise.resolve(false)
     const own = this.#waiting.get(client) ?? new Set()
     this.#waiting.set(client, own)
     return new Promise(resolve => {
-      const end = (hasPlace: boolean): void => {
+      const end = (hasSlot: boolean): void => {
         cancel()
         own.delete(start)
         if (own.size === 0 && this.#waiting.get(client) === own) this.#waiting.delete(client)
-        this.#waitingPlaces.release(client)
-        resolve(hasPlace)
+        this.#waitingSlots.release(client)
+        resolve(hasSlot)
       }
       const start = (): void => end(true)
       const cancel = this.#clock.after(waitMsMax, () => end(false))
@@ -43,9 +43,9 @@ export class RequestQueue {
   }
 
   release(client: string): void {
-    this.#places.release(client)
+    this.#slots.release(client)
     for (const [next, waiting] of this.#waiting) {
-      if (!this.#places.acquire(next)) continue
+      if (!this.#slots.acquire(next)) continue
       // The others have their turn before this client has the next one.
       this.#waiting.delete(next)
       this.#waiting.set(next, waiting)

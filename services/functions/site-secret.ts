@@ -4,20 +4,8 @@
 // back an older value.
 
 import { createHash } from 'node:crypto'
+import * as v from 'valibot'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-
-export interface SiteSecret {
-  /** Functions read the secret under this name in `env`. */
-  readonly key: string
-  /** It is null for a removed secret. */
-  readonly value: string | null
-  /** The time is in ms since the epoch. */
-  readonly at: number
-  /** Secrets for edges of release 42b76520 name no network. */
-  readonly network?: string | undefined
-  /** Its 65 bytes are written as 0x and hexadecimal digits. */
-  readonly signature: string
-}
 
 export const secretBytesMax = 8192
 /** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
@@ -26,7 +14,20 @@ export const secretsPurpose = 'secrets'
 export const previewMark = 'preview:'
 const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 
-export const isSecretKey = (key: string): boolean => keyPattern.test(key)
+const siteSecret = v.object({
+  /** Functions read the secret under this name in `env`. */
+  key: v.pipe(v.string(), v.regex(keyPattern)),
+  /** It is null for a removed secret. */
+  value: v.nullable(v.pipe(v.string(), v.maxBytes(secretBytesMax))),
+  /** The time is in ms since the epoch, within the range of a Date. */
+  at: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(8.64e15)),
+  /** Secrets for edges of release 42b76520 name no network. */
+  network: v.optional(v.pipe(v.string(), v.maxLength(100))),
+  /** Its 65 bytes are written as 0x and hexadecimal digits. */
+  signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
+})
+
+export type SiteSecret = Readonly<v.InferOutput<typeof siteSecret>>
 
 /** The text contains a hash, because wallets show and keep what they sign. */
 export function secretText(name: string, { key, value, at, network }: Omit<SiteSecret, 'signature'>): string {
@@ -37,15 +38,8 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
 
 /** Returns undefined for anything but a secret. It does not check the signature. */
 export function parseSecret(json: unknown): SiteSecret | undefined {
-  const { key, value, at, network, signature } = (json ?? {}) as Partial<SiteSecret>
-  const isValue = value === null || (typeof value === 'string' && Buffer.byteLength(value) <= secretBytesMax)
-  const isSigned = typeof signature === 'string' && /^0x[0-9a-fA-F]{130}$/.test(signature)
-  if (typeof key !== 'string' || !isSecretKey(key) || !isValue || !isSigned) return undefined
-  if (!Number.isSafeInteger(at) || at! < 0 || at! > 8.64e15) return undefined
-  if (network === undefined) return { key, value, at: at!, signature }
-  return typeof network === 'string' && network.length <= 100
-    ? { key, value, at: at!, network, signature }
-    : undefined
+  const { success, output } = v.safeParse(siteSecret, json)
+  return success ? output : undefined
 }
 
 /** Returns the address that signed, in lower case, or undefined for an invalid signature. */

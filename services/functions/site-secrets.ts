@@ -126,11 +126,16 @@ function merge(
 const encode = (secrets: readonly SiteSecret[]): Uint8Array => utf8(JSON.stringify(secrets))
 
 function decode(bytes: Uint8Array | undefined): SiteSecret[] {
+  const all = bytes && jsonOf(bytes)
+  return Array.isArray(all) ? all.slice(0, secretsMax).flatMap(one => parseSecret(one) ?? []) : []
+}
+
+/** Returns undefined for bytes that are no JSON. */
+export function jsonOf(bytes: Uint8Array): unknown {
   try {
-    const all: unknown = JSON.parse((bytes && fromUtf8(bytes)) ?? '[]')
-    return Array.isArray(all) ? all.slice(0, secretsMax).flatMap(one => parseSecret(one) ?? []) : []
+    return JSON.parse(fromUtf8(bytes) ?? '')
   } catch {
-    return []
+    return undefined
   }
 }
 

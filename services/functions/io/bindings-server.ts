@@ -1,12 +1,14 @@
 // The only way out of a function's sandbox: an HTTP server, one for each process.
 
+import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { isFault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
-import { type BindingResponse, type Bindings, type Field, textResponse } from '../binding-messages.ts'
+import { fieldsFromRaw, isNamed } from '../../../edge/semantics/message.ts'
+import { type BindingResponse, type Bindings, textResponse } from '../binding-messages.ts'
 import { bindingField } from '../runtime-config.ts'
 
 export interface BindingsServer {
@@ -28,11 +30,11 @@ export async function serveBindings(
       response.destroy()
     })
   })
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(socket === undefined ? { host: '127.0.0.1', port: 0 } : { path: socket }, resolve)
-  })
-  server.unref()
+  await once(
+    server.listen(socket === undefined ? { host: '127.0.0.1', port: 0 } : { path: socket }),
+    'listening',
+  )
+  server.on('error', onBug).unref()
   return {
     port: (server.address() as AddressInfo).port ?? 0,
     close() {
@@ -57,7 +59,7 @@ async function answer(
   const outcome = await binding({
     method: request.method!,
     url: request.url!,
-    fields: fieldsOf(request.rawHeaders),
+    fields: fieldsFromRaw(request.rawHeaders).filter(([field]) => !isNamed(field, bindingField)),
     // A binding that stops reading must not close the connection, or the runtime would wait for ever.
     body: { [Symbol.asyncIterator]: () => request.iterator({ destroyOnReturn: false }) },
     signal: gone.signal,
@@ -74,13 +76,6 @@ async function send(response: ServerResponse, { status, fields, body }: BindingR
   response.writeHead(status, fields.flat())
   if (body === undefined || body instanceof Uint8Array) response.end(body)
   else await pipeline(Readable.from(body, { objectMode: false }), response)
-}
-
-function fieldsOf(raw: readonly string[]): Field[] {
-  const fields: Field[] = []
-  for (let i = 0; i + 1 < raw.length; i += 2)
-    if (raw[i]!.toLowerCase() !== bindingField) fields.push([raw[i]!, raw[i + 1]!])
-  return fields
 }
 
 function isDisconnect(error: unknown): boolean {

@@ -4,20 +4,17 @@
 
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { StripTypes } from '../load-program.ts'
 
 const timeoutMs = 10_000
 const heapMbMax = 256
 
-let last: Promise<unknown> = Promise.resolve()
+const inTurn = createKeyedMutex()
 
 /** Handles one site at a time, so that strangers never take more than one thread. */
-export const stripTypes: StripTypes = sources => {
-  const next = last.then(() => stripAll(sources))
-  last = next.catch(() => {})
-  return next
-}
+export const stripTypes: StripTypes = sources => inTurn('all', () => stripAll(sources))
 
 async function stripAll(sources: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> {
   const thread = new Worker(new URL('./strip-types-worker.ts', import.meta.url), {
