@@ -1,6 +1,5 @@
 // GET /inxt/receipts/<name>: signs which version of a site this edge serves now (base/publication-receipt.ts).
 
-import type { Receipt } from '../../base/api/edge.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { Fault, unknownNameMeaning } from '../../base/fault.ts'
@@ -14,27 +13,16 @@ import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
-interface ReceiptOptions {
-  readonly chainId: number
-  readonly suffix: string
-  /** Returns the version that this edge serves, or undefined if it serves none. Fault content/denied. */
-  readonly versionOf: (
-    label: string,
-  ) => Promise<{ readonly root: string; readonly sequence: number } | undefined>
-  /** Returns the newest block that the edge has read, if there is one. */
-  readonly head: () => Receipt['block'] | undefined
-  readonly storesAll: (root: string) => boolean
-  readonly publicKey: Uint8Array
-  readonly sign: (bytes: Uint8Array) => Uint8Array
-  /** Returns the system time in ms. */
-  readonly now: () => number
-}
-
-function createReceiptRoute(options: ReceiptOptions): Routes {
-  const { chainId, suffix, versionOf, head, storesAll, publicKey, sign, now } = options
-  const peerKey = `0x${toHex(publicKey)}`
-  const receiptFor = async (label: string): Promise<Receipt> => {
-    const [version, block] = [await versionOf(label), head()]
+export function receiptRoute(
+  { settings }: EdgeContext,
+  chainId: number,
+  { follower, overlay }: Network,
+  { pinnedSites, versions, denied }: Pick<ContentPart, 'pinnedSites' | 'versions' | 'denied'>,
+): Routes {
+  return serve(edgeApi.receipt, async ({ params: { name: label } }) => {
+    await versions.pending(label)
+    if (denied.sites().has(label)) throw deniedFault(label)
+    const [version, block] = [versions.find(label), follower.registry.head()]
     if (version === undefined || block === undefined)
       throw new Fault('content/missing', `this edge serves no site named ${label}`, {
         meaning: unknownNameMeaning,
@@ -43,37 +31,14 @@ function createReceiptRoute(options: ReceiptOptions): Routes {
     const { root, sequence } = version
     const facts = {
       chainId,
-      host: `${label}.${suffix}`,
+      host: `${label}.${settings['edge.suffix']}`,
       root,
       sequence,
       block: { number: block.number, hash: block.hash },
-      storesAll: storesAll(root),
-      signedAt: now(),
-      peerKey,
+      storesAll: pinnedSites.isComplete(parseCid(root)),
+      signedAt: dateOf(realClock.now()),
+      peerKey: `0x${toHex(overlay.publicKey)}`,
     }
-    return { ...facts, signature: `0x${toHex(sign(utf8(receiptText(facts))))}` }
-  }
-  return serve(edgeApi.receipt, ({ params }) => receiptFor(params.name))
-}
-
-export function receiptRoute(
-  { settings }: EdgeContext,
-  chainId: number,
-  { follower, overlay }: Network,
-  { pinnedSites, versions, denied }: Pick<ContentPart, 'pinnedSites' | 'versions' | 'denied'>,
-): Routes {
-  return createReceiptRoute({
-    chainId,
-    suffix: settings['edge.suffix'],
-    async versionOf(label) {
-      await versions.pending(label)
-      if (denied.sites().has(label)) throw deniedFault(label)
-      return versions.find(label)
-    },
-    head: follower.registry.head,
-    storesAll: root => pinnedSites.isComplete(parseCid(root)),
-    publicKey: overlay.publicKey,
-    sign: overlay.sign,
-    now: () => dateOf(realClock.now()),
+    return { ...facts, signature: `0x${toHex(overlay.sign(utf8(receiptText(facts))))}` }
   })
 }

@@ -51,14 +51,14 @@ interface RootUse {
 /** The roots are in the order in which their last blocks arrived. */
 type Roots = Map<string, RootUse>
 
-export function createUploadQuota({ siteBytesMax, uploadTtlMs: graceMs }: UploadQuotaOptions): UploadQuota {
+export function createUploadQuota({ siteBytesMax, uploadTtlMs }: UploadQuotaOptions): UploadQuota {
   const names = new LRUCache<string, Roots>({ max: namesMax })
   const nameBytesMax = sitesMax * siteBytesMax
 
   const rootsOf = (name: string, now: number): Roots => {
     const roots: Roots = names.get(name) ?? new Map()
     for (const [root, { at }] of roots) {
-      if (at + graceMs > now) break
+      if (at + uploadTtlMs > now) break
       roots.delete(root)
     }
     return roots
@@ -73,7 +73,7 @@ export function createUploadQuota({ siteBytesMax, uploadTtlMs: graceMs }: Upload
       if (sumBytes <= nameBytesMax && count <= rootsMax) break
       sumBytes -= one.bytes
       count--
-      wait = one.at + graceMs - now
+      wait = one.at + uploadTtlMs - now
     }
     return wait
   }

@@ -68,7 +68,8 @@ export function createSession(options: SessionOptions): Session {
   let directory: AcmeResponse['json'] | undefined
   let account: string | undefined
   const nonces: string[] = []
-  const pause = createPause(now)
+  /** The authority requested this pause with its last rejection. */
+  let pauseEndsAt = 0
 
   const exchange = async (question: Parameters<AcmeRequest>[0]): Promise<AcmeResponse> => {
     const reply = await options.send(question).catch(cause => {
@@ -102,12 +103,15 @@ export function createSession(options: SessionOptions): Session {
     return fresh
   }
   const postSigned: SignedPost = async (url, payload, kid, accept) => {
-    pause.check()
+    const pauseS = Math.ceil((pauseEndsAt - now()) / 1000)
+    if (pauseS > 0)
+      throw new Fault('certificate/refused', `the authority accepts no requests for another ${pauseS} s`)
     for (let tries = 1; ; tries++) {
       const body = signedBody(payload, accountKey, { nonce: await nonce(), url, kid })
       const answer = await exchange({ url, method: 'POST', body, ...(accept && { accept }) })
       if (answer.reply.status < 400) return answer
-      pause.update(answer.reply)
+      if (answer.reply.status === 503)
+        pauseEndsAt = now() + (retryAfterMs(answer.reply, now(), pauseMsMax) ?? 0)
       if (answer.json['type'] !== badNonce || tries === triesMax)
         throw authorityError(url, answer.reply, answer.json)
     }
@@ -132,23 +136,6 @@ export function createSession(options: SessionOptions): Session {
       const answer = await exchange({ url: requireUrl(url, protocol), method: 'GET' })
       if (answer.reply.status !== 200) throw authorityError(url, answer.reply, answer.json)
       return answer
-    },
-  }
-}
-
-/** The pause that the authority requested with its last rejection. */
-function createPause(now: () => number): { check(): void; update(reply: HttpReply): void } {
-  let endsAt = 0
-  return {
-    check() {
-      const leftMs = endsAt - now()
-      if (leftMs <= 0) return
-      const seconds = Math.ceil(leftMs / 1000)
-      throw new Fault('certificate/refused', `the authority accepts no requests for another ${seconds} s`)
-    },
-    update(reply) {
-      if (reply.status !== 503) return
-      endsAt = now() + (retryAfterMs(reply, now(), pauseMsMax) ?? 0)
     },
   }
 }

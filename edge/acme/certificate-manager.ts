@@ -162,14 +162,14 @@ export class CertificateManager implements Certificates {
 
   /** Renews certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
   reconcile(): void {
-    const { isServed: mayServe, calendarNow: date, now } = this.#options
+    const { isServed, calendarNow: date, now } = this.#options
     for (const [host, managed] of this.#hosts) {
       if (managed.running !== undefined) continue
       const { certificate } = managed
       const isHeld = certificate !== undefined && this.#isCurrent(certificate)
       const wildcard = wildcardFor(host)
-      const isCovered = wildcard !== host && mayServe(wildcard) && this.#held(wildcard) !== undefined
-      if (mayServe(host) && !isCovered) {
+      const isCovered = wildcard !== host && isServed(wildcard) && this.#held(wildcard) !== undefined
+      if (isServed(host) && !isCovered) {
         if (certificate === undefined) continue
         if (managed.renewAt <= date() && this.#canOrder(managed)) this.#start(host, managed)
         else if (managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
@@ -195,7 +195,7 @@ export class CertificateManager implements Certificates {
   /** Names whose last attempt failed, with the reason; at most `countMax`. */
   problems(countMax: number): readonly { readonly host: string; readonly what: string }[] {
     const failing = [...this.#hosts].filter(([, { failures }]) => failures > 0)
-    return failing.slice(0, countMax).map(([host, { failureReason: failure }]) => ({ host, what: failure }))
+    return failing.slice(0, countMax).map(([host, { failureReason }]) => ({ host, what: failureReason }))
   }
 
   #held(host: string): StoredCertificate | undefined {
@@ -239,8 +239,8 @@ export class CertificateManager implements Certificates {
     return this.#options.calendarNow() < notAfter
   }
 
-  #canOrder({ retryAt: pausedUntil }: ManagedHost): boolean {
-    if (pausedUntil > this.#options.now()) return false
+  #canOrder({ retryAt }: ManagedHost): boolean {
+    if (retryAt > this.#options.now()) return false
     if (this.#running < runningMax) return true
     this.#options.meter.count('certificates.queued')
     return false
@@ -270,7 +270,7 @@ export class CertificateManager implements Certificates {
 
   /** Never rejects. */
   async #obtain(host: string, managed: ManagedHost): Promise<void> {
-    const { obtain, store: keep, now, random, meter, onFailed } = this.#options
+    const { obtain, store, now, random, meter, onFailed } = this.#options
     let hasBegun = false
     const begin = (): void => {
       this.#countOrder()
@@ -283,7 +283,7 @@ export class CertificateManager implements Certificates {
         return
       }
       this.#use(managed, certificate)
-      await keep(certificate)
+      await store(certificate)
       meter.count('certificates.obtained')
     } catch (error) {
       assert(error instanceof Error, 'only errors are thrown')

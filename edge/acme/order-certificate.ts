@@ -55,12 +55,12 @@ export interface OrderOptions {
 
 /** Returns the chain in PEM, the certificate first. Faults: `certificate/refused`, `net/unreachable`. */
 export async function orderCertificate(session: Session, options: OrderOptions): Promise<string> {
-  const { names, csr, placedUrl: placed } = options
+  const { names, csr, placedUrl } = options
   const deadline = options.now() + options.totalMs
   const { orderUrl, answer } =
-    placed === undefined
+    placedUrl === undefined
       ? await placeOrder(session, options)
-      : { orderUrl: placed, answer: await session.post(placed, '') }
+      : { orderUrl: placedUrl, answer: await session.post(placedUrl, '') }
   const { authorizations, finalize, status } = answer.json
   if (!Array.isArray(authorizations) || typeof finalize !== 'string') throw orderError(orderUrl, answer)
   if (authorizations.length > names.length) {

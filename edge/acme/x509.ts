@@ -10,7 +10,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import type { Challenge } from './order-certificate.ts'
 
-const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
+export const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 /** id-pe-acmeIdentifier, RFC 8737 §3. */
 const acmeIdentifier = '1.3.6.1.5.5.7.1.31'
 const dayMs = 24 * 3600 * 1000
@@ -24,13 +24,13 @@ export interface CertificateRequest {
 
 /** A new P-256 key and the request for `names`. */
 export async function createCsr(names: readonly string[]): Promise<CertificateRequest> {
-  const keys = await generate()
+  const keys = await createKeys()
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
     keys,
     signingAlgorithm: algorithm,
     extensions: [new x509.SubjectAlternativeNameExtension(names.map(value => ({ type: 'dns', value })))],
   })
-  return { csr: new Uint8Array(request.rawData), key: await pem(keys) }
+  return { csr: new Uint8Array(request.rawData), key: await keyPem(keys) }
 }
 
 /** The self-signed certificate that answers a TLS-ALPN-01 challenge (RFC 8737 §3). */
@@ -38,7 +38,7 @@ export async function challengeCertificate(
   { host, keyAuthorization }: Pick<Challenge, 'host' | 'keyAuthorization'>,
   now: number,
 ): Promise<Certificate> {
-  const keys = await generate()
+  const keys = await createKeys()
   const digest = createHash('sha256').update(keyAuthorization).digest()
   // DER: an OCTET STRING of 32 bytes.
   const value = Uint8Array.from([0x04, 0x20, ...digest])
@@ -53,7 +53,7 @@ export async function challengeCertificate(
       new x509.Extension(acmeIdentifier, true, value),
     ],
   })
-  return { chain: certificate.toString('pem'), key: await pem(keys) }
+  return { chain: certificate.toString('pem'), key: await keyPem(keys) }
 }
 
 export interface CertificateInfo {
@@ -97,13 +97,13 @@ export function keyMatches(chain: string, key: string): boolean {
 
 /** P-256, PKCS #8 in PEM. */
 export async function createKey(): Promise<string> {
-  return pem(await generate())
+  return keyPem(await createKeys())
 }
 
-function generate(): Promise<webcrypto.CryptoKeyPair> {
+export function createKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
 }
 
-async function pem({ privateKey }: webcrypto.CryptoKeyPair): Promise<string> {
+export async function keyPem({ privateKey }: webcrypto.CryptoKeyPair): Promise<string> {
   return x509.PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY')
 }

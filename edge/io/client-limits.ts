@@ -7,7 +7,7 @@ import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Field, fieldValue, type Handler, type IngressResponse } from '../semantics/message.ts'
-import { createFileSender, type FileSender } from './file-sender.ts'
+import { FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
 
 /** Limits what each client may do in a second. */
@@ -57,7 +57,7 @@ export function createServerContext(
       parts.requests ?? new RateLimiter({ perS, burst: limits.requestsPerClientBurst, clientsMax: 65_536 }),
     localRequests: new RateLimiter({ perS: localPerS, burst: localPerS, clientsMax: 256 }),
     unsentBytes: new FairShare(limits.waitingBytesMax),
-    files: createFileSender(),
+    files: new FileSender(),
     isClosing: false,
   }
 }

@@ -17,64 +17,46 @@ const sendersMax = 2
 /** How long a thread waits for the client if nobody waits for the thread. */
 const waitMs = 10
 
-export interface FileSender {
+export class FileSender {
+  readonly #native = nativeTcp()
+  readonly #waiting: (() => void)[] = []
+  #senders = 0
+
   /**
    * Sets `sentBytes` of `run`. Returns how many bytes the socket object has not seen. `write` resolves to false if the
    * socket is closed. Rejects if a file changed while it was sent: the response must not be completed.
    */
-  send(socket: ClientSocket, run: FileRun, write: (bytes: Uint8Array) => Awaitable<boolean>): Promise<number>
-}
-
-type Awaitable<T> = T | Promise<T>
-
-export function createFileSender(): FileSender {
-  const native = nativeTcp()
-  const threads = createThreads()
-  return {
-    async send(socket, run, write) {
-      if (native !== undefined && !socket.isSecure) {
-        // The kernel gets the files directly, so it must have all that was written before.
-        await socket.flushed()
-        return threads.use(isWanted => sendNow(native, socket, run, isWanted ? 0 : waitMs))
-      }
-      for await (const bytes of readFiles(run)) {
-        if (!(await write(bytes))) break
-        await socket.flushed()
-      }
-      return 0
-    },
+  async send(
+    socket: ClientSocket,
+    run: FileRun,
+    write: (bytes: Uint8Array) => boolean | Promise<boolean>,
+  ): Promise<number> {
+    if (this.#native !== undefined && !socket.isSecure) return this.#sendByKernel(this.#native, socket, run)
+    for await (const bytes of readFiles(run)) {
+      if (!(await write(bytes))) break
+      await socket.flushed()
+    }
+    return 0
   }
-}
 
-async function sendNow(
-  native: NativeTcp,
-  { descriptor }: ClientSocket,
-  run: FileRun,
-  waitMs: number,
-): Promise<number> {
-  if (descriptor === undefined) return 0
-  const [sentBytes, result] = await native.sendFiles(descriptor, waitMs, ...fileArguments(run.parts))
-  run.sentBytes = sentBytes
-  if (results[result] === 'changedWhileSent')
-    throw new Error('a file of the block store changed while it was sent')
-  return sentBytes
-}
-
-function createThreads() {
-  let used = 0
-  const waiting: (() => void)[] = []
-  return {
-    /** `work` learns whether others wait for a thread. */
-    async use<T>(work: (isWanted: boolean) => Promise<T>): Promise<T> {
-      if (used < sendersMax) used++
-      else await new Promise<void>(resolve => waiting.push(resolve))
-      try {
-        return await work(waiting.length > 0)
-      } finally {
-        const next = waiting.shift()
-        if (next === undefined) used--
-        else next()
-      }
-    },
+  async #sendByKernel(native: NativeTcp, socket: ClientSocket, run: FileRun): Promise<number> {
+    // The kernel gets the files directly, so it must have all that was written before.
+    await socket.flushed()
+    if (this.#senders < sendersMax) this.#senders++
+    else await new Promise<void>(resolve => this.#waiting.push(resolve))
+    try {
+      const { descriptor } = socket
+      if (descriptor === undefined) return 0
+      const patienceMs = this.#waiting.length > 0 ? 0 : waitMs
+      const [sentBytes, result] = await native.sendFiles(descriptor, patienceMs, ...fileArguments(run.parts))
+      run.sentBytes = sentBytes
+      if (results[result] === 'changedWhileSent')
+        throw new Error('a file of the block store changed while it was sent')
+      return sentBytes
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#senders--
+      else next()
+    }
   }
 }

@@ -9,6 +9,7 @@ import { Fault } from '../../base/fault.ts'
 import { http } from '../../base/io/node-http.ts'
 import { noBody } from '../semantics/body.ts'
 import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
+import { fieldsFromRaw } from '../semantics/message.ts'
 
 /** The stream does not say who the client is, so the handler adds that. */
 export type StreamRequest = Omit<IngressRequest, 'client' | 'secure'>
@@ -76,13 +77,12 @@ export class StreamServer {
     out.once('close', () => {
       if (!out.writableFinished) left.abort(new Fault('net/unreachable', 'the client has left'))
     })
-    const { rawHeaders } = request
     try {
       return await this.#handlers.get(request.socket)!({
         method: request.method!,
         target: request.url!,
         version: '1.1',
-        fields: rawHeaders.flatMap((name, i): Field[] => (i % 2 === 0 ? [[name, rawHeaders[i + 1]!]] : [])),
+        fields: fieldsFromRaw(request.rawHeaders),
         body,
         receivedAt: Date.now(),
         signal: left.signal,

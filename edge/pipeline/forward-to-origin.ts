@@ -44,14 +44,14 @@ export type Forward = (context: RequestContext) => Promise<IngressResponse>
 
 /** Rejects only with the reason of the request's signal. */
 export function forwardToOrigin(options: ForwardOptions): Forward {
-  const { origin, name, meter, now, backoffMs: restMs, backoffMaxMs: restMaxMs } = options
+  const { origin, name, meter, now, backoffMs, backoffMaxMs } = options
   let failures = 0
   let backoffUntil = 0
   const recordOutcome = (outcome: OriginAnswer | OriginFailure): void => {
     if ('failure' in outcome) meter.count(`origin.${outcome.failure}`)
     if ('failure' in outcome && /^(refused|busy)$/.test(outcome.failure)) return
     if ('failure' in outcome && outcome.failure === 'down') {
-      if (now() >= backoffUntil) backoffUntil = now() + Math.min(restMaxMs, restMs * 2 ** failures++)
+      if (now() >= backoffUntil) backoffUntil = now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures++)
     } else failures = 0
   }
   return async context => {

@@ -68,7 +68,7 @@ function notForwarded(what: string): IngressResponse {
 }
 
 const sitesMax = 1000
-/** An edge that is cut off uses a response for this long. It may be the last edge, so it must still spare the origin. */
+/** An edge that is cut off uses a response for this long. It may be the last one, so it still spares the origin. */
 const cutOffAgeS = 10
 
 type Knowledge = boolean | 'cut off'

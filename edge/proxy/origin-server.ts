@@ -1,7 +1,7 @@
 // One server of an origin that `_proxy.json` describes: adds the owner's Host, header fields and client certificate.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { type Field, withChanges } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
@@ -79,11 +79,7 @@ export function readSecrets(
   label: string,
 ): Values | undefined | Promise<Values | undefined> {
   const values = andThen(secretsOf?.(label), secrets => secrets?.values)
-  if (!(values instanceof Promise)) return values
-  return values.catch(error => {
-    if (!isFault(error)) throw error
-    return undefined
-  })
+  return values instanceof Promise ? values.catch(withoutFault) : values
 }
 
 /** CGI gives "X_Key" the same name as "X-Key". */

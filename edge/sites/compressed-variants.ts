@@ -41,20 +41,13 @@ export interface Variants {
   schedule(original: SourceFile, coding: Coding): void
   /**
    * Compresses quickly for a client that waits, one file at a time for each client. Later ones get the same bytes until
-   * there are better ones. Undefined if there is no room for
-   * it or the file is too large; throws the Faults of reading.
+   * there are better ones. Returns undefined without room, and for a large file. Throws the Faults of reading.
    */
   compressNow(original: SourceFile, coding: Coding, client: string): Promise<Variant | undefined>
 }
 
-/** Where variants are cached; edges could share another implementation. */
-export interface VariantStore {
-  get(key: string): Variant | 'worthless' | undefined
-  set(key: string, variant: Variant | 'worthless'): void
-}
-
 export interface VariantsOptions {
-  readonly store: VariantStore
+  readonly store: ReturnType<typeof createVariantMemory>
   readonly compress: Compress
   readonly clock: Clock
   /** Share of one processor, above 0 and at most 1. */
@@ -142,14 +135,13 @@ export function createVariants(options: VariantsOptions): Variants {
 /** Memory for files that are compressed while a client waits. */
 const immediateBytesMax = 32 * 1024 * 1024
 
-export function createVariantMemory(bytesMax: number): VariantStore {
-  const kept = new LRUCache<string, Variant | 'worthless'>({
+export function createVariantMemory(bytesMax: number): LRUCache<string, Variant | 'worthless'> {
+  return new LRUCache({
     maxSize: bytesMax,
     maxEntrySize: Math.ceil(bytesMax / 4),
     sizeCalculation: (variant, key) =>
       key.length + 200 + (typeof variant === 'object' ? variant.bytes.length : 0),
   })
-  return { get: key => kept.get(key), set: (key, variant) => void kept.set(key, variant) }
 }
 
 /** The coding that an ETag names for this CID, whichever edge made it; undefined for other files. */

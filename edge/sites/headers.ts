@@ -18,6 +18,7 @@ import {
   samplePath,
 } from './path-pattern.ts'
 import type { LineError } from './redirects.ts'
+import { linesOf } from './redirects.ts'
 
 interface Block extends Source {
   readonly line: number
@@ -80,10 +81,7 @@ export function parseHeaders(text: string): {
   const notes: LineError[] = []
   // The fields of a block with an invalid path are also checked, so that all errors are reported at once.
   let current: Change[] | undefined
-  for (const [i, whole] of text
-    .replace(/^\ufeff/, '')
-    .split(/\r\n|\r|\n/)
-    .entries()) {
+  for (const [i, whole] of linesOf(text).entries()) {
     const report = (what: string): unknown => errors.push({ line: i + 1, what })
     const skip = ({ skipped }: Skipped): unknown => notes.push({ line: i + 1, what: `skipped: ${skipped}` })
     const line = whole.trim()

@@ -100,6 +100,9 @@ const lineCharactersMax = 2000
 /** Each origin needs connections and memory at every edge. */
 const originsMax = 8
 
+/** A rule file may have a byte-order mark, and the line ends of any system. */
+export const linesOf = (text: string): string[] => text.replace(/^\ufeff/, '').split(/\r\n|\r|\n/)
+
 /** All errors in the order of lines; `redirects` is only valid without errors. */
 export function parseRedirects(text: string): {
   redirects: Redirects
@@ -110,10 +113,7 @@ export function parseRedirects(text: string): {
   const rules: Redirect[] = []
   const errors: LineError[] = []
   const notes: LineError[] = []
-  for (const [i, line] of text
-    .replace(/^\ufeff/, '')
-    .split(/\r\n|\r|\n/)
-    .entries()) {
+  for (const [i, line] of linesOf(text).entries()) {
     const rule = parseLine(line, i + 1)
     if (typeof rule === 'string') errors.push({ line: i + 1, what: rule })
     else if (rule !== undefined && 'skipped' in rule)

@@ -15,7 +15,7 @@ const handshakeRecord = 22
 const clientHello = 1
 const serverNameExtension = 0
 const protocolsExtension = 16
-/** RFC 8446 §5.1 allows 2^14 in a record; with post-quantum keys and ECH real ones receivedBytes about 2 KiB. */
+/** RFC 8446 §5.1 allows 2^14 in a record; with post-quantum keys and ECH real ones have about 2 KiB. */
 export const helloBytesMax = 16 * 1024
 
 /** `bytes`: everything that was received so far. */

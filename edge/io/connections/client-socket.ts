@@ -25,8 +25,8 @@ export interface Receiver extends HttpConnection {
   closed(): void
 }
 
-/** Ignores everything. */
-const nobody: Receiver = {
+/** Ignores all events. */
+export const idleReceiver: Receiver = {
   idleSince: undefined,
   received() {},
   ended() {},
@@ -38,7 +38,7 @@ const nobody: Receiver = {
 
 export class ClientSocket implements HttpConnection {
   readonly stream: Socket
-  receiver = nobody
+  receiver = idleReceiver
   #hasEnded = false
   /** The kernel has sent these from files, so the stream has not counted them. */
   #fileBytes = 0

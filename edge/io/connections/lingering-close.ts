@@ -4,6 +4,7 @@
 
 import type { Clock } from '../../../base/io/clock.ts'
 import type { ClientSocket } from './client-socket.ts'
+import { idleReceiver } from './client-socket.ts'
 
 /** Maximum of discarded bytes: about what is in transit on a fast line. */
 export const lingerBytesMax = 8 * 1024 * 1024
@@ -14,15 +15,12 @@ export async function linger(socket: ClientSocket, clock: Clock, lingerMs: numbe
     let discardedBytes = 0
     const cancel = clock.after(lingerMs, resolve)
     socket.receiver = {
-      idleSince: undefined,
-      drain() {},
-      checkTimeouts() {},
+      ...idleReceiver,
       received(bytes) {
         discardedBytes += bytes.length
         if (discardedBytes > lingerBytesMax) resolve()
       },
       ended: resolve,
-      drained() {},
       closed() {
         cancel()
         resolve()

@@ -79,13 +79,8 @@ function connectionLimits(limits: HttpLimits): ConnectionLimits {
   return { ...limits, connectionsPerNetworkMax: limits.connectionsPerClientMax }
 }
 
-function intervalMs({
-  headTimeoutMs,
-  keepAliveMs,
-  idleTimeoutMs,
-  answerTimeoutMs,
-  lingerMs,
-}: HttpLimits): number {
+function intervalMs(limits: HttpLimits): number {
+  const { headTimeoutMs, keepAliveMs, idleTimeoutMs, answerTimeoutMs, lingerMs } = limits
   const shortest = Math.min(headTimeoutMs, keepAliveMs, idleTimeoutMs, answerTimeoutMs, lingerMs)
   return Math.max(20, Math.min(1_000, shortest / 4))
 }

@@ -9,7 +9,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import type { Socket } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
-import { type Field, fieldValue } from '../../semantics/message.ts'
+import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import { type Connector, failureOf } from './origin-connector.ts'
 
@@ -255,8 +255,4 @@ class Exchange implements BodyQueueEvents {
   }
 }
 
-function fieldsOf(raw: readonly string[]): Field[] {
-  const fields: Field[] = []
-  for (let i = 0; i + 1 < raw.length; i += 2) if (raw[i]![0] !== ':') fields.push([raw[i]!, raw[i + 1]!])
-  return fields
-}
+const fieldsOf = (raw: readonly string[]): Field[] => fieldsFromRaw(raw).filter(([name]) => name[0] !== ':')

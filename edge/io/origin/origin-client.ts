@@ -17,7 +17,7 @@ import {
 import { isCopyOrMove, withAbsoluteDestination } from '../../proxy/webdav-destination.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Field } from '../../semantics/message.ts'
-import { fieldLines, hasField, withChanges } from '../../semantics/message.ts'
+import { fieldLines, fieldsFromRaw, hasField, withChanges } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import type { Http2Origin } from './http2-origin.ts'
 import { type ConnectorOptions, createConnector, failureOf } from './origin-connector.ts'
@@ -234,9 +234,5 @@ function hasAmbiguousLength(fields: readonly Field[]): boolean {
 }
 
 function fieldsOf(raw: Dispatcher.DispatchController['rawHeaders']): Field[] {
-  if (!Array.isArray(raw)) return []
-  const fields: Field[] = []
-  const text = (part: Buffer | string): string => (typeof part === 'string' ? part : part.toString('latin1'))
-  for (let i = 0; i + 1 < raw.length; i += 2) fields.push([text(raw[i]!), text(raw[i + 1]!)])
-  return fields
+  return Array.isArray(raw) ? fieldsFromRaw(raw) : []
 }

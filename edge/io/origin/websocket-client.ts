@@ -3,6 +3,7 @@
 import type { Tunnel } from '../../semantics/message.ts'
 import { BodyQueue } from '../body-queue.ts'
 import type { ClientSocket, Receiver } from '../connections/client-socket.ts'
+import { idleReceiver } from '../connections/client-socket.ts'
 import type { ResponseWriter } from '../response-writer.ts'
 
 /** Bytes of the client that are read before the other side takes them. */
@@ -33,9 +34,7 @@ export async function runTunnel(
     count(bytes.length)
   }
   socket.receiver = {
-    idleSince: undefined,
-    drain() {},
-    checkTimeouts() {},
+    ...idleReceiver,
     received,
     ended: () => incoming.end(),
     drained: () => owner.drained(),

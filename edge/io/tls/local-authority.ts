@@ -14,6 +14,7 @@ import { LRUCache } from 'lru-cache'
 import type { Clock } from '../../../base/io/clock.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
+import { algorithm, createKeys, keyPem } from '../../acme/x509.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
 
 export interface LocalAuthorityOptions {
@@ -33,7 +34,6 @@ export interface LocalAuthority extends Certificates {
   readonly root: string
 }
 
-const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 const dayMs = 24 * 60 * 60 * 1000
 const rootDays = 3650
 const leafDays = 90
@@ -77,10 +77,8 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
 }
 
 async function readRoot({ folder, suffixes, clock }: LocalAuthorityOptions): Promise<Root> {
-  const [certificateFile, keyFile] = ['pem', 'key'].map(end => join(folder, `local-authority.${end}`)) as [
-    string,
-    string,
-  ]
+  const certificateFile = join(folder, 'local-authority.pem')
+  const keyFile = join(folder, 'local-authority.key')
   try {
     const [certificate, key] = await Promise.all([
       readFile(certificateFile, 'utf8'),
@@ -92,7 +90,7 @@ async function readRoot({ folder, suffixes, clock }: LocalAuthorityOptions): Pro
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   }
   const root = await createRoot(suffixes, clock.now())
-  await writeWhole(keyFile, await keyPem(root.keys.privateKey), { file: 0o600 })
+  await writeWhole(keyFile, await keyPem(root.keys), { file: 0o600 })
   await writeWhole(certificateFile, root.certificate.toString('pem'), { file: 0o644 })
   return root
 }
@@ -103,14 +101,6 @@ async function rootOf(certificatePem: string, key: string): Promise<Root> {
   const privateKey = await webcrypto.subtle.importKey('pkcs8', der, algorithm, true, ['sign'])
   const publicKey = await certificate.publicKey.export(algorithm, ['verify'])
   return { certificate, keys: { privateKey, publicKey } as webcrypto.CryptoKeyPair }
-}
-
-async function keyPem(key: webcrypto.CryptoKey): Promise<string> {
-  return x509.PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', key), 'PRIVATE KEY')
-}
-
-async function createKeys(): Promise<webcrypto.CryptoKeyPair> {
-  return (await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])) as webcrypto.CryptoKeyPair
 }
 
 async function createRoot(suffixes: readonly string[], now: number): Promise<Root> {
@@ -158,7 +148,7 @@ async function createLeaf(
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   })
-  return { chain: certificate.toString('pem'), key: await keyPem(keys.privateKey) }
+  return { chain: certificate.toString('pem'), key: await keyPem(keys) }
 }
 
 /** `permittedSubtrees` of these names and of 127.0.0.0/8, in DER. */

@@ -1,6 +1,7 @@
 // A thread of the HTTP server: has the connections with their TLS, and answers by remote-handler.ts.
 
 import { parentPort, workerData } from 'node:worker_threads'
+import { LRUCache } from 'lru-cache'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
@@ -44,8 +45,7 @@ const log = { debug: logAs('debug'), info: logAs('info'), warn: logAs('warn'), e
 
 const certificates = new Map<number, (found: ToThread & { kind: 'certificate' }) => void>()
 /** Equal certificates must be one object, because TLS contexts are cached by it. */
-const known = new Map<string, Certificate>()
-const knownMax = 1000
+const known = new LRUCache<string, Certificate>({ max: 1000 })
 let ticketKeys = Buffer.alloc(48)
 let questions = 0
 
@@ -65,7 +65,6 @@ async function certificate(
   const text = chain + key
   const before = known.get(text)
   if (before !== undefined) return before
-  if (known.size >= knownMax) known.delete(known.keys().next().value!)
   known.set(text, found.certificate)
   return found.certificate
 }

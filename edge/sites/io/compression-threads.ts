@@ -5,6 +5,7 @@
 // starts with its first file and ends after some idle time.
 
 import { Worker } from 'node:worker_threads'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Coding } from '../accept-encoding.ts'
 import type { Compress, Effort } from '../compress.ts'
@@ -19,14 +20,15 @@ const idleMs = 10_000
 
 export function createCompressor(): Compress {
   const threads = { quick: createThread(), best: createThread() }
-  return (bytes, coding, effort) => threads[effort]({ bytes, coding, effort })
+  const inTurn = createKeyedMutex()
+  return (bytes, coding, effort) => inTurn(effort, () => threads[effort]({ bytes, coding, effort }))
 }
 
+/** The thread takes one job at a time. */
 function createThread(): (job: Job) => Promise<Uint8Array> {
-  let last: Promise<unknown> = Promise.resolve()
   let worker: Worker | undefined
   let stopIdle = (): void => {}
-  const run = (job: Job): Promise<Uint8Array> =>
+  return job =>
     new Promise((resolve, reject) => {
       stopIdle()
       worker ??= new Worker(new URL('./compression-worker.ts', import.meta.url))
@@ -46,9 +48,4 @@ function createThread(): (job: Job) => Promise<Uint8Array> {
       used.once('message', done).once('error', fail).ref()
       used.postMessage(job)
     })
-  return job => {
-    const next = last.then(() => run(job))
-    last = next.catch(() => {})
-    return next
-  }
 }
