@@ -6,8 +6,7 @@
 // like an event loop. The transcript is hashed: the same seed gives the same hash.
 
 import { createHash } from 'node:crypto'
-import { Heap } from '../base/heap.ts'
-import { type Random, seededRandom } from '../base/random.ts'
+import type { Random } from '../base/random.ts'
 import type { CoordinatesTuning } from '../overlay/coordinates/coordinates-options.ts'
 import { updateCoordinates } from '../overlay/coordinates/measure-by-pings.ts'
 import { Coordinates } from '../overlay/coordinates/update-coordinates.ts'
@@ -21,6 +20,7 @@ import { peerIdOf } from '../overlay/peer-id.ts'
 import type { Sign } from '../overlay/signature.ts'
 import { checkReplies, checkView, checkWake } from './checks.ts'
 import { calmWeather, Network, type Weather } from './network.ts'
+import { randomOfPeer, VirtualTime } from './virtual-time.ts'
 
 export type Peer = {
   readonly index: number
@@ -71,8 +71,7 @@ const noSignature = new Uint8Array(64)
 const sign: Sign = () => noSignature
 const verify = (): boolean => true
 
-export class Swarm {
-  now = 0
+export class Swarm extends VirtualTime {
   readonly peers: Peer[]
   readonly network: Network
   /** It is called for every event of a state machine. */
@@ -80,20 +79,20 @@ export class Swarm {
   readonly #tuning: MembershipTuning
   readonly #coordinates: CoordinatesTuning | undefined
   readonly #isLight: boolean
-  readonly #heap = new Heap<() => void>()
   readonly #transcript = createHash('sha256')
   readonly #byHost: Map<string, Peer>
   readonly #byId: Map<string, Peer>
 
   constructor(options: SwarmOptions) {
+    super()
     const { seed, size, tuning } = options
     this.#tuning = tuning
     this.#coordinates = options.coordinates
     this.#isLight = options.isLight ?? false
-    const stream = (i: number): Random =>
-      seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(i + 1, 0x85ebca77))
-    this.network = new Network(stream(-2), options.weather ?? calmWeather)
-    this.peers = Array.from({ length: size }, (_, index) => this.#createPeer(index, stream(index)))
+    this.network = new Network(randomOfPeer(seed, -2), options.weather ?? calmWeather)
+    this.peers = Array.from({ length: size }, (_, index) =>
+      this.#createPeer(index, randomOfPeer(seed, index)),
+    )
     this.#byHost = new Map(this.peers.map(peer => [peer.host, peer]))
     this.#byId = new Map(this.peers.map(peer => [peer.id, peer]))
   }
@@ -164,27 +163,10 @@ export class Swarm {
     this.#arrive(this.peers[to]!, encodeFrame(whole, sign), this.#byHost.get(host)!)
   }
 
-  at(time: number, action: () => void): void {
-    this.#heap.push(time, action)
-  }
-
-  run(durationMs: number): void {
-    this.runUntil(() => false, durationMs)
-  }
-
   /** Returns the virtual ms until `isDone` held after an event, or `Infinity` after `limitMs`. */
   runUntil(isDone: () => boolean, limitMs: number): number {
     const startAt = this.now
-    const endAt = startAt + limitMs
-    while (!isDone()) {
-      if ((this.#heap.peek()?.order ?? Number.POSITIVE_INFINITY) > endAt) {
-        this.now = endAt
-        return Number.POSITIVE_INFINITY
-      }
-      const event = this.#heap.pop()!
-      this.now = event.order
-      event.item()
-    }
+    while (!isDone()) if (!this.runNext(startAt + limitMs)) return Number.POSITIVE_INFINITY
     return this.now - startAt
   }
 
@@ -344,12 +326,7 @@ export class Swarm {
 
   #setWake(peer: Peer): void {
     if (!this.#isAwake(peer)) return
-    const wakeAt = peer.machine.wakeAt()
-    if (wakeAt >= peer.wakeSetAt || wakeAt === Number.POSITIVE_INFINITY) return
-    peer.wakeSetAt = wakeAt
-    this.at(Math.max(wakeAt, this.now), () => {
-      if (peer.wakeSetAt !== wakeAt) return
-      peer.wakeSetAt = Number.POSITIVE_INFINITY
+    this.setWakeTimer(peer, peer.machine.wakeAt(), () => {
       this.#wake(peer)
       this.#setWake(peer)
     })

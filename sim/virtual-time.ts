@@ -1,6 +1,7 @@
 // The clock of a simulation: it jumps from one planned action to the next.
 
 import { Heap } from '../base/heap.ts'
+import { type Random, seededRandom } from '../base/random.ts'
 
 export class VirtualTime {
   /** The unit is milliseconds. */
@@ -13,11 +14,35 @@ export class VirtualTime {
 
   run(durationMs: number): void {
     const endAt = this.now + durationMs
-    for (let event = this.#heap.peek(); event && event.order <= endAt; event = this.#heap.peek()) {
-      this.#heap.pop()
-      this.now = event.order
-      event.item()
-    }
-    this.now = endAt
+    while (this.runNext(endAt));
   }
+
+  /** Runs the next action. If there is none until `endAt`, the clock goes there and the result is false. */
+  protected runNext(endAt: number): boolean {
+    const event = this.#heap.peek()
+    if (event === undefined || event.order > endAt) {
+      this.now = endAt
+      return false
+    }
+    this.#heap.pop()
+    this.now = event.order
+    event.item()
+    return true
+  }
+
+  /** Sets the one timer of a peer to `wakeAt`, unless it is set to an earlier time. */
+  protected setWakeTimer(peer: { wakeSetAt: number }, wakeAt: number, wake: () => void): void {
+    if (wakeAt >= peer.wakeSetAt) return
+    peer.wakeSetAt = wakeAt
+    this.at(Math.max(wakeAt, this.now), () => {
+      if (peer.wakeSetAt !== wakeAt) return
+      peer.wakeSetAt = Number.POSITIVE_INFINITY
+      wake()
+    })
+  }
+}
+
+/** Each peer has its own random numbers, so that a change at one peer leaves the others as they were. */
+export function randomOfPeer(seed: number, index: number): Random {
+  return seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca77))
 }

@@ -7,10 +7,9 @@
 
 import { type Random, sample, seededRandom } from '../../base/random.ts'
 import { estimatePosition, plausibleSamples } from '../../overlay/coordinates/client-position.ts'
-import { decodeCoordinate, distanceMs, type Point } from '../../overlay/coordinates/coordinate.ts'
-import { devnetCoordinates } from '../devnet-tuning.ts'
+import { distanceMs, type Point } from '../../overlay/coordinates/coordinate.ts'
 import { percentile } from './accuracy.ts'
-import { CoordinateGroup } from './coordinate-world.ts'
+import { settledPoints } from './coordinate-world.ts'
 import type { Matrix } from './matrix.ts'
 
 export const methods = ['queried edge', 'nearest observer', 'fit'] as const
@@ -27,8 +26,6 @@ export type Choice = {
 
 const goodMs = 10
 const lieMs = 1
-/** Probes until the coordinates have settled. */
-const periods = 120
 
 /**
  * Each client is measured by `observers` of `edgeCount` edges, of which `liars` claim a round trip of 1 ms.
@@ -41,7 +38,7 @@ export function chooseFor(
 ): { [method in Method]: Choice } {
   const random = seededRandom(seed)
   const edges = sample(random, [...Array(matrix.size).keys()], edgeCount)
-  const points = pointsOf(matrix.part(edges), seed)
+  const points = settledPoints(matrix.part(edges), seed)
   const clients = [...Array(matrix.size).keys()].filter(i => !edges.includes(i))
   const losses: { [method in Method]: number[] } = { 'queried edge': [], 'nearest observer': [], fit: [] }
   for (const client of clients) {
@@ -62,12 +59,6 @@ export function chooseFor(
     'nearest observer': choiceOf(losses['nearest observer']),
     fit: choiceOf(losses.fit),
   }
-}
-
-function pointsOf(matrix: Matrix, seed: number): Point[] {
-  const group = new CoordinateGroup({ matrix, seed, tuning: devnetCoordinates, periodMs: 400 })
-  group.run(periods)
-  return group.nodes.map(node => decodeCoordinate(node.own()).base.point)
 }
 
 function byFit(
@@ -93,11 +84,4 @@ function choiceOf(losses: number[]): Choice {
     medianMs: percentile(losses, 0.5),
     p90Ms: percentile(losses, 0.9),
   }
-}
-
-/** The mean over several seeds for each figure. */
-export function meanChoice(choices: readonly Choice[]): Choice {
-  const mean = (figure: keyof Choice): number =>
-    choices.reduce((sum, choice) => sum + choice[figure], 0) / choices.length
-  return { good: mean('good'), best: mean('best'), medianMs: mean('medianMs'), p90Ms: mean('p90Ms') }
 }

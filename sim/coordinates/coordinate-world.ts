@@ -6,9 +6,11 @@
 
 import { createHash } from 'node:crypto'
 import { type Random, seededRandom, shuffle } from '../../base/random.ts'
+import { decodeCoordinate, type Point } from '../../overlay/coordinates/coordinate.ts'
 import type { CoordinatesTuning } from '../../overlay/coordinates/coordinates-options.ts'
 import { Coordinates } from '../../overlay/coordinates/update-coordinates.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
+import { devnetCoordinates } from '../devnet-tuning.ts'
 import type { Predict } from './accuracy.ts'
 import type { Lies } from './lies.ts'
 import type { Matrix } from './matrix.ts'
@@ -22,6 +24,13 @@ export type CommunityOptions = {
   lies?: Lies
   /** Returns the time that a probe measures on a route with this round trip. */
   jitter?: (rttMs: number, random: Random) => number
+}
+
+/** The coordinates of the peers of a matrix after 120 probes, when they have settled. */
+export function settledPoints(matrix: Matrix, seed: number): Point[] {
+  const group = new CoordinateGroup({ matrix, seed, tuning: devnetCoordinates, periodMs: 400 })
+  group.run(120)
+  return group.points()
 }
 
 export class CoordinateGroup {
@@ -68,6 +77,10 @@ export class CoordinateGroup {
   /** Runs until every peer that can measure another has taken this number of samples. */
   runSamples(samples: number): void {
     for (let period = 0; period < samples; period++) this.period(samples)
+  }
+
+  points(): Point[] {
+    return this.nodes.map(node => decodeCoordinate(node.own()).base.point)
   }
 
   samplesPerPeer(): number {

@@ -2,7 +2,6 @@
 // command prints.
 
 import { sample, seededRandom } from '../../base/random.ts'
-import { decodeCoordinate } from '../../overlay/coordinates/coordinate.ts'
 import { type CoordinatesTuning, wideTuning } from '../../overlay/coordinates/coordinates-options.ts'
 import { devnetCoordinates } from '../devnet-tuning.ts'
 import { type Accuracy, accuracyOf } from './accuracy.ts'
@@ -81,10 +80,10 @@ export function steadiness(
   const group = new CoordinateGroup({ matrix, seed, tuning, periodMs, jitter })
   group.run(periods / 2)
   let movedMs = 0
-  let before = positions(group)
+  let before = group.points()
   for (let period = 0; period < periods / 2; period++) {
     group.period()
-    const after = positions(group)
+    const after = group.points()
     after.forEach((point, i) => {
       movedMs += Math.hypot(...point.map((value, d) => value - before[i]![d]!))
     })
@@ -92,17 +91,6 @@ export function steadiness(
   }
   const movementMsPerS = movedMs / matrix.size / ((periods / 2) * (periodMs / 1000))
   return { ...rowOf(matrix, seed, group), movementMsPerS }
-}
-
-/** The mean over several seeds for each figure. */
-export function meanRow<R extends Row>(rows: readonly R[]): R {
-  const names = Object.keys(rows[0]!) as (keyof R)[]
-  const mean = (name: keyof R): number => rows.reduce((sum, row) => sum + Number(row[name]), 0) / rows.length
-  return Object.fromEntries(names.map(name => [name, mean(name)])) as R
-}
-
-function positions(group: CoordinateGroup): (readonly number[])[] {
-  return group.nodes.map(node => decodeCoordinate(node.own()).base.point)
 }
 
 function evaluated(matrix: Matrix, seed: number, { predict, samplesPerPeer: samples }: Trial): Row {

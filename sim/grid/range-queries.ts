@@ -29,14 +29,14 @@ export const rangeQueries: Section = {
         max: 26.3,
         paper: '26.3 (re-run)',
       },
-      { name: '16 of 256: partitions missed', value: small.findAddress, min: 0, max: 0 },
+      { name: '16 of 256: partitions missed', value: small.missed, min: 0, max: 0 },
     ]
     if (size === 'small') return { figures }
     const large = simulate(seed, 12, 64, 50)
     figures.push(
       { name: 'shower, 64 of 4096: frames', value: large.shower, min: 64, max: 69, paper: '69.0 (re-run)' },
       { name: 'min-max, 64 of 4096: frames', value: large.inOrder, min: 64, max: 100, paper: '100 (re-run)' },
-      { name: '64 of 4096: partitions missed', value: large.findAddress, min: 0, max: 0 },
+      { name: '64 of 4096: partitions missed', value: large.missed, min: 0, max: 0 },
     )
     return { figures }
   },
@@ -53,13 +53,13 @@ function simulate(seed: number, depth: number, width: number, count: number) {
   })
   const random = seededRandom(seed)
   let frames = 0
-  let findAddress = 0
+  let missed = 0
   let endedAt = 0
   trie.onSent = (_from, _to, { kind }) => void (kind === 'range' && frames++)
   trie.onEvent = (_, event) => {
     if (event.kind !== 'ranged') return
     endedAt = trie.now
-    findAddress += width - event.partitions
+    missed += width - event.partitions
   }
   const bound = (partition: number): string =>
     partition === 2 ** depth ? '' : partition.toString(2).padStart(depth, '0')
@@ -79,6 +79,6 @@ function simulate(seed: number, depth: number, width: number, count: number) {
     shower: mean(showered.map(one => one.frames)),
     depth: mean(showered.map(one => one.tookMs)) / roundTripMs,
     inOrder: mean(walked.map(one => one.frames)),
-    findAddress,
+    missed,
   }
 }

@@ -15,7 +15,7 @@ import type { StructureTuning } from '../../overlay/pgrid/structure/structure-op
 import { decodeStructure, encodeStructure } from '../../overlay/pgrid/structure/structure-wire.ts'
 import { MemoryPartition } from '../../overlay/pgrid/testing-partition.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
-import { VirtualTime } from '../virtual-time.ts'
+import { randomOfPeer, VirtualTime } from '../virtual-time.ts'
 
 export type SimulatedNode = {
   readonly id: PeerId
@@ -55,7 +55,7 @@ export class StructureWorld extends VirtualTime {
     this.random = seededRandom(options.seed)
     this.nodes = Array.from({ length: options.size }, (_, index) => {
       const id = peerIdOf(createHash('sha256').update(`tree ${index}`).digest())
-      const random = seededRandom(Math.imul(options.seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca77))
+      const random = randomOfPeer(options.seed, index)
       const partition = new MemoryPartition(this.gridKeyOf)
       const counts = { isRunning: false, wakeSetAt: Number.POSITIVE_INFINITY, sentFrames: 0, sentBytes: 0 }
       return { id, random, partition, machine: this.#machine(id, random, partition), ...counts }
@@ -155,12 +155,8 @@ export class StructureWorld extends VirtualTime {
   }
 
   #setWake(node: SimulatedNode): void {
-    const wakeAt = node.machine.wakeAt()
-    if (!node.isRunning || wakeAt >= node.wakeSetAt) return
-    node.wakeSetAt = wakeAt
-    this.at(Math.max(wakeAt, this.now), () => {
-      if (node.wakeSetAt !== wakeAt) return
-      node.wakeSetAt = Number.POSITIVE_INFINITY
+    if (!node.isRunning) return
+    this.setWakeTimer(node, node.machine.wakeAt(), () => {
       if (node.isRunning) this.#do(node, node.machine.wake(this.now))
     })
   }

@@ -15,7 +15,7 @@ import { Structure, type StructureEffect } from '../../overlay/pgrid/structure/s
 import type { StructureTuning } from '../../overlay/pgrid/structure/structure-options.ts'
 import type { StructureMessage } from '../../overlay/pgrid/structure/structure-wire.ts'
 import { idOf } from '../../overlay/pgrid/testing-trie.ts'
-import { VirtualTime } from '../virtual-time.ts'
+import { randomOfPeer, VirtualTime } from '../virtual-time.ts'
 import { Connections } from './connections.ts'
 import type { RecordPositions } from './record-positions.ts'
 
@@ -94,7 +94,7 @@ export class PgridWorld extends VirtualTime {
     const { queries: queryTuning, records, seed, structure: tuning } = this.#options
     const id = idOf(index)
     const city = Math.floor(this.random.next() * cities)
-    const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca77))
+    const random = randomOfPeer(seed, index)
     const rttMs = (peer: PeerId): number => this.#options.rttMs(city, this.#byId.get(peer)!.city)
     const answerMs = (peer: PeerId): number => {
       const to = this.#byId.get(peer)!.index
@@ -179,12 +179,9 @@ export class PgridWorld extends VirtualTime {
   }
 
   #setWake(peer: SimulatedPeer): void {
+    if (!peer.isRunning) return
     const wakeAt = Math.max(this.now, Math.min(peer.structure.wakeAt(), peer.queries.wakeAt()))
-    if (!peer.isRunning || wakeAt >= peer.wakeSetAt) return
-    peer.wakeSetAt = wakeAt
-    this.at(wakeAt, () => {
-      if (peer.wakeSetAt !== wakeAt) return
-      peer.wakeSetAt = Number.POSITIVE_INFINITY
+    this.setWakeTimer(peer, wakeAt, () => {
       if (!peer.isRunning) return
       if (peer.structure.wakeAt() <= this.now) this.#restructure(peer, peer.structure.wake(this.now))
       this.#query(peer, peer.queries.wake(this.now))

@@ -2,28 +2,22 @@
 //
 // What commitments change if some auditors repeat the results of others.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { simulateAudit } from '../trust/audits.ts'
+import { flag, readOptions, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage = 'npm run sim -- audits [--seeds <count>] [--json]'
 
 const lazyShares = [0, 0.3, 0.6]
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: { seeds: { type: 'string', default: '100' }, json: { type: 'boolean', default: false } },
-  })
-  const count = Number(values.seeds)
-  if (!Number.isInteger(count) || count < 1 || count > 10_000)
-    throw new Fault('input/invalid', '--seeds must be a whole number from 1 to 10000')
+  const { seeds: count, json } = readOptions(args, { seeds: whole(100, 1, 10_000), json: flag })
   const rows = [false, true].flatMap(isLiar =>
     lazyShares.flatMap(lazyShare =>
       [false, true].map(hasCommitments => rowOf({ isLiar, lazyShare, hasCommitments }, count)),
     ),
   )
-  if (values.json) return void process.stdout.write(`${JSON.stringify(rows)}\n`)
+  if (json) return void printJson(rows)
   const lines = rows.map(row =>
     [
       (row.isLiar ? 'lies' : 'honest').padEnd(14),

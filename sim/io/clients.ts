@@ -3,49 +3,37 @@
 // Prints how often clients are sent to the best edge or nearly the best one, if 1, 2, 3 or 5 edges have
 // measured them.
 
-import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
-import { type Choice, chooseFor, meanChoice, methods } from '../coordinates/clients.ts'
+import { type Choice, chooseFor, methods } from '../coordinates/clients.ts'
+import { meanOfEach } from '../scenario.ts'
 import { matrixOf } from './coordinates.ts'
+import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage =
   'npm run sim -- clients [--matrix FILE] [--edges 16] [--liars 0] [--seed <first>] [--seeds <count>] [--json]'
 const observerCounts = [1, 2, 3, 5]
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      matrix: { type: 'string' },
-      edges: { type: 'string', default: '16' },
-      liars: { type: 'string', default: '0' },
-      seed: { type: 'string', default: '1' },
-      seeds: { type: 'string', default: '5' },
-      json: { type: 'boolean', default: false },
-    },
+  const values = readOptions(args, {
+    matrix: text,
+    edges: whole(16, 5),
+    liars: whole(0),
+    seed: whole(1),
+    seeds: whole(5, 1, 1000),
+    json: flag,
   })
+  const { edges: edgeCount, liars, seed: first, seeds: count } = values
   const matrix = matrixOf(values.matrix)
-  const [edgeCount, first, count] = [Number(values.edges), Number(values.seed), Number(values.seeds)]
-  if (!Number.isInteger(first) || !(count >= 1 && count <= 1000) || !Number.isInteger(count))
-    throw new Fault('input/invalid', '--seed must be a whole number and --seeds 1 to 1000')
-  const liars = Number(values.liars)
-  if (!Number.isInteger(liars) || liars < 0)
-    throw new Fault('input/invalid', '--liars must be a whole number')
-  if (!Number.isInteger(edgeCount) || edgeCount < 5 || edgeCount >= matrix.size)
-    throw new Fault('input/invalid', `--edges must be 5 to ${matrix.size - 1}`)
+  if (edgeCount >= matrix.size) throw new Fault('input/invalid', `--edges must be 5 to ${matrix.size - 1}`)
   const figures = observerCounts.map(observers => {
-    const runs = Array.from({ length: count }, (_, i) =>
-      chooseFor(matrix, first + i, { edgeCount, observers, liars }),
-    )
+    const runs = seedsFrom(first, count).map(seed => chooseFor(matrix, seed, { edgeCount, observers, liars }))
     return {
       observers,
-      methods: methods.map(method => ({ method, ...meanChoice(runs.map(choices => choices[method])) })),
+      methods: methods.map(method => ({ method, ...meanOfEach(runs.map(choices => choices[method])) })),
     }
   })
-  if (values.json) {
-    process.stdout.write(`${JSON.stringify(figures)}\n`)
-    return
-  }
+  if (values.json) return void printJson(figures)
   process.stdout.write(
     `${matrix.name}: ${edgeCount} edges, ${matrix.size - edgeCount} clients, ` +
       `means of ${count} seeds from ${first}\n\n` +

@@ -11,6 +11,8 @@ test('invalid arguments are reported with the usage', async () => {
     ['trust --share 200', /^--share must be a number from 0 to 100\nnpm run sim -- trust /],
     ['trust --graph /none', /^\/none cannot be read: ENOENT/],
     ['selection --seeds 0', /^--seeds must be a whole number from 1 to 100\nnpm run sim -- selection /],
+    ['growth --sizes 250,1', /^each of --sizes must be a whole number from 2 to 20000\n/],
+    ['swim --json --seeds 0', /^--seeds must be a whole number of at least 1\n/],
     ['grid --none', /^Unknown option '--none'.*\nnpm run sim -- grid /],
   ]
   for (const [input, output] of rows)

@@ -1,10 +1,9 @@
 // `npm run sim -- content [--seeds N]`: prints a table of cold starts and runs N reads with misbehaving
 // providers.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { readWithFaults } from '../content/chaos.ts'
 import { boundMs, coldStart, type Preparation } from '../content/cold-start.ts'
+import { readOptions, whole } from './options.ts'
 
 export const usage = 'npm run sim -- content [--seeds <count>]'
 const variants: readonly (readonly [name: string, preparation: Preparation])[] = [
@@ -15,10 +14,7 @@ const variants: readonly (readonly [name: string, preparation: Preparation])[] =
 
 /** A failed check ends the process with an error that names the seed. */
 export async function run(args: readonly string[]): Promise<void> {
-  const { values } = parseArgs({ args: [...args], options: { seeds: { type: 'string', default: '100' } } })
-  const seeds = Number(values.seeds)
-  if (!Number.isInteger(seeds) || seeds < 0)
-    throw new Fault('input/invalid', '--seeds must be a whole number')
+  const { seeds } = readOptions(args, { seeds: whole(100) })
   console.log(
     'first byte of a page of 60 kB two folders deep, 100 Mbit/s, four providers; ms of virtual time',
   )

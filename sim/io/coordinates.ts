@@ -5,11 +5,9 @@
 
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
-import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import {
   coldStart,
-  meanRow,
   type Row,
   smallNetwork,
   steadiness,
@@ -17,7 +15,10 @@ import {
   withLiars,
 } from '../coordinates/experiments.ts'
 import { type Matrix, parseMatrix, syntheticMatrix } from '../coordinates/matrix.ts'
+import { meanOfEach } from '../scenario.ts'
 import { matrixPath } from './measured-matrices.ts'
+import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage =
   'npm run sim -- coordinates [--matrix FILE] [--seed <first>] [--seeds <count>] [--full] [--json]'
@@ -25,24 +26,17 @@ export const usage =
 const partMax = 200
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      matrix: { type: 'string' },
-      seed: { type: 'string' },
-      seeds: { type: 'string' },
-      full: { type: 'boolean', default: false },
-      json: { type: 'boolean', default: false },
-    },
+  const values = readOptions(args, {
+    matrix: text,
+    seed: whole(undefined),
+    seeds: whole(undefined, 1),
+    full: flag,
+    json: flag,
   })
   const matrix = matrixOf(values.matrix)
-  const first = Number(values.seed ?? 1)
   const most = values.full ? 5 : seedsFor(matrix.size, values.json)
-  const count = Number(values.seeds ?? (values.seed === undefined ? most : 1))
-  if (!Number.isInteger(first) || !Number.isInteger(count) || count < 1)
-    throw new Fault('input/invalid', '--seed and --seeds must be whole numbers, and --seeds at least 1')
-  const seeds = Array.from({ length: count }, (_, i) => first + i)
-  if (values.json) process.stdout.write(`${JSON.stringify(headline(matrix, seeds))}\n`)
+  const seeds = seedsFrom(values.seed ?? 1, values.seeds ?? (values.seed === undefined ? most : 1))
+  if (values.json) printJson(headline(matrix, seeds))
   else print(matrix, seeds, values.full)
 }
 
@@ -77,7 +71,7 @@ function headline(matrix: Matrix, seeds: readonly number[]): Headline {
   const names = ['vivaldi', 'pharos', 'pcoord', 'pharosPcoord'] as const
   return Object.fromEntries(
     names.map(name => {
-      const { median, p90, hit20, samples } = meanRow(seeds.map(seed => systems[name](matrix, seed)))
+      const { median, p90, hit20, samples } = meanOfEach(seeds.map(seed => systems[name](matrix, seed)))
       return [name, { median, p90, hit20, samples }]
     }),
   )
@@ -94,7 +88,7 @@ const reference: { readonly [name: string]: string } = {
 
 function print(matrix: Matrix, seeds: readonly number[], isFull: boolean): void {
   const small = isFull || matrix.size <= partMax ? matrix : matrix.part([...Array(partMax).keys()])
-  const mean = (simulate: (seed: number) => Row): Row => meanRow(seeds.map(simulate))
+  const mean = (simulate: (seed: number) => Row): Row => meanOfEach(seeds.map(simulate))
   process.stdout.write(`${matrix.name}: ${matrix.size} peers; means of seeds ${seeds.join(', ')}\n\n`)
   const rows = Object.entries(reference).map(([name, figures], i) => {
     const simulate = Object.values(systems)[i]!

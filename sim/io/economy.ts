@@ -2,12 +2,12 @@
 //
 // Tries every combination of an attacker's choices against one account for 30 days, and prints the best attacks.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { seededRandom } from '../../base/random.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
 import { startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { Economy, type Outcome, styles, timings } from '../economy/attacks.ts'
+import { flag, readOptions, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage = 'npm run sim -- economy [--deposit <inxt>] [--seed <number>] [--json]'
 
@@ -16,18 +16,10 @@ const honestCounts = [12, 30]
 const edgeCounts = [1, 2, 4, 8, 20]
 
 export async function run(args: readonly string[]): Promise<void> {
-  const options = {
-    deposit: { type: 'string', default: '1000' },
-    seed: { type: 'string', default: '1' },
-    json: { type: 'boolean', default: false },
-  } as const
-  const { values } = parseArgs({ args: [...args], options })
-  if (!/^\d{1,9}$/.test(values.seed)) throw new Fault('input/invalid', '--seed must be a whole number')
-  if (!/^[1-9]\d{0,4}$/.test(values.deposit))
-    throw new Fault('input/invalid', '--deposit must be a whole number from 1 to 99999')
+  const values = readOptions(args, { deposit: whole(1000, 1, 99_999), seed: whole(1), json: flag })
   const chain = await startDevchain({}, undefined, deploymentPresets.production.payments)
   await using _ = { [Symbol.asyncDispose]: () => chain.stop() }
-  const economy = await Economy.open(chain, seededRandom(Number(values.seed)), {
+  const economy = await Economy.open(chain, seededRandom(values.seed), {
     deposit: BigInt(values.deposit) * 10n ** 18n,
     edgesMax: Math.max(...edgeCounts),
     honestMax: Math.max(...honestCounts),
@@ -43,7 +35,7 @@ export async function run(args: readonly string[]): Promise<void> {
       best.push(outcomes.reduce((a, b) => (b.gainInxt > a.gainInxt ? b : a)))
     }
   const gainInxt = Math.max(...best.map(outcome => outcome.gainInxt))
-  if (values.json) return void process.stdout.write(`${JSON.stringify({ gainInxt, best })}\n`)
+  if (values.json) return void printJson({ gainInxt, best })
   console.table(
     best.map(({ takenInxt, capsInxt, costInxt, gainInxt, ...attack }) => {
       const amounts = Object.entries({ capsInxt, takenInxt, costInxt, gainInxt })

@@ -1,23 +1,18 @@
 // `npm run sim -- hosting`: prints how many machines run an application whose visitors become ten times as many, and
 // what it costs to find machines by several attributes.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { simulateGrowth } from '../hosting/growth.ts'
 import { simulateLiars } from '../hosting/liars.ts'
 import { simulateSearch } from '../hosting/search.ts'
+import { readOptions, whole } from './options.ts'
 
 export const usage = 'npm run sim -- hosting [--seeds <count>] [--machines <count>]'
 
 export async function run(args: readonly string[]): Promise<void> {
-  const count = (value: string) => ({ type: 'string', default: value }) as const
-  const options = { seeds: count('3'), machines: count('1000') }
-  const { values } = parseArgs({ args: [...args], options })
-  const [seeds, machines] = [Number(values.seeds), Number(values.machines)]
-  if (!Number.isInteger(seeds) || seeds < 1 || seeds > 1000)
-    throw new Fault('input/invalid', '--seeds must be a whole number from 1 to 1000')
-  if (!Number.isInteger(machines) || machines < 20 || machines > 20_000)
-    throw new Fault('input/invalid', '--machines must be a whole number from 20 to 20000')
+  const { seeds, machines } = readOptions(args, {
+    seeds: whole(3, 1, 1000),
+    machines: whole(1000, 20, 20_000),
+  })
   const load = { machines: 12, countMax: 10, capacity: 100, requests: 40 }
   console.log('40 requests a second, 400 for ten minutes; a machine answers 100')
   for (let seed = 1; seed <= seeds; seed++) {
@@ -41,13 +36,8 @@ export async function run(args: readonly string[]): Promise<void> {
 async function printSearch(machines: number): Promise<void> {
   const costs = Object.entries(await simulateSearch({ seed: 1, machines, queries: 100 }))
   console.log(`\nten machines by processors, memory and bandwidth, of ${machines}`)
-  const row = (cells: readonly string[]): void =>
-    console.log(
-      `  ${cells[0]!.padEnd(24)}${cells
-        .slice(1)
-        .map(cell => cell.padStart(14))
-        .join('')}`,
-    )
+  const row = ([name, ...cells]: readonly string[]): void =>
+    console.log(`  ${name!.padEnd(24)}${cells.map(cell => cell.padStart(14)).join('')}`)
   row(['', 'messages', 'round trips', 'offers read', 'found %'])
   for (const [method, { messages, roundTrips, offers, found }] of costs)
     row([method, ...[messages, roundTrips, offers, 100 * found].map(value => value.toFixed(1))])

@@ -4,7 +4,6 @@
 // runs an even selection of the parameter grid for three configurations; `--full` runs one complete repeat for
 // all four. The exit code is 1 if a figure is out of bounds.
 
-import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { simulateFaulty } from '../lifeguard/faulty.ts'
 import { simulateScale } from '../lifeguard/scale.ts'
@@ -18,6 +17,8 @@ import {
   simulateRow,
 } from '../lifeguard/table.ts'
 import { quantile } from '../scenario.ts'
+import { flag, readOptions, text, whole } from './options.ts'
+import { aligned, failWith, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- lifeguard [--seed <n>] [--json] [--full] [--scenario flap|scale]'
 /** 12 of 432 cells for two configurations each: about a minute on a slow core. */
@@ -38,27 +39,18 @@ const titles: { readonly [of in Configuration]: string } = {
 const heads = ['FP %', 'at healthy %', '1st median s', '1st 99 % s', 'messages %', 'bytes %']
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      seed: { type: 'string', default: '1' },
-      json: { type: 'boolean', default: false },
-      full: { type: 'boolean', default: false },
-      scenario: { type: 'string', default: 'table' },
-    },
-  })
-  const seed = Number(values.seed)
-  const simulate = Object.hasOwn(scenarios, values.scenario) ? scenarios[values.scenario] : undefined
+  const values = readOptions(args, { seed: whole(1), json: flag, full: flag, scenario: text })
+  const { seed, json, full, scenario = 'table' } = values
+  const simulate = Object.hasOwn(scenarios, scenario) ? scenarios[scenario] : undefined
   if (simulate === undefined)
     throw new Fault('input/invalid', `scenarios: ${Object.keys(scenarios).join(', ')}`)
-  if (!Number.isInteger(seed)) throw new Fault('input/invalid', '--seed must be a whole number')
-  simulate(seed, values.full, values.json)
+  simulate(seed, full, json)
 }
 
 const scenarios: { readonly [name: string]: (seed: number, isFull: boolean, isJson: boolean) => void } = {
   table: printTable,
-  flap: seed => printFlapping(seed),
-  scale: seed => printSizes(seed),
+  flap: printFlapping,
+  scale: printSizes,
 }
 
 /** Rapid's figures are for 1,000 members with ten faulty ones as well. */
@@ -94,10 +86,7 @@ function printTable(seed: number, isFull: boolean, isJson: boolean): void {
   const swim = simulate('swim')
   const inxt = simulate('inxt')
   const figures = figuresOf(inxt, swim)
-  if (isJson) {
-    process.stdout.write(`${JSON.stringify(figures)}\n`)
-    return
-  }
+  if (isJson) return void printJson(figures)
   const rows: [of: Configuration, row: Row][] = [['swim', swim]]
   if (isFull) rows.push(['lifeguard', simulate('lifeguard')])
   const fast = simulate('inxtFast', isFull ? 1 : share / 3)
@@ -108,10 +97,8 @@ function printTable(seed: number, isFull: boolean, isJson: boolean): void {
       `${repeats} of 10 repeats of Threshold, seed ${seed}\n` +
       `measured | paper, as percent of SWIM in the same run; SWIM had ${swim.fp} FP, ${swim.fpHealthy} at healthy\n\n`,
   )
-  for (const line of table(rows, swim, share, seed)) process.stdout.write(`${line}\n`)
-  const errors = errorsOf(figures, fast)
-  for (const error of errors) process.stderr.write(`${error}\n`)
-  if (errors.length > 0) process.exitCode = 1
+  console.log(table(rows, swim, share, seed))
+  failWith(errorsOf(figures, fast))
 }
 
 function table(
@@ -119,7 +106,7 @@ function table(
   swim: Row,
   share: number,
   seed: number,
-): string[] {
+): string {
   const lines = rows.map(([of, row]) => {
     // The fast configuration runs fewer cells by default and is compared with SWIM on the same cells.
     const base = of === 'inxtFast' && share < 1 ? simulateRow('swim', share / 3, 0, seed) : swim
@@ -134,9 +121,7 @@ function table(
     ]
     return [titles[of], ...measured.map((value, i) => `${value} | ${paper[of][i]}`)]
   })
-  const all = [['', ...heads], ...lines]
-  const widths = all[0]!.map((_, column) => Math.max(...all.map(row => row[column]!.length)))
-  return all.map(row => `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join('  ')}`.trimEnd())
+  return aligned([['', ...heads], ...lines])
 }
 
 function errorsOf(figures: Figures, fast: Row): string[] {

@@ -3,9 +3,8 @@
 // Compares the selection of edges with a central optimum and simple rules. `--json` prints the worst run, and the mean
 // share of clients that get a near edge.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
+import { mean } from '../scenario.ts'
 import {
   type Assignment,
   type Comparison,
@@ -15,6 +14,8 @@ import {
   tolerances,
 } from '../selection/comparison.ts'
 import { matrixOf } from './coordinates.ts'
+import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage = 'npm run sim -- selection [--matrix FILE] [--seeds <count>] [--json]'
 
@@ -22,24 +23,14 @@ export const usage = 'npm run sim -- selection [--matrix FILE] [--seeds <count>]
 const usualMs = 140
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      matrix: { type: 'string' },
-      seeds: { type: 'string' },
-      json: { type: 'boolean', default: false },
-    },
-  })
+  const values = readOptions(args, { matrix: text, seeds: whole(undefined, 1, 100), json: flag })
   const matrix = inMs(matrixOf(values.matrix))
-  const count = Number(values.seeds ?? (matrix.size > 600 ? 1 : 3))
-  if (!Number.isInteger(count) || count < 1 || count > 100)
-    throw new Fault('input/invalid', '--seeds must be a whole number from 1 to 100')
-  const seeds = Array.from({ length: count }, (_, i) => i + 1)
+  const seeds = seedsFrom(1, values.seeds ?? (matrix.size > 600 ? 1 : 3))
   const runs = new Map(
     tolerances.map(tolerance => [tolerance, seeds.map(seed => compare(matrix, seed, tolerance))]),
   )
   const near = mean(seeds.map(seed => nearAfterTen(matrix, seed)))
-  if (values.json) process.stdout.write(`${JSON.stringify(headline([...runs.values()].flat(), near))}\n`)
+  if (values.json) printJson(headline([...runs.values()].flat(), near))
   else print(matrix, seeds, runs, near)
 }
 
@@ -105,8 +96,4 @@ function print(
 
 function percent(share: number): number {
   return Math.round(100_000 * share) / 1000
-}
-
-function mean(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length
 }

@@ -1,23 +1,18 @@
 // `npm run sim -- services`: prints how news of services spread among edges, and what browsing in the P-Grid costs.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { simulateBrowsing } from '../services/browsing.ts'
 import { simulateSpreading } from '../services/spreading.ts'
+import { readOptions, whole } from './options.ts'
 
 export const usage = 'npm run sim -- services [--edges <count>] [--services <count>] [--seeds <count>]'
 
 export async function run(args: readonly string[]): Promise<void> {
-  const count = (value: string) => ({ type: 'string', default: value }) as const
-  const options = { edges: count('1000'), services: count('10000'), seeds: count('3') }
-  const { values } = parseArgs({ args: [...args], options })
-  const numbers = Object.entries(values).map(([name, text]) => {
-    const value = Number(text)
-    if (!Number.isInteger(value) || value < 2 || value > 100_000)
-      throw new Fault('input/invalid', `--${name} must be a whole number from 2 to 100000`)
-    return [name, value]
+  const count = (fallback: number) => whole(fallback, 2, 100_000)
+  const { edges, services, seeds } = readOptions(args, {
+    edges: count(1000),
+    services: count(10_000),
+    seeds: count(3),
   })
-  const { edges, services, seeds } = Object.fromEntries(numbers) as Record<keyof typeof options, number>
   console.log(`${services} services at ${edges} edges for 10 s, 10 % of them replaced each minute`)
   const head = ['changes', 'median ms', 'longest ms', 'missed %', 'messages/s', 'per message']
   console.log(head.map(word => word.padStart(13)).join(''))

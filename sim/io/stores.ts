@@ -1,20 +1,15 @@
 // `npm run sim -- stores`: checks the histories of a store under faults, and prints how soon writes resume.
 
-import { parseArgs } from 'node:util'
-import { Fault } from '../../base/fault.ts'
 import { simulateHistories } from '../services/store-histories.ts'
+import { readOptions, whole } from './options.ts'
 
 export const usage = 'npm run sim -- stores [--seeds <count>] [--seconds <count>]'
 
 export async function run(args: readonly string[]): Promise<void> {
-  const options = {
-    seeds: { type: 'string', default: '20' },
-    seconds: { type: 'string', default: '120' },
-  } as const
-  const { values } = parseArgs({ args: [...args], options })
-  const [seeds, seconds] = [Number(values.seeds), Number(values.seconds)]
-  if (![seeds, seconds].every(count => Number.isInteger(count) && count > 0 && count <= 10_000))
-    throw new Fault('input/invalid', '--seeds and --seconds must be whole numbers from 1 to 10000')
+  const { seeds, seconds } = readOptions(args, {
+    seeds: whole(20, 1, 10_000),
+    seconds: whole(120, 1, 10_000),
+  })
   console.log(
     ['seed', 'edges', 'confirmed', 'failed', 'violations', 'resumed ms']
       .map(word => word.padStart(12))

@@ -4,35 +4,21 @@
 // maximum. If a figure is out of bounds, the exit code is 1 and the error names the command that repeats the
 // run.
 
-import { parseArgs } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { errorsOf, errorsOfMeans, mean, type Outcome, type Scenario } from '../scenario.ts'
 import { scenarios } from '../scenarios.ts'
+import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
+import { aligned, failWith, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- swim [--scenario <name>] [--seed <first>] [--seeds <count>] [--json]'
 
 export function run(args: readonly string[]): void {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      scenario: { type: 'string' },
-      seed: { type: 'string', default: '1' },
-      seeds: { type: 'string', default: '1' },
-      json: { type: 'boolean', default: false },
-    },
-  })
+  const values = readOptions(args, { scenario: text, seed: whole(1), seeds: whole(1, 1), json: flag })
   const chosen = scenarios.filter(s => (values.scenario ?? s.name) === s.name)
-  const first = Number(values.seed)
-  const count = Number(values.seeds)
   if (chosen.length === 0)
     throw new Fault('input/invalid', `scenarios: ${scenarios.map(s => s.name).join(', ')}`)
-  if (!Number.isInteger(first) || !Number.isInteger(count) || count < 1)
-    throw new Fault('input/invalid', '--seed and --seeds must be whole numbers, and --seeds at least 1')
-  const seeds = Array.from({ length: count }, (_, i) => first + i)
-  const errors: string[] = []
-  for (const scenario of chosen) errors.push(...simulate(scenario, seeds, values.json))
-  for (const error of errors) process.stderr.write(`${error}\n`)
-  if (errors.length > 0) process.exitCode = 1
+  const seeds = seedsFrom(values.seed, values.seeds)
+  failWith(chosen.flatMap(scenario => simulate(scenario, seeds, values.json)))
 }
 
 function simulate(scenario: Scenario, seeds: readonly number[], isJson: boolean): string[] {
@@ -42,8 +28,7 @@ function simulate(scenario: Scenario, seeds: readonly number[], isJson: boolean)
     const result = errorsOf(scenario, seed, { isOneOfMany: seeds.length > 1 })
     errors.push(...result.errors)
     if (result.outcome) outcomes.push(result.outcome)
-    if (isJson)
-      process.stdout.write(`${JSON.stringify({ scenario: scenario.name, seed, ...result.outcome })}\n`)
+    if (isJson) printJson({ scenario: scenario.name, seed, ...result.outcome })
   }
   errors.push(...errorsOfMeans(scenario, outcomes))
   if (!isJson) process.stdout.write(table(scenario, seeds, outcomes))
@@ -57,9 +42,7 @@ function table(scenario: Scenario, seeds: readonly number[], outcomes: readonly 
     return [name, ...(seeds.length > 1 ? spread : [spread[1]!]), `${min} to ${max}`, paper ?? ''] as string[]
   })
   const heads = seeds.length > 1 ? ['least', 'mean', 'most'] : ['measured']
-  const all = [['', ...heads, 'allowed', 'paper'], ...rows]
-  const widths = all[0]!.map((_, column) => Math.max(...all.map(row => row[column]!.length)))
-  const lines = all.map(row => `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join('  ')}`.trimEnd())
+  const lines = aligned([['', ...heads, 'allowed', 'paper'], ...rows])
   const hash = seeds.length === 1 ? `  seed ${seeds[0]}, transcript ${outcomes[0]?.hash.slice(0, 16)}\n` : ''
-  return `${scenario.name}: ${scenario.description}\n${lines.join('\n')}\n${hash}\n`
+  return `${scenario.name}: ${scenario.description}\n${lines}\n${hash}\n`
 }

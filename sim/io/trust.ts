@@ -6,11 +6,12 @@
 
 import { createReadStream } from 'node:fs'
 import { basename } from 'node:path'
-import { parseArgs } from 'node:util'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Attack, attacks } from '../trust/attacks.ts'
 import { type Comparison, compare, type Row } from '../trust/comparison.ts'
 import { type Graph, GraphReader, powerLawGraph } from '../trust/graph.ts'
+import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
+import { printJson } from './output.ts'
 
 export const usage =
   `npm run sim -- trust [--graph FILE] [--attack ${attacks.join('|')}] [--share <percent>] [--size <peers>]\n` +
@@ -18,33 +19,25 @@ export const usage =
 
 const shares = [5, 10, 20, 30, 40]
 const defaultShare = 30
-const sizeMin = 2
-const sizeMax = 100_000
 const lineLengthMax = 10_000
 
 export async function run(args: readonly string[]): Promise<void> {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      graph: { type: 'string' },
-      attack: { type: 'string' },
-      share: { type: 'string' },
-      size: { type: 'string', default: '1000' },
-      seed: { type: 'string', default: '1' },
-      seeds: { type: 'string' },
-      json: { type: 'boolean', default: false },
-    },
+  const values = readOptions(args, {
+    graph: text,
+    attack: text,
+    share: percentOf,
+    size: whole(1000, 2, 100_000),
+    seed: whole(1, 0, 2 ** 31),
+    seeds: whole(undefined, 1, 1000),
+    json: flag,
   })
+  const { share, size, seed: first } = values
   const attack = attacks.find(name => name === values.attack)
   if (values.attack !== undefined && attack === undefined)
     throw new Fault('input/invalid', `--attack must be ${attacks.join(', ')}`)
-  const share = values.share === undefined ? undefined : numberOf('--share', values.share, 0, 100)
-  const size = wholeNumberOf('--size', values.size, sizeMin, sizeMax)
-  const first = wholeNumberOf('--seed', values.seed, 0, 2 ** 31)
-  const seedsCount = values.seeds === undefined ? undefined : wholeNumberOf('--seeds', values.seeds, 1, 1000)
   const graph = values.graph === undefined ? powerLawGraph(size, first) : await readGraph(values.graph)
-  const seeds = Array.from({ length: seedsCount ?? seedsFor(graph) }, (_, i) => first + i)
-  if (values.json) printJson(compare(graph, attack ?? 'independent', (share ?? defaultShare) / 100, seeds))
+  const seeds = seedsFrom(first, values.seeds ?? seedsFor(graph))
+  if (values.json) printFigures(compare(graph, attack ?? 'independent', (share ?? defaultShare) / 100, seeds))
   else print(graph, attack ? [attack] : attacks, share === undefined ? shares : [share], seeds)
 }
 
@@ -53,15 +46,11 @@ function seedsFor({ from }: Graph): number {
   return Math.max(1, Math.min(5, Math.floor(200_000 / from.length)))
 }
 
-function numberOf(option: string, text: string, min: number, max: number): number {
-  const value = Number(text)
-  if (text.trim() !== '' && value >= min && value <= max) return value
-  throw new Fault('input/invalid', `${option} must be a number from ${min} to ${max}`)
-}
-
-function wholeNumberOf(option: string, text: string, min: number, max: number): number {
-  if (/^\d+$/.test(text)) return numberOf(option, text, min, max)
-  throw new Fault('input/invalid', `${option} must be a whole number from ${min} to ${max}`)
+function percentOf(given: string | undefined, option: string): number | undefined {
+  if (given === undefined) return undefined
+  const value = Number(given)
+  if (given.trim() !== '' && value >= 0 && value <= 100) return value
+  throw new Fault('input/invalid', `${option} must be a number from 0 to 100`)
 }
 
 /** Throws `config/unreadable` or `input/invalid`. */
@@ -85,9 +74,9 @@ async function readGraph(path: string): Promise<Graph> {
   }
 }
 
-function printJson(comparison: Comparison): void {
+function printFigures(comparison: Comparison): void {
   const rows = Object.entries(comparison).map(([name, { capturedPercent: _, ...figures }]) => [name, figures])
-  process.stdout.write(`${JSON.stringify(Object.fromEntries(rows))}\n`)
+  printJson(Object.fromEntries(rows))
 }
 
 function print(

@@ -5,8 +5,9 @@
 // if all helpers reported that they had no answer.
 
 import { wideTuning } from '../../overlay/membership/membership-options.ts'
-import { type Figure, mean, type Scenario } from '../scenario.ts'
-import { Swarm } from '../swarm.ts'
+import { mean, type Scenario } from '../scenario.ts'
+import type { Swarm } from '../swarm.ts'
+import { inQuietGroups } from './quiet-groups.ts'
 
 const crashes = 32
 const periodMs = wideTuning.probeIntervalMs
@@ -30,18 +31,15 @@ function firstDetections(swarm: Swarm): number[] {
 export const detection: Scenario = {
   name: 'detection',
   description: 'Members of groups of 8, 32 and 128 crash one after the other; time to the first detection.',
-  simulate(seed, sizeMax = Number.POSITIVE_INFINITY) {
-    let hash = ''
-    const figures = [8, 32, 128]
-      .filter(size => size <= sizeMax)
-      .map((size): Figure => {
-        const swarm = new Swarm({ seed, size, tuning: wideTuning })
-        swarm.assembleAtOnce()
-        const value = mean(firstDetections(swarm))
-        hash = swarm.hash()
-        const name = `periods to first detection, mean, n = ${size}`
-        return { name, value, min: 0.9, max: 2.4, paper: '1.9 to 2.1', isMean: true }
-      })
-    return { figures, hash }
-  },
+  simulate: inQuietGroups([8, 32, 128], (swarm, size) => {
+    const name = `periods to first detection, mean, n = ${size}`
+    return {
+      name,
+      value: mean(firstDetections(swarm)),
+      min: 0.9,
+      max: 2.4,
+      paper: '1.9 to 2.1',
+      isMean: true,
+    }
+  }),
 }

@@ -4,8 +4,9 @@
 // failure at a time.
 
 import { wideTuning } from '../../overlay/membership/membership-options.ts'
-import { type Figure, mean, quantile, type Scenario } from '../scenario.ts'
-import { Swarm } from '../swarm.ts'
+import { meanOfEach, quantile, type Scenario } from '../scenario.ts'
+import type { Swarm } from '../swarm.ts'
+import { inQuietGroups } from './quiet-groups.ts'
 
 const crashes = 6
 const periodMs = wideTuning.probeIntervalMs
@@ -46,34 +47,12 @@ function infections(swarm: Swarm): { median: number; full: number }[] {
 export const infection: Scenario = {
   name: 'infection',
   description: 'A member of a quiet group of 8, 56 or 128 crashes; time until the others know.',
-  simulate(seed, sizeMax = Number.POSITIVE_INFINITY) {
-    let hash = ''
-    const figures = [8, 56, 128]
-      .filter(size => size <= sizeMax)
-      .flatMap((size): Figure[] => {
-        const swarm = new Swarm({ seed, size, tuning: wideTuning })
-        swarm.assembleAtOnce()
-        const result = infections(swarm)
-        hash = swarm.hash()
-        const median = mean(result.map(each => each.median))
-        const full = mean(result.map(each => each.full))
-        return [
-          {
-            name: `periods until half of the members know, n = ${size}`,
-            value: median,
-            min: 0,
-            max: 4,
-            paper: paper[size]![0],
-          },
-          {
-            name: `periods until all members know, n = ${size}`,
-            value: full,
-            min: 0,
-            max: 8,
-            paper: paper[size]![1],
-          },
-        ]
-      })
-    return { figures, hash }
-  },
+  simulate: inQuietGroups([8, 56, 128], (swarm, size) => {
+    const { median, full } = meanOfEach(infections(swarm))
+    const nameOf = (who: string): string => `periods until ${who} know, n = ${size}`
+    return [
+      { name: nameOf('half of the members'), value: median, min: 0, max: 4, paper: paper[size]![0] },
+      { name: nameOf('all members'), value: full, min: 0, max: 8, paper: paper[size]![1] },
+    ]
+  }),
 }

@@ -5,35 +5,25 @@
 // (resolver/selection/trial-edges.ts).
 
 import { integerBelow, type Random } from '../../base/random.ts'
-import { decodeCoordinate, distanceMs, type Point } from '../../overlay/coordinates/coordinate.ts'
+import { distanceMs, type Point } from '../../overlay/coordinates/coordinate.ts'
 import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
-import { CoordinateGroup } from '../coordinates/coordinate-world.ts'
+import { settledPoints } from '../coordinates/coordinate-world.ts'
 import { jitter } from '../coordinates/jitter.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
-import { devnetCoordinates } from '../devnet-tuning.ts'
 import type { Trace } from './trace.ts'
 
-/** Probes among edges until their coordinates have settled. */
-const periods = 120
 /** An answer has this many addresses, of which the first is random. Owners sign sets of up to three. */
 const addresses = 3
 const nearRatio = 1.2
 
 /** Share of clients whose best address is at most 1.2 times as far as the nearest edge. */
 export function nearShare(matrix: Matrix, trace: Trace, observations: number, random: Random): number {
-  const points = positionsOf(matrix.part(trace.edges), random)
+  const points = settledPoints(matrix.part(trace.edges), integerBelow(random, 2 ** 31))
   const near = trace.groups.filter(({ costs }) => {
     const chosen = learn(points, costs, observations, random)
     return costs[chosen]! <= nearRatio * Math.min(...costs)
   })
   return near.length / trace.groups.length
-}
-
-function positionsOf(edges: Matrix, random: Random): Point[] {
-  const seed = integerBelow(random, 2 ** 31)
-  const group = new CoordinateGroup({ matrix: edges, seed, tuning: devnetCoordinates, periodMs: 400 })
-  group.run(periods)
-  return group.nodes.map(node => decodeCoordinate(node.own()).base.point)
 }
 
 /** The edge that is named first after this number of connections. */

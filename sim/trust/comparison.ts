@@ -1,6 +1,7 @@
 // Compares the algorithms in one network under one attack.
 
 import { globalScores } from '../../overlay/reputation/global-scores.ts'
+import { meanOfEach } from '../scenario.ts'
 import { type Attack, createWorld, type World } from './attacks.ts'
 import { eigenTrust, noReputation, powerTrust, type Result } from './baselines.ts'
 import { type Figures, figuresOf } from './figures.ts'
@@ -38,7 +39,6 @@ export function compare(graph: Graph, attack: Attack, share: number, seeds: read
 }
 
 function meanOf(rows: readonly Row[]): Row {
-  const names = Object.keys(rows[0]!) as (keyof Row)[]
-  const mean = (name: keyof Row): number => rows.reduce((sum, row) => sum + row[name]!, 0) / rows.length
-  return Object.fromEntries(names.map(name => [name, Number(mean(name).toFixed(4))])) as unknown as Row
+  const means = Object.entries(meanOfEach(rows)).map(([name, mean]) => [name, Number(mean.toFixed(4))])
+  return Object.fromEntries(means)
 }
