@@ -47,7 +47,7 @@ export function pagesFunctionsOf(root: string): string[] {
 export async function addCloudflare(draft: SiteDraft, config: Wrangler | undefined): Promise<void> {
   if (config !== undefined) checkWrangler(draft, config)
   for (const path of [...wranglerFiles, redirectFile, config?.file ?? []].flat()) draft.omit(path)
-  draft.omitted.push(...(await draft.linesOf('.assetsignore')), '/.assetsignore')
+  await draft.omitByFile('.assetsignore')
   if (config?.main !== undefined) return addWorker(draft, config, resolve(config.base, config.main))
   if (config?.assets?.not_found_handling === 'single-page-application') draft.addFallback()
   const worker = draft.folder && firstExisting(draft.folder, [`${workerName}/index.js`, workerName])

@@ -31,7 +31,11 @@ export async function readConfig<S extends Schema>(root: string, file: string, s
     )
   }
   if (Array.isArray(value)) throw new Fault('config/invalid', `${file} must be an object`)
-  return parse(schema, value, 'config/invalid', file)
+  const config = parse(schema, value, 'config/invalid', file)
+  // Reading has replaced bytes of another encoding by this character. In comments they do no harm.
+  if (JSON.stringify(config).includes('\ufffd'))
+    throw new Fault('config/invalid', `${file} is not in UTF-8: save it in this encoding`)
+  return config
 }
 
 /** Generated configurations list every kind of binding, most of them as empty lists within objects. */

@@ -1,7 +1,7 @@
 // `inxt.json`: what a project publishes, and where, so that `inxt publish` needs no arguments.
 
 import { Fault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
 
 export interface ProjectFile {
   /** The path is relative to the project file. Without it, the framework or the host of the project decides. */
@@ -48,6 +48,10 @@ export function parseProject(text: string, source: string): ProjectFile {
       return [`"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'encrypt'].join(', ')}`]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a text`]
   })
+  // Both would silently publish what a pattern should leave out.
+  const repeated = repeatedKeyIn(text)
+  if (repeated !== undefined) errors.push(`"${repeated}" is given twice`)
+  if (JSON.stringify(json).includes('\ufffd')) errors.push('it is not in UTF-8')
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
 }
 

@@ -82,7 +82,11 @@ test('the output of a project gets its functions also if it is named as a folder
 
 test('a public file with a private value of .env is refused', async t => {
   const env = 'PAY_KEY=pay-4f9a1c7e2b\nVITE_KEY=shown-4f9a1c7e2b\nTITLE=My shop'
-  const { root } = await projectOf(t, { '.env': env, 'a.js': 'pay-4f9a1c7e2b shown-4f9a1c7e2b My shop' })
+  const { root } = await projectOf(t, {
+    '.env': env,
+    '.env.swp': '\0',
+    'a.js': 'pay-4f9a1c7e2b shown-4f9a1c7e2b My shop',
+  })
   const scan = await scanFolder(root)
   await assert.rejects(
     refusePrivateValues(scan, { secretFolders: [root] }),
@@ -107,6 +111,8 @@ test('a project file is read, and each error is reported', () => {
     ['{"folders":"x","name":1}', /"folders" is unknown.*\ninxt.json: "name" must be a text/],
     ['{"ignore":"*.map"}', /"ignore" must be a list/],
     ['{"build":""}', /"build" must be a text/],
+    ['{"ignore":["a"],"ignore":["b"]}', /"ignore" is given twice/],
+    ['{"ignore":["caf\ufffd"]}', /not in UTF-8/],
   ]
   for (const [text, says] of rows)
     assert.throws(
@@ -248,4 +254,47 @@ test('the headers of vercel.json are sent with the responses of functions', asyn
 test('a server without a build is told how to name its program', async t => {
   const project = await projectOf(t, { 'package.json': { dependencies: { hono: '4.0.0' } } })
   await assert.rejects(project.site(), { hint: /^Name the file .* wrangler\.toml/ })
+})
+
+test('a configuration in another encoding than UTF-8 is refused', async t => {
+  const { root } = await projectOf(t, {})
+  await writeFile(join(root, 'wrangler.toml'), '[vars]\nTITLE = "café"', 'latin1')
+  await assert.rejects(Project.open(root), /wrangler\.toml is not in UTF-8/)
+})
+
+test('the ignore file of a host leaves files out, and brings no server code back', async t => {
+  const code = "export const GET = () => new Response('')"
+  const vercel = { 'vercel.json': {}, 'api/a.js': code, 'api/_keys.js': '' }
+  const rows: [files: Files, published: string][] = [
+    [{ ...vercel, '.vercelignore': '/*\n!api\n!vercel.json\n!*.html', 'a.html': '', 'b.txt': '' }, 'a.html'],
+    [{ ...vercel, '.vercelignore': 'public/b.*\r\n', 'public/a.html': '', 'public/b.html': '' }, 'a.html'],
+    [{ ...vercel, '.vercelignore': 'api/old.py', 'api/old.py': '', 'a.html': '' }, 'a.html'],
+    [{ ...using('vite'), 'vercel.json': {}, '.vercelignore': 'docs', 'dist/docs/a.html': '' }, 'docs/a.html'],
+    [
+      { 'wrangler.json': { assets: { directory: '.' } }, '.assetsignore': '*\n!*.json', 'a.json': '' },
+      'a.json',
+    ],
+    [{ 'netlify.toml': '', 'netlify/edge-functions/.gitkeep': '', 'public/a.html': '' }, 'a.html'],
+  ]
+  for (const [files, expected] of rows) {
+    const site = await prepareFolder(await projectOf(t, files), undefined, {})
+    const paths = [...(await scanFolder(site.folder, site)).files.keys()]
+    assert.equal(paths.filter(path => !path.startsWith('_')).join(), expected, JSON.stringify(files))
+  }
+})
+
+test('previews of a Pages project do not get the variables of production', async t => {
+  const project = await projectOf(t, {
+    'wrangler.json': {
+      pages_build_output_dir: 'public',
+      vars: { API: 'test' },
+      env: { production: { vars: { API: 'live' } } },
+    },
+    'public/index.html': '',
+    'functions/a.js': "export const onRequest = () => new Response('')",
+  })
+  const { env, previewEnv } = JSON.parse(
+    `${Buffer.from((await project.site()).generated!.get('_functions.json')!)}`,
+  )
+  assert.deepEqual([env.API, previewEnv.API], ['live', 'test'])
 })

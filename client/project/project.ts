@@ -139,7 +139,7 @@ export class Project {
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
     if (netlify !== undefined) await addNetlify(draft, netlify)
-    if (vercel !== undefined) await addVercel(draft, vercel)
+    if (vercel !== undefined) await addVercel(draft, vercel, this.build !== undefined)
     if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler)
     if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))

@@ -66,6 +66,12 @@ export class SiteDraft {
     if (within) this.omitted.push(`/${within.replace(/[[\]*?\\]/g, '\\$&')}`)
   }
 
+  /** Applies an ignore file of the site's folder. Its patterns come first, so that no `!` publishes server code. */
+  async omitByFile(name: string): Promise<void> {
+    this.omitted.unshift(...(await this.linesOf(name)))
+    this.omitted.push(`/${name}`)
+  }
+
   refuse(what: string, advice: string): void {
     this.unsupported.push({ what, advice })
   }
@@ -73,13 +79,7 @@ export class SiteDraft {
   /** Adds a line of `_redirects`, or refuses the rule that `source` names if edges would not apply it. */
   addRedirect(line: string, source: string): void {
     const { errors, notes } = parseRedirects(line)
-    const [problem] = [...errors, ...notes]
-    if (problem === undefined) this.redirects.push(line)
-    else
-      this.refuse(
-        `${source} (${problem.what.replace(/^skipped: /, '')})`,
-        'Rewrite the rule, or use a function.',
-      )
+    if (this.#accepts(source, [...errors, ...notes])) this.redirects.push(line)
   }
 
   addHeaders(path: string, fields: readonly (readonly [string, string])[], source: string): void {
@@ -88,13 +88,17 @@ export class SiteDraft {
       ...fields.map(([name, value]) => `  ${name}: ${value.replace(/\s*\n\s*/g, ' ').trim()}`),
     ]
     const { errors, notes } = parseHeaders(lines.join('\n'))
-    const [problem] = [...errors, ...notes.filter(({ line }) => line === 1)]
-    if (problem === undefined) this.headers.push(...lines)
-    else
-      this.refuse(
-        `${source} (${problem.what.replace(/^skipped: /, '')})`,
-        'Rewrite the rule, or use a function.',
-      )
+    if (this.#accepts(source, [...errors, ...notes.filter(({ line }) => line === 1)]))
+      this.headers.push(...lines)
+  }
+
+  #accepts(source: string, [problem]: readonly { readonly what: string }[]): boolean {
+    if (problem === undefined) return true
+    this.refuse(
+      `${source} (${problem.what.replace(/^skipped: /, '')})`,
+      'Rewrite the rule, or use a function.',
+    )
+    return false
   }
 
   /** Every path without a file or another rule shows this page, as a single-page application needs. */

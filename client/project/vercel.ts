@@ -1,12 +1,14 @@
 // Turns a project for Vercel into a site: the rules of `vercel.json`, and the functions in `api/` that take a Request.
 
-import { existsSync, globSync } from 'node:fs'
+import { existsSync, globSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { readOptionalText } from '../../base/io/file.ts'
 import { type Infer, recordOf } from '../../base/schema.ts'
+import { createSelection } from '../../content/io/excluded-files.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import { readExports } from './module-exports.ts'
-import type { SiteDraft } from './site-draft.ts'
+import { pathWithin, type SiteDraft } from './site-draft.ts'
 import {
   addWebFunctions,
   type FunctionHeaders,
@@ -75,10 +77,26 @@ function functionFiles(root: string): string[] {
   return paths.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }
 
+/** `.vercelignore` names sources, by their paths in the project. Returns its test for such a path. */
+async function applyIgnoreFile(draft: SiteDraft, hasBuild: boolean): Promise<(path: string) => boolean> {
+  const { root, folder = root } = draft
+  const text = (await readOptionalText(join(root, '.vercelignore'))) ?? ''
+  const { isOmitted } = createSelection(root, { omitted: text.split(/\r\n?|\n/) })
+  await draft.omitByFile('.vercelignore')
+  const within = pathWithin(root, folder)
+  // The patterns do not apply to what a build has written.
+  if (text === '' || !within || hasBuild || isOmitted(`${within}/`)) return isOmitted
+  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+    const file = join(entry.parentPath, entry.name)
+    if (!entry.isDirectory() && isOmitted(pathWithin(root, file)!)) draft.omit(file)
+  }
+  return isOmitted
+}
+
 /** Faults: config/invalid, config/unreadable, tool/missing. */
-export async function addVercel(draft: SiteDraft, config: Vercel): Promise<void> {
+export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: boolean): Promise<void> {
   for (const path of [...vercelFiles, 'api']) draft.omit(path)
-  draft.omitted.push(...(await draft.linesOf('.vercelignore')))
+  const isIgnored = await applyIgnoreFile(draft, hasBuild)
   for (const [key, value] of Object.entries(config))
     if (!Object.hasOwn(schema.entries, key) && !withoutEffect.has(key) && !isEmpty(value))
       draft.refuse(`vercel.json: "${key}"`, 'Use "redirects", "rewrites" and "headers", or remove the key.')
@@ -95,15 +113,18 @@ export async function addVercel(draft: SiteDraft, config: Vercel): Promise<void>
       'The pages that it guards would be public. Use a Worker.',
     )
   }
-  const functions = await readFunctions(draft)
+  const functions = await readFunctions(
+    draft,
+    functionFiles(draft.root).filter(path => !isIgnored(path)),
+  )
   const forFunctions = addRules(draft, config, functions.length > 0)
   const schedules = config.crons.map(({ path, schedule }) => ({ path, cron: schedule }))
   await addWebFunctions(draft, { host: 'vercel', functions, ...forFunctions, schedules, env: config.env })
 }
 
-async function readFunctions(draft: SiteDraft): Promise<WebFunction[]> {
+async function readFunctions(draft: SiteDraft, paths: readonly string[]): Promise<WebFunction[]> {
   const functions: WebFunction[] = []
-  for (const path of functionFiles(draft.root)) {
+  for (const path of paths) {
     const file = join(draft.root, path)
     if (!/[jt]sx?$/.test(path)) {
       draft.refuse(`the function ${path}`, 'Functions are JavaScript or TypeScript.')
@@ -133,15 +154,7 @@ async function readFunctions(draft: SiteDraft): Promise<WebFunction[]> {
 function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
   const rewrites: FunctionRewrite[] = []
   const headers: FunctionHeaders[] = []
-  const sourceOf = (
-    kind: string,
-    { source }: Vercel['headers'][number] | Vercel['rewrites'][number],
-  ): string => `vercel.json: the ${kind} for ${source}`
-  const convert = (
-    what: string,
-    one: Vercel['rewrites'][number] | Vercel['headers'][number],
-    source = one.source,
-  ) => {
+  const convert = (what: string, one: Vercel['rewrites' | 'headers'][number], source = one.source) => {
     const converted = isEmpty([one.has, one.missing])
       ? toRule(source, 'destination' in one ? one.destination : '')
       : undefined
@@ -153,7 +166,7 @@ function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
     return converted
   }
   for (const one of config.redirects) {
-    const what = sourceOf('redirect', one)
+    const what = `vercel.json: the redirect for ${one.source}`
     const rule = convert(what, one)
     if (rule)
       draft.addRedirect(`${rule.from} ${rule.to} ${one.statusCode ?? (one.permanent ? 308 : 307)}!`, what)
@@ -161,7 +174,7 @@ function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
   if (config.cleanUrls)
     draft.redirects.push('/index.html / 308!', '/*/index.html /:splat/ 308!', '/*.html /:splat 308!')
   for (const one of config.rewrites) {
-    const what = sourceOf('rewrite', one)
+    const what = `vercel.json: the rewrite for ${one.source}`
     if (hasFunctions && /^\/api(\/|$|\?)/.test(one.destination) && isEmpty([one.has, one.missing])) {
       let groups = 0
       const from = one.source.replace(/(?<![\w(]|:\w+)\((?!\?)/g, () => `:group${++groups}(`)
@@ -175,7 +188,7 @@ function addRules(draft: SiteDraft, config: Vercel, hasFunctions: boolean) {
     if (rule) draft.addRedirect(`${rule.from} ${rule.to} 200`, what)
   }
   for (const one of config.headers) {
-    const what = sourceOf('headers', one)
+    const what = `vercel.json: the headers for ${one.source}`
     const rule = convert(what, one)
     if (rule === undefined) continue
     const fields = one.headers.map(({ key, value }) => [key, value.replace(/\s*\n\s*/g, ' ')] as const)

@@ -84,7 +84,10 @@ export async function readWrangler(root: string, { isBuilt = true } = {}): Promi
   const config = await readConfig(root, file, schema)
   // Pages applies these sections by itself. A Worker uses one only if its command line says so.
   const production = config.pages_build_output_dir === undefined ? undefined : config.env?.['production']
-  return { ...config, ...production, file, base: dirname(join(root, file)) } as Wrangler
+  const own = isEmpty(config.previews?.vars) ? undefined : config.previews?.vars
+  // Previews must not get the values of production.
+  const previews = { vars: own ?? (production?.vars && (config.vars ?? {})) }
+  return { ...config, ...production, previews, file, base: dirname(join(root, file)) } as Wrangler
 }
 
 async function generatedFile(root: string): Promise<string | undefined> {
@@ -138,9 +141,7 @@ export function functionOptionsOf(config: Wrangler | undefined) {
     compatibilityFlags: config?.compatibility_flags,
     crons: config?.triggers?.crons?.map(withSundayAsZero),
     env: config?.vars,
-    previewEnv:
-      config?.env?.['preview']?.vars ??
-      (isEmpty(config?.previews?.vars) ? undefined : config?.previews?.vars),
+    previewEnv: config?.env?.['preview']?.vars ?? config?.previews?.vars,
     // Every function has the store KV already.
     kv: config?.kv_namespaces?.map(({ binding }) => binding).filter(name => name !== 'KV'),
     secrets: config?.secrets?.required,

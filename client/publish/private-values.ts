@@ -24,7 +24,8 @@ interface PrivateValue {
 }
 
 const secretFile = /^\.(env|dev\.vars)(\..+)?$/
-const exampleFile = /\.(example|sample|template|dist|defaults|schema)$/
+/** Examples hold no secrets. Encrypted copies and the swap files of editors cannot be read. */
+const unreadFile = /\.(example|sample|template|dist|defaults|schema|gpg|age|enc|sw[nop])$/
 /** Frameworks give the values with such names to browsers on purpose. */
 const publicName = /^(VITE|REACT_APP|GATSBY|VUE_APP)_|(^|_)(PUBLIC|PUBLISHABLE)(_|$)/i
 const secretName = /KEY|SECRET|TOKEN|PASS|PWD|PRIVATE|CREDENTIAL|SALT|WEBHOOK/i
@@ -68,7 +69,7 @@ export async function refusePrivateValues(
 async function readPrivateValues({ secretFolders = [], publicValues = [] }: PrivateValueOptions) {
   const all: (readonly [file: string, name: string, value: string])[] = []
   for (const folder of secretFolders) {
-    const names = (await readdir(folder)).filter(name => secretFile.test(name) && !exampleFile.test(name))
+    const names = (await readdir(folder)).filter(name => secretFile.test(name) && !unreadFile.test(name))
     for (const file of names.map(name => join(folder, name))) {
       const text = await readTextFile(file).catch(error => {
         // Python's virtual environments are often called .env.
