@@ -3,10 +3,12 @@ import { createDecipheriv, hkdfSync } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { FolderRequest } from '../publish/hash-and-upload.ts'
-import { indexStartBytes, opensIndex } from './encrypt-site.ts'
+import { type EncryptionFiles, encryptSite, indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { readSiteKey, withEncryptedFolder } from './io/encrypted-folder.ts'
 import { keyFromPassphrase, readerLink, type SiteKey } from './site-key.ts'
 
@@ -88,4 +90,32 @@ test('the key of a site is kept, or made from a passphrase of some length', asyn
   assert.equal(readerLink('https://mysite.inxt/', made), 'https://mysite.inxt/')
   await writeFile(file, 'short\n')
   await assert.rejects(readSiteKey('mysite.inxt', file), error => isFault(error, 'input/invalid'))
+})
+
+test('a passphrase file gives the key that readers get by typing its text', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-passphrase-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const file = join(folder, 'passphrase')
+  const text = 'café horse battery'
+  await writeFile(file, `\ufeff${text}\r\n`, 'utf16le')
+  assert.deepEqual(await readSiteKey('a.inxt', file), keyFromPassphrase(text, 'a.inxt'))
+  for (const content of [Buffer.from(text, 'latin1'), `${text}\nstaple`]) {
+    await writeFile(file, content)
+    await assert.rejects(readSiteKey('a.inxt', file), /one line of text in UTF-8/)
+  }
+})
+
+test('the key of a file encrypts no other content, even if the file changes meanwhile', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-changing-'))
+  t.after(() => rm(folder, { recursive: true }))
+  await writeFile(join(folder, 'a.txt'), '0')
+  let version = 0
+  const files: EncryptionFiles = {
+    async *read() {
+      yield Buffer.from(`${version++}`)
+    },
+    write: async (_, chunks) => void (await buffer(Readable.from(chunks))),
+    reader: async () => ({ page: '', pageScript: '', worker: '' }),
+  }
+  await assert.rejects(encryptSite(folder, {}, { key: Buffer.alloc(32) }, files), /changed while it was read/)
 })

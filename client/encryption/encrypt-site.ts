@@ -12,6 +12,7 @@
 
 import { createCipheriv, createDecipheriv, createHash, createHmac, hkdfSync } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { type FolderScan, type ScannedFile, scanFolder } from '../../content/io/scan-folder.ts'
 import { mediaTypeOf } from '../../edge/sites/media-types.ts'
@@ -42,7 +43,6 @@ export async function encryptSite(
   selection: SelectionOptions,
   { key, salt }: SiteKey,
   files: EncryptionFiles,
-  onBytes: (bytes: number) => void,
 ): Promise<EncryptedSite> {
   const scan = await scanFolder(folder, selection)
   const filesSecret = secretOf(key, 'inxt files 1')
@@ -56,11 +56,14 @@ export async function encryptSite(
     }
     const content = createHash('sha256')
     for await (const chunk of files.read(file, chunkBytes)) content.update(chunk)
-    const fileKey = createHmac('sha256', filesSecret).update(content.digest()).update(path).digest()
+    const digest = content.digest()
+    const fileKey = createHmac('sha256', filesSecret).update(digest).update(path).digest()
     const name = createHash('sha256').update(fileKey).digest('hex').slice(0, 32)
-    await files.write(`inxt-files/${name.slice(0, 2)}/${name.slice(2)}`, encrypted(file, fileKey, files))
+    await files.write(
+      `inxt-files/${name.slice(0, 2)}/${name.slice(2)}`,
+      encrypted(file, digest, fileKey, files),
+    )
     entries.push([path, [fileKey.toString('base64'), file.sizeBytes, mediaTypeOf(path.split('/').at(-1)!)]])
-    onBytes(file.sizeBytes)
   }
   const index = utf8(JSON.stringify({ files: Object.fromEntries(entries) }))
   // Made from the content, so that the same site has the same CID, and two indexes never share an IV.
@@ -87,22 +90,31 @@ export function opensIndex({ key }: SiteKey, start: Uint8Array): boolean {
   return decipher.update(start.subarray(12)).toString('latin1') === indexStart
 }
 
+/** Fault config/unreadable unless the file still has this digest, because its key may encrypt no other content. */
 async function* encrypted(
   file: ScannedFile,
+  digest: Buffer,
   key: Uint8Array,
   { read }: Pick<EncryptionFiles, 'read'>,
 ): AsyncGenerator<Uint8Array> {
   const last = Math.max(0, Math.ceil(file.sizeBytes / chunkBytes) - 1)
+  const content = createHash('sha256')
   let number = 0
   const next = (chunk: Uint8Array): Uint8Array => {
     const iv = Buffer.alloc(12)
     iv.writeUInt32BE(number)
     iv[11] = number === last ? 1 : 0
     number++
+    content.update(chunk)
     return seal(key, iv, chunk)
   }
   for await (const chunk of read(file, chunkBytes)) yield next(chunk)
   if (number === 0) yield next(new Uint8Array(0))
+  if (!content.digest().equals(digest)) throw changedFile(file)
+}
+
+export function changedFile({ source }: ScannedFile): Fault {
+  return new Fault('config/unreadable', `${source} changed while it was read`, { hint: 'Try again.' })
 }
 
 function seal(key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array {

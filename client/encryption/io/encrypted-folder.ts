@@ -1,14 +1,14 @@
 // Publishes an encrypted copy of a folder, which lies in the user's cache folder until the publication has ended.
 
-import { mkdir, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, open, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
-import { fileLimits, readWholeFile, unreadable } from '../../../base/io/file.ts'
+import { fileLimits, readTextFile, unreadable } from '../../../base/io/file.ts'
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
-import { type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
+import { changedFile, type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
 import { keyFromPassphrase, type SiteKey } from '../site-key.ts'
 import { newSiteKey, storedSiteKey } from './stored-site-key.ts'
 
@@ -27,31 +27,25 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
   const top = join(cacheFolder(), 'encrypted')
   await mkdir(top, { recursive: true, mode: 0o700 })
   await removeAbandoned(top)
-  const folder = await mkdtemp(join(top, `${process.pid}-`))
-  try {
-    const steps = createSteps(request.onProgress)
-    const { scan, notes } = await steps.bar(`encrypted ${request.folder}`, 1, async advance => {
-      const result = await encryptSite(request.folder, request, key, filesIn(folder), () => {})
-      advance(1)
-      return result
-    })
-    if (scan.files.size === 0)
-      throw new Fault('input/invalid', `${request.folder} contains no files to publish`)
-    const selection = {
-      hidden: false,
-      include: [],
-      ignore: [],
-      omitted: [],
-      generated: new Map(),
-      secretFolders: [],
-    }
-    return await action({ ...request, ...selection, folder, isTemporary: true, siteKey: key }, notes)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
+  await using temporary = await mkdtempDisposable(join(top, `${process.pid}-`))
+  const folder = temporary.path
+  const { scan, notes } = await createSteps(request.onProgress).step(`encrypted ${request.folder}`, () =>
+    encryptSite(request.folder, request, key, filesIn(folder)),
+  )
+  if (scan.files.size === 0)
+    throw new Fault('input/invalid', `${request.folder} contains no files to publish`)
+  const selection = {
+    hidden: false,
+    include: [],
+    ignore: [],
+    omitted: [],
+    generated: new Map(),
+    secretFolders: [],
   }
+  return await action({ ...request, ...selection, folder, isTemporary: true, siteKey: key }, notes)
 }
 
-/** Folders of processes that were killed. */
+/** Removes the folders of processes that were killed. */
 async function removeAbandoned(top: string): Promise<void> {
   for (const name of await readdir(top)) {
     try {
@@ -71,12 +65,8 @@ function filesIn(folder: string): EncryptionFiles {
       const target = join(folder, path)
       if (!folders.has(dirname(target))) await mkdir(dirname(target), { recursive: true })
       folders.add(dirname(target))
-      const file = await open(target, 'w')
-      try {
-        for await (const chunk of chunks) await file.writeFile(chunk)
-      } finally {
-        await file.close()
-      }
+      await using file = await open(target, 'w')
+      for await (const chunk of chunks) await file.writeFile(chunk)
     },
     async reader() {
       const [page, pageScript, worker] = await Promise.all([
@@ -91,26 +81,17 @@ function filesIn(folder: string): EncryptionFiles {
 
 /** Fault config/unreadable, also for a file that changes meanwhile. */
 async function* readChunks(file: ScannedFile, chunkBytes: number): AsyncGenerator<Uint8Array> {
-  const handle = await open(file.source).catch(cause => {
+  await using handle = await open(file.source).catch(cause => {
     throw unreadable(file.source, cause)
   })
-  try {
-    let left = file.sizeBytes
-    while (left > 0) {
-      const chunk = Buffer.allocUnsafe(Math.min(left, chunkBytes))
-      for (let at = 0; at < chunk.length; ) {
-        const { bytesRead } = await handle.read(chunk, at)
-        if (bytesRead === 0)
-          throw new Fault('config/unreadable', `${file.source} changed while it was read`, {
-            hint: 'Try again.',
-          })
-        at += bytesRead
-      }
-      left -= chunk.length
-      yield chunk
+  for (let left = file.sizeBytes; left > 0; left -= chunkBytes) {
+    const chunk = Buffer.allocUnsafe(Math.min(left, chunkBytes))
+    for (let at = 0; at < chunk.length; ) {
+      const { bytesRead } = await handle.read(chunk, at)
+      if (bytesRead === 0) throw changedFile(file)
+      at += bytesRead
     }
-  } finally {
-    await handle.close()
+    yield chunk
   }
 }
 
@@ -126,16 +107,19 @@ async function readScript(name: string): Promise<string> {
   }
 }
 
-/** Fault input/invalid for a short passphrase, config/unreadable. */
+/** Faults: input/invalid for an unsuitable passphrase, config/unreadable. */
 export async function readSiteKey(
   host: string,
   passphraseFile: string | undefined,
   isNew = false,
 ): Promise<SiteKey> {
   if (passphraseFile === undefined) return (isNew ? undefined : await storedSiteKey(host)) ?? newSiteKey(host)
-  const text = (await readWholeFile(passphraseFile, fileLimits.secret)).toString('utf8')
-  if (text.trim().length < passphraseLengthMin) {
-    throw new Fault('input/invalid', `the passphrase for readers has ${text.trim().length} characters`, {
+  const text = (await readTextFile(passphraseFile, fileLimits.secret)).trim()
+  // No reader could type such a passphrase.
+  if (/[\0\r\n\ufffd]/.test(text))
+    throw new Fault('input/invalid', `${passphraseFile} must contain one line of text in UTF-8`)
+  if (text.length < passphraseLengthMin) {
+    throw new Fault('input/invalid', `the passphrase for readers has ${text.length} characters`, {
       hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
     })
   }
