@@ -17,7 +17,7 @@ import {
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { canAsk, currentCaller } from './command-caller.ts'
-import { createTerminal, quiet, type Terminal } from './terminal.ts'
+import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
 /** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
 export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: boolean): Promise<void> {
@@ -69,7 +69,7 @@ export async function sendConfirmed(
 ): Promise<Receipt> {
   const expense = { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt: 0n }
   await confirmExpenses(wallet, [expense], options)
-  return (options.json ? quiet : createTerminal()).step(what, () => wallet.send(call))
+  return resultTerminal(options).step(what, () => wallet.send(call))
 }
 
 /** `inxt` is the balance of the wallet, for expenses in INXT. Faults as above. */
@@ -81,12 +81,7 @@ export async function confirmExpenses(
 ): Promise<void> {
   const [gasPrice, eth] = await Promise.all([wallet.gasPrice(), wallet.balance()])
   const cost = { expenses, gasPrice, eth, ...(inxt !== undefined && { inxt }), payer: wallet.address }
-  await confirmSpending(
-    wallet,
-    cost,
-    createTerminal(options.json ? process.stderr : process.stdout),
-    options.yes,
-  )
+  await confirmSpending(wallet, cost, noticeTerminal(options), options.yes)
 }
 
 /** The wallet then spends no more on gas than the payer was shown. Faults as above. */

@@ -2,26 +2,23 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { isFault, withoutFault } from '../base/fault.ts'
+import { withoutFault } from '../base/fault.ts'
 import { cacheFolder } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
-import { addressesOf, type Network, parseProfile, writeProfile } from '../client/network-profile.ts'
+import { addressesOf, isDevnet, type Network, parseProfile, writeProfile } from '../client/network-profile.ts'
 import { withRegisteredEdges } from '../client/registry-from-edges.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 
 /** Faults of the chain, if neither the profile nor an earlier command knows an edge. */
 export async function withKnownEdges(network: Network): Promise<Network> {
-  if (network.chainPid !== 0 || network.edges.some(({ pid }) => pid !== 0)) return network
+  if (isDevnet(network)) return network
   const addresses = await addressesOf(network)
   // Test networks may have equal addresses on different chains.
   const key = hash('sha256', `${networkIdOf(addresses)} ${network.rpc}`)
   const file = join(cacheFolder(), 'edges', `${key}.json`)
   const remembered: Network['edges'] = await readOptionalText(file)
     .then(text => (text === undefined ? [] : parseProfile(text, file).edges))
-    .catch(error => {
-      if (isFault(error)) return []
-      throw error
-    })
+    .catch(error => withoutFault(error) ?? [])
   const others = network.edges.filter(({ address }) => !remembered.some(edge => edge.address === address))
   const known = remembered.concat(others).map((edge, i) => ({ ...edge, number: i + 1 }))
   const found = await withRegisteredEdges({ ...network, edges: known })

@@ -10,13 +10,12 @@ import { currentNetwork, openDevnet, openNetwork } from '../client/io/network-li
 import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
 import type { OpenChain, OpenWallet } from '../client/wallet/chain-access.ts'
-import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
-import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
 import { defaultWalletFile } from '../registry-contract/io/wallet/wallet-file.ts'
 import { readPassphrase } from './passphrase-prompt.ts'
 import { type PrintOptions, printingWallet } from './print-transactions.ts'
 import { readProject } from './project.ts'
+import { createTerminal } from './terminal.ts'
 
 export interface NetworkOptions {
   /** It is the name of an added network, a profile, or the folder of a devnet. */
@@ -45,7 +44,7 @@ export const devnetFolder = '.inxt'
  */
 export async function findNetwork(options: NetworkOptions): Promise<Network> {
   if (options.addresses !== undefined) {
-    const addresses = await requireAddresses(options.addresses)
+    const addresses = await addressesOf({ addressesFile: options.addresses })
     const { suffix } = addresses
     const network =
       options.rpc === undefined ? await findProfile(options) : unknownNetwork(options.rpc, options.knownEdges)
@@ -57,15 +56,6 @@ export async function findNetwork(options: NetworkOptions): Promise<Network> {
 
 function unknownNetwork(rpc: string, edges: readonly NetworkEdge[] = []): Network {
   return { version: 1, suffix: '', rpc, addressesFile: '', walletFile: '', edges, chainPid: 0 }
-}
-
-/** Fault config/unreadable without the file. */
-async function requireAddresses(file: string): Promise<Addresses> {
-  const addresses = await readAddresses(file)
-  if (addresses !== undefined) return addresses
-  throw new Fault('config/unreadable', `${file}: there is no such file`, {
-    hint: 'Use --addresses to name the file that `inxt deploy` wrote.',
-  })
 }
 
 async function findProfile({ network, data }: NetworkOptions): Promise<Network> {
@@ -112,8 +102,8 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
 /** The note goes to standard error, because standard output may be JSON. */
 function noteEarlier({ hash, sentAt }: SentTransaction): void {
   const time = new Date(sentAt).toISOString().slice(0, 16).replace('T', ' ')
-  process.stderr.write(
-    `\n  An earlier run sent this at ${time} UTC. It is not sent again: transaction ${hash}\n`,
+  createTerminal(process.stderr).line(
+    `\n  An earlier run sent this at ${time} UTC. It is not sent again: transaction ${hash}`,
   )
 }
 

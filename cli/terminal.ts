@@ -174,3 +174,17 @@ export function printWarning(text: string): void {
   const { line, paint } = createTerminal(process.stderr)
   line(`${paint('yellow', 'warning')}: ${text}`)
 }
+
+export function printNote(terminal: Terminal, text: string): void {
+  terminal.line(`  ${terminal.paint('yellow', 'note')} ${text}`)
+}
+
+/** Returns the terminal for results and progress, which `--json` leaves out. */
+export function resultTerminal({ json }: { readonly json: boolean }): Terminal {
+  return json ? quiet : createTerminal()
+}
+
+/** Returns the terminal for what people must read even with `--json`, which keeps standard output for scripts. */
+export function noticeTerminal({ json }: { readonly json: boolean }): Terminal {
+  return createTerminal(json ? process.stderr : process.stdout)
+}

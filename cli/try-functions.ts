@@ -16,7 +16,7 @@ import { openSandboxIfPossible } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
 import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
 import type { SiteFiles } from '../services/site-files.ts'
-import { durationText, type Terminal } from './terminal.ts'
+import { durationText, printNote, type Terminal } from './terminal.ts'
 
 const mib = 1024 * 1024
 
@@ -33,10 +33,8 @@ export async function tryFunctions(
   const program = await loadProgram(filesOf(await scanFolder(folder, selection)), stripTypes, '', signal)
   if (program === undefined) return
   const { secrets } = program.options
-  if (secrets.length > 0) {
-    const needed = `the functions need the secrets ${secrets.join(', ')}: see inxt secret --help`
-    terminal.line(`  ${terminal.paint('yellow', 'note')} ${needed}\n`)
-  }
+  if (secrets.length > 0)
+    printNote(terminal, `the functions need the secrets ${secrets.join(', ')}: see inxt secret --help\n`)
   const startedAt = performance.now()
   const running = await start(program)
   if (running === undefined)

@@ -2,20 +2,15 @@
 
 import { type Fault, isFault } from '../base/fault.ts'
 import type { EdgeEndpoint } from '../base/io/edge-client.ts'
-import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import {
-  encodeGrant,
-  type GrantHolder,
-  grantText,
-  logsRoot,
-} from '../registry-contract/signed/upload-grant.ts'
+import { type GrantHolder, logsRoot } from '../registry-contract/signed/upload-grant.ts'
+import { type Signer, signedGrant } from './signed-grant.ts'
 
 export interface LogRequest {
-  readonly wallet: Pick<Wallet, 'sign'>
+  readonly wallet: Signer
   readonly edges: readonly EdgeEndpoint[]
   /** Grants name this holder. */
   readonly holder?: GrantHolder | undefined
-  /** Is called once for each edge whose lines are missing. */
+  /** It is called once for each edge whose lines are missing. */
   readonly onMissing: (fault: Fault) => void
   readonly name: string
   /** Returns the system time in ms. */
@@ -42,9 +37,8 @@ export function openEdgeLogs<Line extends { readonly at: number }>(
   const lastIds = new Map<string, number | undefined>()
   let grant = { authorization: '', untilAt: 0 }
   const renew = async (): Promise<void> => {
-    const terms = { name, root: logsRoot, untilAt: now() + grantMs, holder }
-    const authorization = encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
-    grant = { authorization, untilAt: terms.untilAt }
+    const untilAt = now() + grantMs
+    grant = { authorization: await signedGrant(wallet, { name, root: logsRoot, untilAt, holder }), untilAt }
   }
   const ask = async (edge: EdgeEndpoint): Promise<(Line & { edge: string })[] | Fault> => {
     const { address } = edge

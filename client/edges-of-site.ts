@@ -21,6 +21,7 @@ import {
 import { openValidated } from '../resolver/owner-zones/zone-entry.ts'
 import { admittedByZone } from '../resolver/zone/admitted-edges.ts'
 import { canHaveAddresses } from '../resolver/zone/domain-zone.ts'
+import { askInTurn } from './ask-in-turn.ts'
 import { readBlocksFrom, readSiteFile } from './io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from './network-profile.ts'
 import { listEdges } from './registry-from-edges.ts'
@@ -97,14 +98,11 @@ export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string)
 
 /** The addresses that DNS answers name for a site, by the first edge that answers. */
 async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<readonly string[]> {
-  const query = { name: host }
-  for (const edge of live) {
-    try {
-      return (await callEdge(edge, edgeApi.why, { query, timeoutMs })).addresses
-    } catch (error) {
-      if (isFault(error, 'name/invalid')) break
-      if (!isEdgeFailure(error)) throw error
-    }
+  try {
+    const call = { query: { name: host }, timeoutMs }
+    return (await askInTurn(live, edge => callEdge(edge, edgeApi.why, call))).addresses
+  } catch (error) {
+    if (isFault(error, 'name/invalid') || isEdgeFailure(error)) return []
+    throw error
   }
-  return []
 }

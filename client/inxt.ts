@@ -38,12 +38,16 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
 /** Publishes a folder under a name, and returns when every live edge answers with the new content. Throws Fault. */
 export async function publish(folder: string, name: string, options: PublishOptions): Promise<Publication> {
   const { notes, ...site } = await prepareFolder(await Project.around(folder), folder, options)
-  for (const note of notes) await createSteps(options.onProgress).step(`note: ${note}`, async () => {})
+  const steps = createSteps(options.onProgress)
+  for (const note of notes) await steps.note(note)
   const request = { ...site, ...options, name }
   if (!options.encrypt) return publishFolder(request)
   const { label } = await normalizeLabel(name)
   const key = await readSiteKey(`${label}.${options.network.suffix}`, undefined, options.newKey)
-  const published = await withEncryptedFolder(request, key, publishFolder)
+  const published = await withEncryptedFolder(request, key, async (encrypted, ignoredRules) => {
+    for (const note of ignoredRules) await steps.note(note)
+    return publishFolder(encrypted)
+  })
   return { ...published, urls: readerLinks(published.urls, key) }
 }
 

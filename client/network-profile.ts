@@ -48,7 +48,7 @@ export interface Network {
   readonly faucet?: string
 }
 
-/** The file in a devnet's data folder. */
+/** A devnet writes this file into its data folder. */
 export const profileName = 'network.json'
 
 export type PublicNetwork = Pick<Network, 'rpc' | 'edges' | 'faucet'> & { readonly addresses: Addresses }
@@ -146,10 +146,18 @@ function checkProfile(text: string, subject: string): Infer<typeof profile> {
 }
 
 /** Faults: config/unreadable, state/broken. */
-export async function addressesOf({ addresses, addressesFile }: Network): Promise<Addresses> {
+export async function addressesOf({
+  addresses,
+  addressesFile,
+}: Pick<Network, 'addresses' | 'addressesFile'>): Promise<Addresses> {
   const found = addresses ?? (await readAddresses(addressesFile))
   if (found !== undefined) return found
   throw new Fault('config/unreadable', `${addressesFile}: there is no such file`, {
     hint: 'Use --addresses to name the file that `inxt deploy` wrote.',
   })
+}
+
+/** The profile of a devnet lists all its edges. Every other one may be older than the registry. */
+export function isDevnet({ chainPid, edges }: Network): boolean {
+  return chainPid !== 0 || edges.some(({ pid }) => pid !== 0)
 }

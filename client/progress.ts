@@ -18,6 +18,8 @@ export interface Steps {
   step<T>(title: string, action: (rename: (title: string) => void) => Promise<T>): Promise<T>
   /** A step with a known total: `action` calls `advance` with the units that it has completed. */
   bar<T>(title: string, total: number, action: (advance: (units: number) => void) => Promise<T>): Promise<T>
+  /** Reports a remark as a step that ends at once. */
+  note(text: string): Promise<void>
 }
 
 let steps = 0
@@ -45,6 +47,7 @@ export function createSteps(onProgress: OnProgress = () => {}): Steps {
   }
   return {
     step: (title, action) => run(title, update => action(next => update(next))),
+    note: text => run(`note: ${text}`, async () => {}),
     bar: (title, total, action) =>
       run(title, update => {
         let completed = 0

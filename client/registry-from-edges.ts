@@ -14,7 +14,7 @@ import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
 import { readEdgeEntry } from '../registry-contract/payments/io/read-payments.ts'
 import { firstAnswer } from '../registry-contract/sync/first-answer.ts'
-import { addressesOf, type Network, type NetworkEdge } from './network-profile.ts'
+import { addressesOf, isDevnet, type Network, type NetworkEdge } from './network-profile.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints } from './wallet/chain-access.ts'
 
@@ -117,12 +117,9 @@ export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]
     .map((edge, i) => ({ number: i + 1, ...edge }))
 }
 
-/**
- * A devnet's file lists all its edges. Every other profile may be older than the registry, so the registry decides. If
- * no endpoint answers, the edges of the profile are used.
- */
+/** Except for a devnet, the registry decides. If no endpoint answers, the edges of the profile are used. */
 export async function withRegisteredEdges(network: Network): Promise<Network> {
-  if (network.chainPid !== 0 || network.edges.some(({ pid }) => pid !== 0)) return network
+  if (isDevnet(network)) return network
   const endpoints = openEndpoints(network.rpc)
   try {
     const addresses = await addressesOf(network)

@@ -7,14 +7,8 @@ import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
-import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
-import {
-  allSites,
-  encodeGrant,
-  type GrantHolder,
-  grantText,
-  statisticsRoot,
-} from '../registry-contract/signed/upload-grant.ts'
+import { allSites, type GrantHolder, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
+import { type Signer, signedGrant } from './signed-grant.ts'
 
 export interface Traffic {
   readonly requests: number
@@ -69,7 +63,7 @@ export interface SiteStatistics {
 }
 
 export interface StatisticsRequest {
-  readonly wallet: Pick<Wallet, 'sign'>
+  readonly wallet: Signer
   readonly edges: readonly EdgeEndpoint[]
   /** Grants name this holder. */
   readonly holder?: GrantHolder | undefined
@@ -88,16 +82,6 @@ const dayMs = 86_400_000
 const timeoutMs = 5000
 const concurrentMax = 8
 const listedMax = 100
-
-const units: Readonly<Record<string, keyof Traffic>> = {
-  requests: 'requests',
-  bytes: 'bytes',
-  'cache-hits': 'cacheHits',
-  functions: 'functions',
-  errors: 'errors',
-  'server-errors': 'serverErrors',
-}
-const none: Traffic = { requests: 0, bytes: 0, cacheHits: 0, functions: 0, errors: 0, serverErrors: 0 }
 
 /** Fault of the first edge if no edge gives figures. */
 export async function siteStatistics(request: StatisticsRequest): Promise<SiteStatistics> {
@@ -120,9 +104,8 @@ export async function statisticsOfSites(
   return found
 }
 
-async function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {
-  const terms = { name, root: statisticsRoot, untilAt: now + grantMs, holder }
-  return encodeGrant({ ...terms, signature: await wallet.sign(grantText(terms)) })
+function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {
+  return signedGrant(wallet, { name, root: statisticsRoot, untilAt: now + grantMs, holder })
 }
 
 async function readStatistics(request: StatisticsRequest, authorization: string): Promise<SiteStatistics> {
@@ -150,7 +133,7 @@ async function readStatistics(request: StatisticsRequest, authorization: string)
     name,
     days: dates.map(day => {
       const ofDay = all.filter(one => one.day === day)
-      return { day, ...trafficOf(ofDay), countries: countriesOf(ofDay) }
+      return { day, ...trafficOf(ofDay), countries: Object.fromEntries(countriesOf(ofDay)) }
     }),
     edges: valid.map(({ address, usage }) => ({ address, ...trafficOf(usage) })),
     missingEdges: answers.flatMap(({ address, why }) => (why === undefined ? [] : [{ address, why }])),
@@ -164,48 +147,49 @@ function dateOf(at: number): string {
   return new Date(at).toISOString().slice(0, 10)
 }
 
-function trafficOf(usage: Usage): Traffic {
-  const sums = { ...none }
-  for (const { service, unit, amount } of usage) {
-    const key = service === 'traffic' ? units[unit] : undefined
-    if (key !== undefined) sums[key] += amount
+/** Adds up the traffic in the units that begin with `kind`, by the rest of their names. */
+function sumsOf(
+  usage: Usage,
+  kind: string,
+  keyOf = (rest: string, _day: string) => rest,
+): Map<string, number> {
+  const sums = new Map<string, number>()
+  for (const { day, service, unit, amount } of usage) {
+    if (service !== 'traffic' || !unit.startsWith(kind)) continue
+    const key = keyOf(unit.slice(kind.length), day)
+    sums.set(key, (sums.get(key) ?? 0) + amount)
   }
   return sums
 }
 
-const countryUnit = /^requests-([A-Z]{2})$/
+const ranked = (sums: Map<string, number>) => [...sums].sort(([, a], [, b]) => b - a)
 
-function countriesOf(usage: Usage): Countries {
-  const sums = new Map<string, number>()
-  for (const { service, unit, amount } of usage) {
-    const country = service === 'traffic' ? countryUnit.exec(unit)?.[1] : undefined
-    if (country !== undefined) sums.set(country, (sums.get(country) ?? 0) + amount)
+function trafficOf(usage: Usage): Traffic {
+  const sums = sumsOf(usage, '')
+  const sum = (unit: string): number => sums.get(unit) ?? 0
+  return {
+    requests: sum('requests'),
+    bytes: sum('bytes'),
+    cacheHits: sum('cache-hits'),
+    functions: sum('functions'),
+    errors: sum('errors'),
+    serverErrors: sum('server-errors'),
   }
-  return Object.fromEntries([...sums].sort(([, a], [, b]) => b - a))
+}
+
+function countriesOf(usage: Usage): [country: string, requests: number][] {
+  return ranked(sumsOf(usage, 'requests-')).filter(([country]) => /^[A-Z]{2}$/.test(country))
 }
 
 function detailsOf(usage: Usage): TrafficDetails {
-  const sumsOf = (
-    kind: string,
-    keyOf = (value: string, _day: string): string => value,
-  ): Map<string, number> => {
-    const sums = new Map<string, number>()
-    for (const { day, service, unit, amount } of usage) {
-      if (service !== 'traffic' || !unit.startsWith(kind)) continue
-      const key = keyOf(unit.slice(kind.length), day)
-      sums.set(key, (sums.get(key) ?? 0) + amount)
-    }
-    return sums
-  }
   const top = (kind: string): RequestsBy[] =>
-    [...sumsOf(kind)]
-      .map(([value, requests]) => ({ value, requests }))
-      .sort((a, b) => b.requests - a.requests)
+    ranked(sumsOf(usage, kind))
       .slice(0, listedMax)
+      .map(([value, requests]) => ({ value, requests }))
   const hourOf = (hour: string, day: string): string => `${day}T${hour.padStart(2, '0')}:00Z`
-  const errors = sumsOf('hour-errors ', hourOf)
+  const errors = sumsOf(usage, 'hour-errors ', hourOf)
   return {
-    hours: [...sumsOf('hour ', hourOf)]
+    hours: [...sumsOf(usage, 'hour ', hourOf)]
       .map(([hour, requests]) => ({ at: Date.parse(hour), requests, errors: errors.get(hour) ?? 0 }))
       .filter(({ at, requests, errors }) => at > 0 && errors <= requests)
       .sort((a, b) => a.at - b.at),

@@ -1,17 +1,18 @@
 // The stored values of a site, for its owner.
 
 import type { JsonRoute } from '../base/api/response.ts'
-import { isEdgeFailure } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
 import { valueBytesMax, valuesApi } from '../base/api/values.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
-import { encodeGrant, grantText, valuesRoot } from '../registry-contract/signed/upload-grant.ts'
+import { valuesRoot } from '../registry-contract/signed/upload-grant.ts'
+import { askInTurn } from './ask-in-turn.ts'
 import { admittedEdges } from './edges-of-site.ts'
 import type { PrivateEdges } from './io/private-edges.ts'
 import type { NetworkEdge } from './network-profile.ts'
 import { cidOf } from './publish/point-name.ts'
+import { signedGrant } from './signed-grant.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 export type ListedValues = ResponseOf<typeof valuesApi.list>
@@ -36,11 +37,11 @@ export class SiteValues {
     const { zonehash } = await readName(chain.reader, chain.addresses, name)
     const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))
     const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
-    const signature = await (await chain.openWallet()).sign(grantText(terms))
+    const authorization = await signedGrant(await chain.openWallet(), terms)
     const encrypted = edges.map(({ addresses: [address = ''], httpPort }) =>
       channel.encrypted({ address, httpPort }),
     )
-    return new SiteValues(name, encrypted, encodeGrant({ ...terms, signature }))
+    return new SiteValues(name, encrypted, authorization)
   }
 
   list(range: { prefix: string; after: string; countMax: number }): Promise<ListedValues> {
@@ -61,17 +62,8 @@ export class SiteValues {
     await this.#ask(valuesApi.put, { key, value: null })
   }
 
-  async #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
+  #ask<R extends JsonRoute>(route: R, body: EdgeCall<R>['body']): Promise<ResponseOf<R>> {
     const call = { params: { name: this.#name }, body, authorization: this.#authorization, timeoutMs }
-    let last: unknown
-    for (const edge of this.#edges) {
-      try {
-        return await callEdge(edge, route, ...([call] as never))
-      } catch (error) {
-        if (!isEdgeFailure(error)) throw error
-        last = error
-      }
-    }
-    throw last
+    return askInTurn(this.#edges, edge => callEdge(edge, route, ...([call] as never)))
   }
 }

@@ -41,7 +41,11 @@ export function requireLive(
   const fit = live.filter(report => !has('clock', report))
   if (fit.length > 0) return fit.sort((a, b) => Number(has('disk', a)) - Number(has('disk', b)))
   if (live.length > 0) return live
-  throw new Fault('net/unreachable', `none of the ${reports.length} edges answers`, {
+  throw noEdgeAnswers(reports.length)
+}
+
+export function noEdgeAnswers(count: number): Fault {
+  return new Fault('net/unreachable', `none of the ${count} edges answers`, {
     hint: 'Is the devnet running? Start it with `inxt devnet`.',
   })
 }

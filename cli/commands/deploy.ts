@@ -42,7 +42,7 @@ import { requireSuffix } from '../../registry-contract/names/label.ts'
 import { confirmSpending, sendConfirmed } from '../cost-confirmation.ts'
 import { endpointsForOthers } from '../endpoints-for-others.ts'
 import { readPassphrase } from '../passphrase-prompt.ts'
-import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
+import { createTerminal, noticeTerminal, printJson, resultTerminal, type Terminal } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
 
 type Roles = { readonly [K in keyof Receivers]?: string }
@@ -88,15 +88,19 @@ export async function deploy(options: DeployCommand): Promise<void> {
   line(`  ${inxtSource(created.token, addresses)}\n`)
 }
 
-export async function deployNetwork(options: DeployCommand): Promise<Deployment> {
-  const [rpc] = openEndpoints(options.rpc)
-  await using _ = { [Symbol.asyncDispose]: () => rpc!.close() }
-  const chainId = await createChain(rpc!).chainId()
+async function openTarget(options: DeployCommand, stack: AsyncDisposableStack) {
+  const rpc = stack.adopt(openEndpoints(options.rpc)[0]!, one => one.close())
+  const chainId = await createChain(rpc).chainId()
   const file = join(options.out, `${chainId}.json`)
-  const profile = join(options.out, `${chainId}-network.json`)
-  const { faucet } = options
-  const terminal = createTerminal(options.json ? process.stderr : process.stdout)
-  const finished = options.replace ? undefined : await finishedDeployment(rpc!, file, chainId)
+  const finished = options.replace ? undefined : await finishedDeployment(rpc, file, chainId)
+  return { rpc, chainId, file, profile: join(options.out, `${chainId}-network.json`), finished }
+}
+
+export async function deployNetwork(options: DeployCommand): Promise<Deployment> {
+  await using stack = new AsyncDisposableStack()
+  const { rpc, chainId, file, profile, finished } = await openTarget(options, stack)
+  const { faucet, replace } = options
+  const terminal = noticeTerminal(options)
   if (finished !== undefined) {
     showFinished(finished, file, terminal)
     // The earlier run may have ended before it wrote the profile.
@@ -111,12 +115,11 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
   const receivers = receiversOf(options, parameters)
   const suffix = requireSuffix(options.suffix)
   const sharedRpc = endpointsForOthers(options.rpc, options.publicRpc)
-  const wallet = await openWallet(options, rpc!, chainId)
-  const progress = options.json ? quiet : createTerminal()
+  const wallet = await openWallet(options, rpc, chainId)
+  const progress = resultTerminal(options)
   const artifacts = await progress.step('contracts compiled', () => compileContracts())
-  const { replace } = options
   const request: DeployOptions = {
-    rpc: rpc!,
+    rpc,
     wallet,
     artifacts,
     parameters,
@@ -154,11 +157,8 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
 
 /** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
 async function replacePayments(options: DeployCommand): Promise<void> {
-  const rpc = openEndpoints(options.rpc)[0]!
-  await using _ = { [Symbol.asyncDispose]: () => rpc.close() }
-  const chainId = await createChain(rpc).chainId()
-  const file = join(options.out, `${chainId}.json`)
-  const before = options.replace ? undefined : await finishedDeployment(rpc, file, chainId)
+  await using stack = new AsyncDisposableStack()
+  const { rpc, file, profile, finished: before } = await openTarget(options, stack)
   if (before === undefined)
     throw new Fault(
       'input/invalid',
@@ -167,7 +167,6 @@ async function replacePayments(options: DeployCommand): Promise<void> {
         hint: 'Name the folder with the addresses of the contracts with --out.',
       },
     )
-  const profile = join(options.out, `${before.chainId}-network.json`)
   const known = (await readJson(profile)) ?? {
     rpc: endpointsForOthers(options.rpc, options.publicRpc),
     edges: [],
@@ -310,6 +309,7 @@ function showPlan(plan: DeploymentPlan, request: DeployOptions, preset: string, 
     plan.steps.map(({ name, address, kept }) => [name, address, kept ? 'is there' : 'to be created']),
   )
   const { names, edges, token } = parameters
+  const { periodS, withdrawalS, burnedBips } = parameters.payments
   const { treasury, governor } = plan.receivers
   const rents = names.rentsInxt.map(rent => amountText(rent)).join(', ')
   const lines: [what: string, text: string][] = [
@@ -318,7 +318,10 @@ function showPlan(plan: DeploymentPlan, request: DeployOptions, preset: string, 
     ['', `premium from ${amountText(names.premiumStartInxt)} INXT`],
     ['edges', `stake from ${amountText(edges.stakeMin)} INXT, unbonding ${edges.unbondingS} s`],
     ['', `a reporter gets ${edges.rewardBips / 100} % of a slashed stake`],
-    ...paymentLines(parameters),
+    [
+      'payments',
+      `by periods of ${periodS} s, withdrawals after ${withdrawalS} s, ${burnedBips / 100} % burned`,
+    ],
     ['governor', `${governor} announces changes of policy`],
     ['treasury', `${treasury} spends the rent`],
     ...tokenLines(token, plan.receivers),
@@ -326,16 +329,6 @@ function showPlan(plan: DeploymentPlan, request: DeployOptions, preset: string, 
   ]
   terminal.line()
   for (const [what, text] of lines) terminal.line(`  ${terminal.paint('dim', what.padEnd(10))}${text}`)
-}
-
-function paymentLines({ payments }: Parameters): [what: string, text: string][] {
-  const { periodS, withdrawalS, burnedBips } = payments
-  return [
-    [
-      'payments',
-      `by periods of ${periodS} s, withdrawals after ${withdrawalS} s, ${burnedBips / 100} % burned`,
-    ],
-  ]
 }
 
 function tokenLines(

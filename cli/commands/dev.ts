@@ -7,6 +7,7 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
+import { Project } from '../../client/project/project.ts'
 import { ProjectSources } from '../../client/project/project-sources.ts'
 import { readSettings } from '../../config/io/read-settings.ts'
 import { limitsOf } from '../../daemon/http/http-listeners.ts'
@@ -16,7 +17,7 @@ import { openFolder } from '../../daemon/standalone/site-folder.ts'
 import { type HttpServer, type ServeOptions, serveHttp } from '../../edge/io/server.ts'
 import type { LogLine } from '../../services/functions/io/function-process.ts'
 import { openProject } from '../project.ts'
-import { createTerminal, printFault } from '../terminal.ts'
+import { createTerminal, printFault, printNote } from '../terminal.ts'
 
 interface DevOptions {
   port?: number
@@ -48,12 +49,14 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
   const onNotes = (notes: readonly string[]): void => {
     for (const note of notes.filter(one => !shown.has(one))) {
       shown.add(note)
-      terminal.line(`  ${terminal.paint('yellow', 'note')} ${note}`)
+      printNote(terminal, note)
     }
   }
   let folder = named ?? '.'
   const prepare = async () => {
-    const prepared = await prepareFolder(project, named, { skipUnsupported: true })
+    // The configuration of a host may have changed, too.
+    const current = project && (await Project.open(project.root))
+    const prepared = await prepareFolder(current, named, { skipUnsupported: true })
     onNotes(prepared.notes)
     folder = prepared.folder
     sources?.leaveOut(folder)

@@ -3,6 +3,7 @@
 // Each process is put on a stack as soon as it starts. Ctrl-C or a Fault unwinds the stack, so no process is left over.
 // Identities, content and chain of an earlier run are used again.
 
+import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
@@ -13,7 +14,6 @@ import { thisPlatform } from '../../base/io/platform.ts'
 import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network-profile.ts'
 import { lockFolder } from '../../daemon/io/folder-lock.ts'
-import type { LocalResolver } from '../../daemon/resolver/io/local-resolver.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
@@ -38,7 +38,7 @@ import {
 import { hasAddress, requireFree } from '../devnet/ports.ts'
 import { registerEdges } from '../devnet/register-edges.ts'
 import { startDevnetResolver } from '../devnet/resolver.ts'
-import { printGuide } from '../devnet/summary.ts'
+import { printGuide, type RunningDevnet } from '../devnet/summary.ts'
 import { awaitMembership } from '../devnet/wait-ready.ts'
 import { devnetFolder } from '../open-chain.ts'
 import { createTerminal, type Terminal } from '../terminal.ts'
@@ -46,19 +46,17 @@ import { createTerminal, type Terminal } from '../terminal.ts'
 const suffix = 'inxt'
 const dashboardPort = 5390
 
-type Stack = AsyncDisposableStack
-
 export async function devnet(options: DevnetOptions): Promise<void> {
   const terminal = createTerminal()
   const plan = await planForMachine(options, terminal)
   const interruption = new AbortController()
-  const interrupted = new Promise<void>(resolve => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => resolve())
-  })
-  interrupted.then(() => interruption.abort())
+  const interrupted = once(interruption.signal, 'abort')
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+    process.on(signal, () => interruption.abort())
   await using stack = new AsyncDisposableStack()
   // After Ctrl-C, the running steps finish and no other step starts.
-  const running = await start(plan, interruptible(terminal, interruption.signal), stack).catch(error => {
+  const start = new DevnetStart(plan, interruptible(terminal, interruption.signal), stack)
+  const running = await start.run().catch(error => {
     if (!interruption.signal.aborted) throw error
     return undefined
   })
@@ -97,68 +95,115 @@ function interruptible(terminal: Terminal, signal: AbortSignal): Terminal {
   }
 }
 
-interface RunningDevnet {
-  readonly network: Network
-  readonly edges: readonly RunningEdge[]
-  readonly sites: readonly string[]
-  readonly resolver: LocalResolver | undefined
-  readonly dashboard: string | undefined
-}
+/** Starts the parts of a devnet, and leaves their ends to `stack`. */
+class DevnetStart {
+  readonly #plan: DevnetPlan
+  readonly #terminal: Terminal
+  readonly #stack: AsyncDisposableStack
 
-async function start(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promise<RunningDevnet> {
-  terminal.line(terminal.paint('bold', `\n  INXT devnet`) + terminal.paint('dim', `  in ${plan.data}\n`))
-  stack.defer(await lockFolder(plan.data))
-  if (await endOrphan(plan.data)) terminal.line('  stopped the chain of an earlier devnet that was killed')
-  await terminal.step('ports are free', () => requireFree(endpointsOf(plan)))
-  await installPackage('anvil')
-  await installPackage('workerd').catch(({ message }: Error) =>
-    terminal.line(`  functions will not run: ${message}`),
-  )
-  const { addressesFile } = plan
-  await createAuthority(plan)
-  const chain = await openChain(plan, terminal, stack)
-  const edges = await startEdges(plan, terminal, stack)
-  const { dnsPort, httpPort, httpsPort, overlayPort } = plan
-  const networkEdges = edges.map(({ plan: { number, address }, pid }) => {
-    return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid }
-  })
-  const local = await serveOnLocalhost(plan.localhostPort, suffix, networkEdges)
-  if (local !== undefined) stack.use(local)
-  const network: Network = {
-    version: 1,
-    suffix,
-    rpc: plan.rpc,
-    addresses: (await readAddresses(addressesFile))!,
-    // Absolute, because commands may run in any folder.
-    addressesFile: resolve(addressesFile),
-    walletFile: resolve(plan.data, 'wallet.json'),
-    edges: networkEdges,
-    chainPid: chain.pid(),
-    ...(local && { localhostPort: local.port }),
+  constructor(plan: DevnetPlan, terminal: Terminal, stack: AsyncDisposableStack) {
+    this.#plan = plan
+    this.#terminal = terminal
+    this.#stack = stack
   }
-  await terminal.step('every edge knows all others', () => awaitMembership(network.edges))
-  await writeWallet(network.walletFile, publisherAccount)
-  await writeNetwork(plan.data, network)
-  if (plan.data === devnetFolder) await rememberDevnet(plan.data)
-  const sites = await publishExamples(network, terminal, plan.examples !== false)
-  const resolver = await startDevnetResolver(plan, network, stack)
-  return { network, edges, sites, resolver, dashboard: await openDashboard(plan, network, stack) }
-}
 
-/** Returns the address of the page, or undefined if its port is taken or the page is not built. */
-async function openDashboard(plan: DevnetPlan, network: Network, stack: Stack): Promise<string | undefined> {
-  const at = { address: plan.resolverAddress, port: dashboardPort }
-  try {
-    const servers = plan.members.map(({ address, folder: data, configFile: config }) => ({
-      address,
-      options: { data, config, preset: 'devnet', set: [] },
-    }))
-    const server = await startDashboard(at, async () => network, { data: plan.data, servers })
-    stack.defer(() => server.close(0))
-    return `http://${at.address}:${server.port}/`
-  } catch (error) {
-    if (isFault(error, 'net/port-taken') || isFault(error, 'state/broken')) return undefined
-    throw error
+  async run(): Promise<RunningDevnet> {
+    const plan = this.#plan
+    const { line, paint } = this.#terminal
+    line(paint('bold', `\n  INXT devnet`) + paint('dim', `  in ${plan.data}\n`))
+    this.#stack.defer(await lockFolder(plan.data))
+    if (await endOrphan(plan.data)) line('  stopped the chain of an earlier devnet that was killed')
+    await this.#terminal.step('ports are free', () => requireFree(endpointsOf(plan)))
+    await installPackage('anvil')
+    await installPackage('workerd').catch(({ message }: Error) =>
+      line(`  functions will not run: ${message}`),
+    )
+    const { addressesFile } = plan
+    await createAuthority(plan)
+    const chain = await this.#openChain()
+    const edges = await this.#startEdges()
+    const { dnsPort, httpPort, httpsPort, overlayPort } = plan
+    const networkEdges = edges.map(({ plan: { number, address }, pid }) => {
+      return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid }
+    })
+    const local = await serveOnLocalhost(plan.localhostPort, suffix, networkEdges)
+    if (local !== undefined) this.#stack.use(local)
+    const network: Network = {
+      version: 1,
+      suffix,
+      rpc: plan.rpc,
+      addresses: (await readAddresses(addressesFile))!,
+      // Absolute, because commands may run in any folder.
+      addressesFile: resolve(addressesFile),
+      walletFile: resolve(plan.data, 'wallet.json'),
+      edges: networkEdges,
+      chainPid: chain.pid(),
+      ...(local && { localhostPort: local.port }),
+    }
+    await this.#terminal.step('every edge knows all others', () => awaitMembership(network.edges))
+    await writeWallet(network.walletFile, publisherAccount)
+    await writeNetwork(plan.data, network)
+    if (plan.data === devnetFolder) await rememberDevnet(plan.data)
+    const sites = await publishExamples(network, this.#terminal, plan.examples !== false)
+    const resolver = await startDevnetResolver(plan, network, this.#stack)
+    return { network, edges, sites, resolver, dashboard: await this.#openDashboard(network) }
+  }
+
+  /** Returns the address of the page, or undefined if its port is taken or the page is not built. */
+  async #openDashboard(network: Network): Promise<string | undefined> {
+    const plan = this.#plan
+    const at = { address: plan.resolverAddress, port: dashboardPort }
+    try {
+      const servers = plan.members.map(({ address, folder: data, configFile: config }) => ({
+        address,
+        options: { data, config, preset: 'devnet', set: [] },
+      }))
+      const server = await startDashboard(at, async () => network, { data: plan.data, servers })
+      this.#stack.defer(() => server.close(0))
+      return `http://${at.address}:${server.port}/`
+    } catch (error) {
+      if (isFault(error, 'net/port-taken') || isFault(error, 'state/broken')) return undefined
+      throw error
+    }
+  }
+
+  async #openChain(): Promise<Chain> {
+    const plan = this.#plan
+    // The compiler needs one core for a second or two, so the chain starts at the same time.
+    const compiled = this.#terminal.step('contracts compiled', () => compileContracts())
+    compiled.catch(() => {})
+    const chain = await startChain(plan, this.#terminal)
+    this.#stack.defer(() => chain.stop())
+    const artifacts = await compiled
+    const isReplaced = await this.#terminal.step(`chain up at ${chain.url}, contracts deployed`, async () => {
+      const isReplaced = await deployRegistry(plan, chain.url, artifacts, suffix)
+      await registerEdges(plan, chain.url)
+      return isReplaced
+    })
+    if (isReplaced) this.#terminal.line(`  ${this.#terminal.paint('yellow', replacementLine)}`)
+    return chain
+  }
+
+  async #startEdges(): Promise<RunningEdge[]> {
+    const plan = this.#plan
+    const hosting = { run: (await containerProblem()) === undefined ? 'on' : 'off' }
+    return this.#terminal.bar(`${plan.edges} edges`, plan.edges, async advance => {
+      const starting = plan.members.map(async member => {
+        await mkdir(member.folder, { recursive: true })
+        await writeWallet(join(member.folder, 'operator.json'), member.number)
+        await writeFile(
+          member.configFile,
+          `${JSON.stringify({ ...settingsOf(plan, member.address), hosting }, null, 2)}\n`,
+        )
+        const edge = await startEdge(member, { set: plan.set })
+        this.#stack.defer(() => edge.stop())
+        advance(1)
+        return edge
+      })
+      // Each edge that starts must be on the stack before an error unwinds it.
+      await Promise.allSettled(starting)
+      return Promise.all(starting)
+    })
   }
 }
 
@@ -166,44 +211,6 @@ async function openDashboard(plan: DevnetPlan, network: Network, stack: Stack): 
 async function createAuthority({ authorityFolder: folder }: DevnetPlan): Promise<void> {
   const ownNames = ['localhost'] as const
   await openLocalAuthority({ folder, suffixes: [suffix], ownNames, clock: realClock, serves: () => false })
-}
-
-async function openChain(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promise<Chain> {
-  // The compiler needs one core for a second or two, so the chain starts at the same time.
-  const compiled = terminal.step('contracts compiled', () => compileContracts())
-  compiled.catch(() => {})
-  const chain = await startChain(plan, terminal)
-  stack.defer(() => chain.stop())
-  const artifacts = await compiled
-  const isReplaced = await terminal.step(`chain up at ${chain.url}, contracts deployed`, async () => {
-    const isReplaced = await deployRegistry(plan, chain.url, artifacts, suffix)
-    await registerEdges(plan, chain.url)
-    return isReplaced
-  })
-  if (isReplaced) terminal.line(`  ${terminal.paint('yellow', replacementLine)}`)
-  return chain
-}
-
-async function startEdges(plan: DevnetPlan, terminal: Terminal, stack: Stack): Promise<RunningEdge[]> {
-  const hosting = { run: (await containerProblem()) === undefined ? 'on' : 'off' }
-  return terminal.bar(`${plan.edges} edges`, plan.edges, async advance => {
-    const starting = plan.members.map(async member => {
-      await mkdir(member.folder, { recursive: true })
-      await writeWallet(join(member.folder, 'operator.json'), member.number)
-      await writeFile(
-        member.configFile,
-        `${JSON.stringify({ ...settingsOf(plan, member.address), hosting }, null, 2)}\n`,
-      )
-      const edge = await startEdge(member, { set: plan.set })
-      stack.defer(() => edge.stop())
-      advance(1)
-      return edge
-    })
-    const results = await Promise.allSettled(starting)
-    const failed = results.find(result => result.status === 'rejected')
-    if (failed) throw failed.reason
-    return results.map(result => (result as PromiseFulfilledResult<RunningEdge>).value)
-  })
 }
 
 function settingsOf(plan: DevnetPlan, address: string): object {

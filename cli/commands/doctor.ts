@@ -13,7 +13,7 @@ import { siteLabel } from '../project.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { checkSite, checkSiteWithoutChain } from './check-site.ts'
-import { checkEdge } from './edge/check-machine.ts'
+import { MachineCheck } from './edge/check-machine.ts'
 import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
@@ -73,14 +73,14 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
     .then(async found => found ?? (isFault(chain) ? undefined : (await chain.openWallet()).address))
     .catch(withoutFault)
   const identity = await readIdentity(join(data, 'identity.pem'))
-  return await checkEdge({
+  return await new MachineCheck({
     settings,
     folder: data,
     chain,
     operator,
     peerKey: identity && `0x${toHex(identity.publicKey)}`,
     others: edges.filter(edge => edge.address !== address),
-  })
+  }).run()
 }
 
 const marks = { ok: ['green', '✔'], warning: ['yellow', '!'], failed: ['red', '✖'] } as const

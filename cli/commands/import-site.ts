@@ -4,14 +4,13 @@ import { Fault } from '../../base/fault.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { type DagSource, download, openCar } from '../../client/io/ipfs-source.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { createSteps, type Steps } from '../../client/progress.ts'
+import type { Steps } from '../../client/progress.ts'
 import type { ImportedSite } from '../../client/publish/hash-folder.ts'
 import { importDag } from '../../client/publish/import-dag.ts'
 import { edgeReports, requireLive } from '../../client/status.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
-import type { Terminal } from '../terminal.ts'
 
 export interface ImportOptions {
   gateway: string[]
@@ -28,19 +27,16 @@ const siteBytesDefault = 2 ** 30
 export async function importFromIpfs(
   typed: string,
   options: ImportOptions,
-  context: { network: Network; terminal: Terminal; stack: AsyncDisposableStack },
+  network: Network,
+  steps: Steps,
+  stack: AsyncDisposableStack,
 ): Promise<ImportedSite> {
-  const steps = createSteps(context.terminal.onProgress)
   const isRemote = typed.includes('://') || !/\.car$/i.test(typed)
-  const source = isRemote ? await fetchSite(typed, options, context.network, steps) : await openCar(typed)
+  const source = isRemote ? await fetchSite(typed, options, network, steps) : await openCar(typed)
   const { skipUnsupported } = options
   // A source that the user names may be a private node.
   const isPublic = isRemote && !namesSources(options)
-  return importDag(
-    context.stack.use(source),
-    { include: isPublic ? 'all' : options.include, skipUnsupported },
-    steps,
-  )
+  return importDag(stack.use(source), { include: isPublic ? 'all' : options.include, skipUnsupported }, steps)
 }
 
 function namesSources({ gateway, router }: ImportOptions): boolean {

@@ -7,11 +7,11 @@ import { delay } from '../../base/io/clock.ts'
 import { printableLines, printableText } from '../../base/text/printable-text.ts'
 import type { LogRequest } from '../../client/edge-logs.ts'
 import { openFunctionLog } from '../../client/function-log.ts'
-import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { openRequestLog } from '../../client/proxy/request-log.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { currentCaller } from '../command-caller.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import type { AccountOptions } from '../open-chain.ts'
+import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
@@ -44,13 +44,10 @@ async function withLogRequest<T>(
   options: AccountOptions,
   use: (request: LogRequest) => Promise<T>,
 ): Promise<T> {
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  const wallet = await chain.openWallet()
-  await using channel = await PrivateEdges.open(chain)
-  const way = await channel.wayTo(edges, printWarning)
+  await using stack = new AsyncDisposableStack()
+  const way = await openPrivateWay(options, stack)
   const onMissing = ({ message }: Error): void => printWarning(`the lines of an edge are missing: ${message}`)
-  return await use({ ...way, wallet, name, now: Date.now, onMissing })
+  return await use({ ...way, name, now: Date.now, onMissing })
 }
 
 async function showOutput(request: LogRequest, options: LogOptions): Promise<void> {

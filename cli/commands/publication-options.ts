@@ -1,6 +1,6 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl } from '../../client/publish/site-urls.ts'
@@ -8,7 +8,7 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
-import { createTerminal, type Terminal } from '../terminal.ts'
+import { noticeTerminal, type Terminal } from '../terminal.ts'
 
 export interface PublishingOptions extends AccountOptions {
   yes: boolean
@@ -35,8 +35,7 @@ export function sessionOptions(
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
     allowEarlierEdges: options.allowEarlierEdges,
-    confirm: cost =>
-      confirmCost(cost, createTerminal(options.json ? process.stderr : process.stdout), options.yes),
+    confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
   }
 }
 
@@ -48,8 +47,7 @@ export function versionIn(text: string): string | undefined {
   try {
     return formatCid(parseCid(cid))
   } catch (error) {
-    if (!isFault(error)) throw error
-    return undefined
+    return withoutFault(error)
   }
 }
 
@@ -95,16 +93,6 @@ export function printAddresses(terminal: Terminal, urls: readonly string[], netw
 /** Returns the URL that a browser of this machine can open. */
 export function browserUrl(urls: readonly string[], network: Network): string | undefined {
   return localUrls(urls, network)[0] ?? bestUrl(urls)
-}
-
-export function printOneAddress(
-  terminal: Terminal,
-  what: string,
-  urls: readonly string[],
-  network: Network,
-): void {
-  const url = browserUrl(urls, network)
-  if (url !== undefined) terminal.line(`  ${what}: ${url}`)
 }
 
 /** Formats a time in the local time zone. */

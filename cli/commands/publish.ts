@@ -7,7 +7,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
+import { readerLinks } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
@@ -16,18 +16,26 @@ import { previewFolder } from '../../client/publish/preview.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
 import { requestStartPage, type StartPage } from '../../client/publish/start-page.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
+import { markFailed } from '../command-caller.ts'
 import { findEdges } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
-import { createTerminal, durationText, printJson, quiet, type Terminal } from '../terminal.ts'
+import {
+  durationText,
+  noticeTerminal,
+  printJson,
+  printNote,
+  resultTerminal,
+  type Terminal,
+} from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import type { ImportOptions } from './import-site.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
+  browserUrl,
   counted,
   listed,
   type PublishingOptions,
   printAddresses,
-  printOneAddress,
   sessionOptions,
   timeText,
 } from './publication-options.ts'
@@ -36,18 +44,29 @@ import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface PublishOptions extends PublishingOptions, ImportOptions {
   hidden: boolean
-  include: string[]
   preview: boolean
   dryRun: boolean
   build: boolean
   encrypt: boolean
   newKey: boolean
   readerPassphraseFile?: string
-  skipUnsupported: boolean
   publicCode: boolean
   publicValue: string[]
   message?: string
   branch?: string
+}
+
+/** The names of ENS belong to another registry, which this command does not change. Fault input/invalid. */
+function refuseEnsName(folder: string | undefined, name: string | undefined): void {
+  const isEns = (text = ''): boolean => /^[^/\\:]+\.eth$/i.test(text)
+  const ens = isEns(name) ? name : isEns(folder) && !existsSync(folder!) ? folder : undefined
+  if (ens === undefined) return
+  throw new Fault('input/invalid', `${ens} is an ENS name`, {
+    meaning: 'This command publishes a folder under a name of the network.',
+    hint:
+      `Run \`inxt publish FOLDER NAME\`, and set the content hash of ${ens} to ipfs:// and the root that it prints. ` +
+      `To serve what ${ens} shows now, run \`inxt follow NAME ${ens}\`.`,
+  })
 }
 
 /** Whether the argument names a CAR file or content on IPFS. A folder is a folder, whatever its name. */
@@ -64,6 +83,7 @@ async function siteOf(
   options: PublishOptions,
 ) {
   const { message, branch, skipUnsupported } = options
+  refuseEnsName(typedFolder, typedName)
   if (message !== undefined && (message.length > messageLengthMax || /\p{Cc}/u.test(message)))
     throw new Fault('input/invalid', `--message takes one line of at most ${messageLengthMax} characters`)
   const typedSource = { ...(branch && { branch }), ...(message && { message }) }
@@ -109,22 +129,20 @@ export async function publish(
       'input/invalid',
       `--make-public contradicts ${options.encrypt ? '--encrypt' : '"encrypt" in inxt.json'}`,
     )
+  const { hidden, include, newKey, publicCode, readerPassphraseFile } = options
+  if (!encrypt && (newKey || readerPassphraseFile !== undefined)) {
+    const option = newKey ? '--new-key' : '--reader-passphrase-file'
+    throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
+  }
   const network = await findEdges(options)
   // V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files.
   setFlagsFromString('--semi-space-growth-factor=1')
-  const terminal = options.json ? quiet : createTerminal()
+  const terminal = resultTerminal(options)
   terminal.line()
-  // Scripts read the standard output, and people read their logs.
-  const noted = options.json ? createTerminal(process.stderr) : terminal
-  for (const note of notes) noted.line(`  ${noted.paint('yellow', 'note')} ${note}`)
-  const { hidden, include, newKey, publicCode } = options
+  for (const note of notes) printNote(noticeTerminal(options), note)
   await using stack = new AsyncDisposableStack()
   const imported = isImport(typedFolder)
-    ? await (await import('./import-site.ts')).importFromIpfs(site.folder, options, {
-        network,
-        terminal,
-        stack,
-      })
+    ? await (await import('./import-site.ts')).importFromIpfs(site.folder, options, network, terminal, stack)
     : undefined
   const request = {
     imported,
@@ -135,92 +153,166 @@ export async function publish(
     newKey,
     publicCode,
   }
-  const run = (request: PublishRequest, openedBy?: SiteKey): Promise<void> => {
-    if (options.dryRun) return dryRun(request, options, terminal)
-    if (options.preview) return publishPreview(request, options, terminal, openedBy)
-    return publishLive(request, options, terminal, { startedAt, openedBy })
-  }
   if (!encrypt) {
     await tryFunctions(request, terminal)
-    if (options.readerPassphraseFile === undefined && !newKey) return await run(request)
-    const option = newKey ? '--new-key' : '--reader-passphrase-file'
-    throw new Fault('input/invalid', `${option} is only for sites with --encrypt`)
+    return await new PublishCommand(request, options, terminal).run(startedAt)
   }
   const { readSiteKey, withEncryptedFolder } = await import('../../client/encryption/io/encrypted-folder.ts')
-  const key = await readSiteKey(`${site.name}.${network.suffix}`, options.readerPassphraseFile, newKey)
+  const key = await readSiteKey(`${site.name}.${network.suffix}`, readerPassphraseFile, newKey)
   await withEncryptedFolder(request, key, (encrypted, notes) => {
-    for (const note of notes) terminal.line(`  ${terminal.paint('yellow', 'note')} ${note}`)
-    return run(encrypted, key)
+    for (const note of notes) printNote(noticeTerminal(options), note)
+    return new PublishCommand(encrypted, options, terminal).run(startedAt)
   })
 }
 
-async function publishLive(
-  request: PublishRequest,
-  options: PublishOptions,
-  terminal: Terminal,
-  { startedAt, openedBy }: { startedAt: number; openedBy: SiteKey | undefined },
-): Promise<void> {
-  const published = await publishFolder(request)
-  const done = { ...published, urls: readerLinks(published.urls, openedBy) }
-  warnOfExpiry(done.name, done)
-  const receiptFile = await keepReceipts(done, request.network.suffix)
-  const pages = await requestPages(request, done)
-  if (options.json) return printJson({ ...done, receiptFile, ...pages })
-  printNotes(terminal, done)
-  terminal.line()
-  terminal.table(
-    ['edge', 'resolves after', 'stores'],
-    done.edges.map(({ address, resolvedMs }) => [
-      address,
-      durationText(resolvedMs),
-      done.refusedBy.includes(address)
-        ? 'refuses the site'
-        : done.holders.includes(address)
-          ? 'all of it'
-          : '',
-    ]),
-  )
-  const duration = durationText(performance.now() - startedAt)
-  const serving = done.edges.filter(({ address }) => !done.refusedBy.includes(address))
-  const served = `live on ${counted(serving.length, 'edge')} in ${duration}`
-  terminal.line()
-  terminal.line(`  ${counted(done.files, 'file')}, ${sizeText(done.bytes)}, ${served}`)
-  terminal.line(`  root  ${done.root}`)
-  printReceipts(terminal, done, receiptFile)
-  printServerCode(terminal, done)
-  printPages(terminal, pages, done.name)
-  printAddresses(terminal, done.urls, request.network)
-  printOneAddress(terminal, 'this version', done.versionUrls, request.network)
-  if (done.droppedEarlier)
-    terminal.line('  The earlier versions are no longer served at their own addresses.')
-  terminal.line()
+const changesShown = 20
+const notesShown = 20
+
+const readerTexts = {
+  everybody: 'is public: everybody who knows the root can download it',
+  'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
+  'admitted edges':
+    'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
 }
 
-async function publishPreview(
-  request: PublishRequest,
-  options: PublishOptions,
-  terminal: Terminal,
-  openedBy: SiteKey | undefined,
-): Promise<void> {
-  const published = await previewFolder(request)
-  const urls = readerLinks(published.urls, openedBy)
-  const preview = { ...published, urls, ...(openedBy && { url: urls[0]! }) }
-  const { name, cid, expiresAt, files, bytes } = preview
-  await rememberPreview({ suffix: request.network.suffix, name, cid, publishedAt: Date.now() })
-  const pages = await requestPages(request, published)
-  if (options.json) return printJson({ ...preview, ...pages })
-  printNotes(terminal, { ...preview, failedEdges: [] })
-  terminal.line(
-    `\n  ${counted(files, 'file')}, ${sizeText(bytes)}, as a preview until ${timeText(expiresAt)}`,
-  )
-  printServerCode(terminal, preview)
-  if (preview.serverCode?.guardedFiles)
-    terminal.line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
-  printPages(terminal, pages, name)
-  printAddresses(terminal, urls, request.network)
-  printOneAddress(terminal, 'this branch', readerLinks(preview.branchUrls, openedBy), request.network)
-  terminal.line(`\n  ${name} is unchanged. To make the preview its live version:`)
-  terminal.line(`  inxt promote ${name}\n`)
+class PublishCommand {
+  readonly #request: PublishRequest
+  readonly #options: PublishOptions
+  readonly #terminal: Terminal
+
+  constructor(request: PublishRequest, options: PublishOptions, terminal: Terminal) {
+    this.#request = request
+    this.#options = options
+    this.#terminal = terminal
+  }
+
+  run(startedAt: number): Promise<void> {
+    if (this.#options.dryRun) return this.#dryRun()
+    return this.#options.preview ? this.#preview() : this.#goLive(startedAt)
+  }
+
+  async #goLive(startedAt: number): Promise<void> {
+    const { network, siteKey } = this.#request
+    const published = await publishFolder(this.#request)
+    const done = { ...published, urls: readerLinks(published.urls, siteKey) }
+    warnOfExpiry(done.name, done)
+    const receiptFile = await keepReceipts(done, network.suffix)
+    const pages = await requestPages(this.#request, done)
+    if (this.#options.json) return printJson({ ...done, receiptFile, ...pages })
+    const { line, table } = this.#terminal
+    const storedAt = (address: string): string => {
+      if (done.refusedBy.includes(address)) return 'refuses the site'
+      return done.holders.includes(address) ? 'all of it' : ''
+    }
+    this.#printNotes(done, done.failedEdges)
+    line()
+    table(
+      ['edge', 'resolves after', 'stores'],
+      done.edges.map(({ address, resolvedMs }) => [address, durationText(resolvedMs), storedAt(address)]),
+    )
+    const duration = durationText(performance.now() - startedAt)
+    const serving = done.edges.filter(({ address }) => !done.refusedBy.includes(address))
+    line(`\n  ${sizeOf(done)}, live on ${counted(serving.length, 'edge')} in ${duration}`)
+    line(`  root  ${done.root}`)
+    printReceipts(this.#terminal, done, receiptFile)
+    this.#printServerCode(done)
+    this.#printPages(pages, done.name)
+    this.#printAddresses(done.urls, 'this version', done.versionUrls)
+    if (done.droppedEarlier) line('  The earlier versions are no longer served at their own addresses.')
+    line()
+  }
+
+  async #preview(): Promise<void> {
+    const { network, siteKey } = this.#request
+    const preview = await previewFolder(this.#request)
+    const urls = readerLinks(preview.urls, siteKey)
+    const { name, cid, expiresAt } = preview
+    await rememberPreview({ suffix: network.suffix, name, cid, publishedAt: Date.now() })
+    const pages = await requestPages(this.#request, preview)
+    if (this.#options.json)
+      return printJson({ ...preview, urls, ...(siteKey && { url: urls[0]! }), ...pages })
+    const { line } = this.#terminal
+    this.#printNotes(preview)
+    line(`\n  ${sizeOf(preview)}, as a preview until ${timeText(expiresAt)}`)
+    this.#printServerCode(preview)
+    if (preview.serverCode?.guardedFiles)
+      line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
+    this.#printPages(pages, name)
+    this.#printAddresses(urls, 'this branch', readerLinks(preview.branchUrls, siteKey))
+    line(`\n  ${name} is unchanged. To make the preview its live version:`)
+    line(`  inxt promote ${name}\n`)
+  }
+
+  async #dryRun(): Promise<void> {
+    const plan = await planPublication(this.#request, !this.#options.preview)
+    const { name, ownership, expenses, gasWei, rentWei } = plan
+    if (ownership === 'taken') markFailed()
+    if (this.#options.json) {
+      const costs = expenses.map(({ what, gas, inxt }) => ({ what, gas, inxtWei: `${inxt}` }))
+      return printJson({ ...plan, expenses: costs, gasWei: `${gasWei}`, rentWei: `${rentWei}` })
+    }
+    const { line, paint } = this.#terminal
+    this.#printNotes(plan)
+    line()
+    printChanges(this.#terminal, plan.changes, changesShown)
+    const owners = {
+      free: `${name} is free`,
+      yours: `${name} can be published by this wallet`,
+      taken: paint('red', `${name} belongs to somebody else: choose another name`),
+      unknown: `${name} is registered`,
+    }
+    line(`  ${sizeOf(plan)} in all; ${owners[ownership]}`)
+    if (this.#request.network.addresses?.builtIn === undefined)
+      line(`  costs ${amountText(rentWei)} INXT and about ${amountText(gasWei)} ETH for gas`)
+    line('  Nothing was uploaded or sent.\n')
+  }
+
+  #printNotes(
+    { skipped, foldersWithoutIndex }: Pick<Publication, 'skipped' | 'foldersWithoutIndex'>,
+    failedEdges: readonly string[] = [],
+  ): void {
+    const { line } = this.#terminal
+    const notes = skipped.map(entry => `not published: ${skipText(entry)}`)
+    if (foldersWithoutIndex.length > 0)
+      notes.push(`not found without an index.html: ${listed(foldersWithoutIndex)}`)
+    notes.push(...failedEdges.map(address => `edge ${address} failed during the publication`))
+    if (notes.length > 0) line()
+    for (const note of notes.slice(0, notesShown)) printNote(this.#terminal, note)
+    if (notes.length > notesShown) line(`  and ${notes.length - notesShown} more; --json lists all`)
+    if (skipped.length > 0)
+      line('  --include PATH publishes one of them, --hidden those whose names begin with a dot')
+  }
+
+  #printServerCode({ serverCode }: Pick<Publication, 'serverCode'>): void {
+    if (serverCode === undefined) return
+    const { readers, guardedFiles } = serverCode
+    const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
+    this.#terminal.line(`  the server code${guarded} ${readerTexts[readers]}`)
+  }
+
+  #printPages({ startPage: page, guardedPage }: RequestedPages, name: string): void {
+    const { line, paint } = this.#terminal
+    if (guardedPage?.status === 200) {
+      const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
+      printNote(this.#terminal, what)
+    }
+    if (page === undefined) return
+    const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
+    if (page.status !== null && page.status < 400) line(`  start page  ${text}`)
+    else line(`  ${paint('yellow', 'warning')} the start page answers ${text}`)
+    if (page.status !== null && page.status >= 500) line(`  inxt logs ${name} shows the errors of functions`)
+  }
+
+  /** Prints all of `urls`, and one of `others` under a title. */
+  #printAddresses(urls: readonly string[], title: string, others: readonly string[]): void {
+    printAddresses(this.#terminal, urls, this.#request.network)
+    const other = browserUrl(others, this.#request.network)
+    if (other !== undefined) this.#terminal.line(`  ${title}: ${other}`)
+  }
+}
+
+function sizeOf({ files, bytes }: Pick<Publication, 'files' | 'bytes'>): string {
+  return `${counted(files, 'file')}, ${sizeText(bytes)}`
 }
 
 interface RequestedPages {
@@ -244,81 +336,4 @@ async function requestPages(
     startPage,
     guardedPage: { path, ...(path === '/' ? startPage : await requestStartPage(edge, hostname, path)) },
   }
-}
-
-function printPages(
-  terminal: Terminal,
-  { startPage: page, guardedPage }: RequestedPages,
-  name: string,
-): void {
-  if (guardedPage?.status === 200)
-    terminal.line(
-      `  ${terminal.paint('yellow', 'note')} a function runs before ${guardedPage.path}, ` +
-        'and answers visitors without credentials with 200',
-    )
-  if (page === undefined) return
-  const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
-  if (page.status !== null && page.status < 400) terminal.line(`  start page  ${text}`)
-  else terminal.line(`  ${terminal.paint('yellow', 'warning')} the start page answers ${text}`)
-  if (page.status !== null && page.status >= 500)
-    terminal.line(`  inxt logs ${name} shows the errors of functions`)
-}
-
-const readerTexts = {
-  everybody: 'is public: everybody who knows the root can download it',
-  'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
-  'admitted edges':
-    'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
-}
-
-function printServerCode(terminal: Terminal, { serverCode }: Pick<Publication, 'serverCode'>): void {
-  if (serverCode === undefined) return
-  const { readers, guardedFiles } = serverCode
-  const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
-  terminal.line(`  the server code${guarded} ${readerTexts[readers]}`)
-}
-
-const changesShown = 20
-
-async function dryRun(request: PublishRequest, options: PublishOptions, terminal: Terminal): Promise<void> {
-  const plan = await planPublication(request, !options.preview)
-  const { name, ownership, expenses, gasWei, rentWei } = plan
-  if (ownership === 'taken') process.exitCode = 1
-  if (options.json) {
-    const costs = expenses.map(({ what, gas, inxt }) => ({ what, gas, inxtWei: `${inxt}` }))
-    return printJson({ ...plan, expenses: costs, gasWei: `${gasWei}`, rentWei: `${rentWei}` })
-  }
-  printNotes(terminal, { ...plan, failedEdges: [] })
-  terminal.line()
-  printChanges(terminal, plan.changes, changesShown)
-  const owners = {
-    free: `${name} is free`,
-    yours: `${name} can be published by this wallet`,
-    taken: terminal.paint('red', `${name} belongs to somebody else: choose another name`),
-    unknown: `${name} is registered`,
-  }
-  terminal.line(`  ${counted(plan.files, 'file')}, ${sizeText(plan.bytes)} in all; ${owners[ownership]}`)
-  if (request.network.addresses?.builtIn === undefined)
-    terminal.line(`  costs ${amountText(rentWei)} INXT and about ${amountText(gasWei)} ETH for gas`)
-  terminal.line('  Nothing was uploaded or sent.\n')
-}
-
-const notesShown = 20
-
-type Notes = Pick<Publication, 'skipped' | 'foldersWithoutIndex' | 'failedEdges'>
-
-function printNotes(terminal: Terminal, { skipped, foldersWithoutIndex, failedEdges }: Notes): void {
-  const notes = [
-    ...skipped.map(entry => `not published: ${skipText(entry)}`),
-    ...(foldersWithoutIndex.length === 0
-      ? []
-      : [`not found without an index.html: ${listed(foldersWithoutIndex)}`]),
-    ...failedEdges.map(address => `edge ${address} failed during the publication`),
-  ]
-  if (notes.length > 0) terminal.line()
-  for (const note of notes.slice(0, notesShown))
-    terminal.line(`  ${terminal.paint('yellow', 'note')} ${note}`)
-  if (notes.length > notesShown) terminal.line(`  and ${notes.length - notesShown} more; --json lists all`)
-  if (skipped.length > 0)
-    terminal.line('  --include PATH publishes one of them, --hidden those whose names begin with a dot')
 }

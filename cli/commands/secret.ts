@@ -1,20 +1,21 @@
 // `inxt secret`: values for the functions of a site that only the edges of the site can read.
 
 import { publisherApi } from '../../base/api/publisher.ts'
-import { isEdgeFailure } from '../../base/api/response.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
+import { askInTurn } from '../../client/ask-in-turn.ts'
 import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
 import { requireOwner } from '../../client/require-owner.ts'
+import { signedGrant } from '../../client/signed-grant.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { encodeGrant, grantText, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
 import {
   previewMark,
@@ -26,6 +27,7 @@ import { canAsk, currentCaller, readInput } from '../command-caller.ts'
 import { askYesOrNo } from '../cost-confirmation.ts'
 import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
+import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
@@ -84,15 +86,17 @@ export async function secretImport(
 
 /** A script cannot answer a question, so it only gets the warning. Fault input/declined without consent. */
 async function warnOfReaders(name: string, { yes }: SecretOptions): Promise<void> {
-  const { line, paint } = createTerminal(process.stderr)
-  const what = `All edges of this network may serve ${name}, so all their operators can read its secrets.`
-  line(`${paint('yellow', 'warning')}: ${what}`)
-  line('A zone of your own admits only the edges that you choose (docs/publishing/functions.md).')
+  printWarning(
+    `All edges of this network may serve ${name}, so all their operators can read its secrets.\n` +
+      'A zone of your own admits only the edges that you choose (docs/publishing/functions.md).',
+  )
   if (yes || !canAsk() || (await askYesOrNo('Send the secret?'))) return
   throw new Fault('input/declined', 'The secret was not sent.')
 }
 
 function requireValue(key: string, value: string): void {
+  // Reading has replaced bytes of another encoding by this character.
+  if (value.includes('\ufffd')) throw new Fault('input/invalid', `the value of ${key} is not in UTF-8`)
   const bytes = Buffer.byteLength(value)
   if (bytes === 0 || bytes > secretBytesMax)
     throw new Fault(
@@ -115,16 +119,15 @@ export async function secretRemove(
 
 export async function secretList(typed: string | undefined, options: SecretOptions): Promise<void> {
   const name = await siteLabel(typed)
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  await using channel = await PrivateEdges.open(chain)
-  const way = await channel.wayTo(edges, printWarning)
-  const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs, holder: way.holder }
-  const authorization = encodeGrant({
-    ...terms,
-    signature: await (await chain.openWallet()).sign(grantText(terms)),
+  await using stack = new AsyncDisposableStack()
+  const { edges, wallet, holder } = await openPrivateWay(options, stack)
+  const authorization = await signedGrant(wallet, {
+    name,
+    root: secretsRoot,
+    untilAt: Date.now() + grantMs,
+    holder,
   })
-  const { secrets } = await firstAnswer(way.edges, edge =>
+  const { secrets } = await askInTurn(edges, edge =>
     callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
   )
   if (options.json) return printJson({ name, secrets })
@@ -168,28 +171,11 @@ async function change(
     const secret = { key: options.preview ? previewMark + key : key, value, at: Date.now(), network }
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature }))
-    await firstAnswer(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
+    await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
       const { peer, isEarlier } = await channel.prove({ address })
       const edge = isEarlier ? { address, httpPort } : channel.encrypted({ address, httpPort })
       const body = sealBox(message, publicKeyOf(peer), secretsPurpose)
       return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })
   }
-}
-
-/** The answer of the first edge that can be reached. A refusal is an answer, too. */
-async function firstAnswer<Edge, Answer>(
-  edges: readonly Edge[],
-  ask: (edge: Edge) => Promise<Answer>,
-): Promise<Answer> {
-  let last: unknown = new Fault('net/unreachable', 'no edge of this network is known')
-  for (const edge of edges) {
-    try {
-      return await ask(edge)
-    } catch (error) {
-      if (!isEdgeFailure(error)) throw error
-      last = error
-    }
-  }
-  throw last
 }

@@ -2,7 +2,6 @@
 
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { PrivateEdges } from '../../client/io/private-edges.ts'
 import {
   type SiteStatistics,
   siteStatistics,
@@ -10,9 +9,10 @@ import {
   type Traffic,
   type TrafficDetails,
 } from '../../client/site-statistics.ts'
-import { type AccountOptions, findEdges, openChainFor } from '../open-chain.ts'
+import type { AccountOptions } from '../open-chain.ts'
+import { openPrivateWay } from '../private-way.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson, printWarning, type Terminal } from '../terminal.ts'
+import { createTerminal, printJson, printNote, type Terminal } from '../terminal.ts'
 import { counted, timeText } from './publication-options.ts'
 
 const daysMax = 400
@@ -27,12 +27,8 @@ export async function stats(
   if (days < 1 || days > daysMax)
     throw new Fault('input/invalid', `--days must be from 1 to ${daysMax}, not ${days}`)
   const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
-  const { edges } = await findEdges(options)
-  await using chain = await openChainFor(options)
-  const wallet = await chain.openWallet()
-  await using channel = await PrivateEdges.open(chain)
-  const way = await channel.wayTo(edges, printWarning)
-  const request = { ...way, wallet, days, details, now: Date.now() }
+  await using stack = new AsyncDisposableStack()
+  const request = { ...(await openPrivateWay(options, stack)), days, details, now: Date.now() }
   const isOne = names.length === 1
   const all = isOne
     ? [await siteStatistics({ ...request, name: names[0]! })]
@@ -95,8 +91,7 @@ function print(terminal: Terminal, { name, days, edges, missingEdges, services }
       services.map(({ service, unit, amount }) => [service, ...amountText(unit, amount)]),
     )
   }
-  for (const { address, why } of missingEdges)
-    terminal.line(`  ${terminal.paint('yellow', 'note')} without edge ${address}: ${why}`)
+  for (const { address, why } of missingEdges) printNote(terminal, `without edge ${address}: ${why}`)
   terminal.line()
 }
 

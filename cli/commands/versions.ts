@@ -39,7 +39,7 @@ import {
   openChainFor,
 } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
-import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { createTerminal, printJson, resultTerminal } from '../terminal.ts'
 import { type NameOptions, nameSet } from './name/name.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
@@ -160,7 +160,7 @@ async function change(request: {
   about?: string
 }): Promise<void> {
   const { network, name, root, options, done, undo } = request
-  const terminal = options.json ? quiet : createTerminal()
+  const terminal = resultTerminal(options)
   await (await import('./app/app.ts')).refuseVolumeMove(network, name, root)
   terminal.line()
   const changed = await switchVersion({

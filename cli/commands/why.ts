@@ -5,7 +5,9 @@ import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
+import { askInTurn } from '../../client/ask-in-turn.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { noEdgeAnswers } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, durationText, printJson, type Terminal } from '../terminal.ts'
@@ -29,28 +31,13 @@ export async function why(name: string, options: WhyOptions): Promise<void> {
     })
   const { edges } = await findEdges(options)
   const asked = options.edge === undefined ? edges : [edgeByOption(edges, options.edge)]
-  const { edge, answer } = await ask(asked, name, client)
+  const call = { query: { name, client }, timeoutMs }
+  const ask = async (edge: NetworkEdge) => ({ edge, answer: await callEdge(edge, edgeApi.why, call) })
+  const { edge, answer } = await askInTurn(asked, ask).catch(error => {
+    throw isEdgeFailure(error) ? noEdgeAnswers(asked.length) : error
+  })
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)
-}
-
-/** The first edge that answers. */
-async function ask(
-  edges: readonly NetworkEdge[],
-  name: string,
-  client: string | undefined,
-): Promise<{ edge: NetworkEdge; answer: WhyResponse }> {
-  const query = { name, client }
-  for (const edge of edges) {
-    try {
-      return { edge, answer: await callEdge(edge, edgeApi.why, { query, timeoutMs }) }
-    } catch (error) {
-      if (!isEdgeFailure(error)) throw error
-    }
-  }
-  throw new Fault('net/unreachable', `none of the ${edges.length} edges answers`, {
-    hint: 'Is the devnet running? Start it with `inxt devnet`.',
-  })
 }
 
 const sources: Readonly<Record<string, string>> = {

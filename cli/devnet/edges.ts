@@ -107,12 +107,7 @@ async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<st
 async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> {
   if (thisPlatform.hasSignals || !child.connected) child.kill('SIGTERM')
   else child.disconnect()
-  const over = new AbortController()
-  const late = await Promise.race([
-    ended.then(() => false),
-    delay(stopDeadlineMs, over.signal).then(() => true),
-  ])
-  over.abort()
-  if (late) child.kill('SIGKILL')
+  const timer = setTimeout(() => child.kill('SIGKILL'), stopDeadlineMs)
   await ended
+  clearTimeout(timer)
 }

@@ -7,6 +7,7 @@ import type { Network } from '../../client/network-profile.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { openSandbox, openSandboxIfPossible } from '../../services/functions/io/sandbox.ts'
 import type { Terminal } from '../terminal.ts'
+import { printNote } from '../terminal.ts'
 
 const sitesFolder = join(import.meta.dirname, '..', '..', 'examples', 'sites')
 const deadlineMs = 30_000
@@ -23,7 +24,7 @@ export async function publishExamples(network: Network, terminal: Terminal, all:
     await (thisPlatform.hasSandbox ? openSandbox() : openSandboxIfPossible())
   } catch (error) {
     if (!isFault(error, 'function/unavailable')) throw error
-    terminal.line(`  ${terminal.paint('yellow', 'note')} no guestbook: ${error.message}. ${error.hint}`)
+    printNote(terminal, `no guestbook: ${error.message}. ${error.hint}`)
     return ['welcome']
   }
   await publish('guestbook')

@@ -6,6 +6,7 @@
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { Endpoint } from './ports.ts'
 
 export interface DevnetOptions {
   data: string
@@ -99,9 +100,7 @@ export function onOneAddress(plan: DevnetPlan): DevnetPlan {
 }
 
 /** Lists all addresses and ports that the devnet will use. */
-export function endpointsOf(
-  plan: DevnetPlan,
-): { address: string; port: number; flag: string; udp: boolean }[] {
+export function endpointsOf(plan: DevnetPlan): Endpoint[] {
   const chain = { address: '127.0.0.1', port: plan.chainPort, flag: '--chain-port', udp: false }
   const edges = plan.members.flatMap(({ address }) => [
     { address, port: plan.dnsPort, flag: '--dns-port', udp: true },

@@ -4,10 +4,12 @@ import { join, relative } from 'node:path'
 import type { Network } from '../../client/network-profile.ts'
 import type { LocalResolver } from '../../daemon/resolver/io/local-resolver.ts'
 import type { Terminal } from '../terminal.ts'
+import type { RunningEdge } from './edges.ts'
 import type { DevnetPlan } from './plan.ts'
 
-interface Running {
+export interface RunningDevnet {
   readonly network: Network
+  readonly edges: readonly RunningEdge[]
   readonly sites: readonly string[]
   readonly resolver: LocalResolver | undefined
   /** This is the address of the dashboard, if it runs. */
@@ -17,7 +19,7 @@ interface Running {
 export function printGuide(
   terminal: Terminal,
   plan: DevnetPlan,
-  { network, sites, resolver, dashboard }: Running,
+  { network, sites, resolver, dashboard }: RunningDevnet,
 ): void {
   const { edges, suffix } = network
   const first = edges[0]!

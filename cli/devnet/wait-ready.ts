@@ -1,10 +1,9 @@
 // A devnet is ready when every edge knows every other edge, because DNS answers then name all of them.
 
-import { edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { type EdgeReport, edgeReports } from '../../client/status.ts'
 
 const deadlineMs = 20_000
 const pollMs = 100
@@ -12,16 +11,15 @@ const pollMs = 100
 /** Throws Fault net/unreachable if some edges do not find all others in time. */
 export async function awaitMembership(edges: readonly NetworkEdge[]): Promise<void> {
   const endsAt = performance.now() + deadlineMs
-  let incomplete: NetworkEdge[] = []
+  let incomplete: EdgeReport[]
   do {
-    const statuses = await Promise.all(
-      edges.map(edge => callEdge(edge, edgeApi.status).catch(() => undefined)),
+    incomplete = (await edgeReports({ edges })).filter(
+      ({ status }) => (status?.serving.length ?? 0) < edges.length,
     )
-    incomplete = edges.filter((_, i) => (statuses[i]?.serving.length ?? 0) < edges.length)
     if (incomplete.length === 0) return
     await delay(pollMs)
   } while (performance.now() < endsAt)
-  const names = incomplete.map(({ address }) => address).join(', ')
+  const names = incomplete.map(({ edge }) => edge.address).join(', ')
   throw new Fault(
     'net/unreachable',
     `after ${deadlineMs / 1000} s these edges do not know all others: ${names}`,

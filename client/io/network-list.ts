@@ -110,12 +110,11 @@ export async function addNetwork(
     throw new Fault('chain/mismatch', `${source}: ${what}`)
   }
   // Loaded here, because most commands only look a network up.
-  const [{ openChain }, { tokenName }] = await Promise.all([
-    import('../wallet/chain-access.ts'),
+  const [{ openToRead }, { tokenName }] = await Promise.all([
+    import('../open-to-read.ts'),
     import('../../registry-contract/io/wallet/pay-with-permit.ts'),
   ])
-  const unused = async (): Promise<string> => ''
-  await using chain = await openChain({ rpc: network.rpc, addresses, walletFile: '', passphrase: unused })
+  await using chain = await openToRead(network)
   const { address } = addresses.contracts.InxtToken
   const token = { address, name: await tokenName(chain.reader, address), chainId: addresses.chainId }
   await saveNetwork(name, { ...network, addresses, walletFile: '' })

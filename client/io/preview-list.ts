@@ -3,7 +3,7 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { isFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
 import type { Infer } from '../../base/schema.ts'
@@ -27,13 +27,8 @@ const previewsFile = (): string => join(settingsFolder(), 'previews.json')
 
 /** Returns the newest preview first. A damaged file counts as empty. */
 export async function listPreviews(): Promise<readonly KnownPreview[]> {
-  try {
-    const json = await readJson(previewsFile())
-    return v.is(previewList, json) ? json.previews : []
-  } catch (error) {
-    if (!isFault(error)) throw error
-    return []
-  }
+  const json = await readJson(previewsFile()).catch(withoutFault)
+  return v.is(previewList, json) ? json.previews : []
 }
 
 /** A failed write is no reason to fail: the preview is published. */

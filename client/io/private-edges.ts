@@ -12,6 +12,7 @@ import type { Address } from '../../overlay/peer-address.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { GrantHolder } from '../../registry-contract/signed/upload-grant.ts'
+import { askInTurn } from '../ask-in-turn.ts'
 import { provenEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -23,6 +24,7 @@ export interface ProvenEdge {
 }
 
 type Edge = { readonly address: string }
+type ClientNode = Awaited<ReturnType<typeof openClientNode>>
 
 /** Requests to these edges are encrypted if they have `connect`. Grants for them name `holder`, if there is one. */
 export interface PrivateWay<E> {
@@ -34,18 +36,13 @@ export class PrivateEdges implements AsyncDisposable {
   readonly holder: GrantHolder
   readonly #addresses: ReadonlyMap<PeerId, Address>
   readonly #channel: PeerChannel
-  readonly #close: () => Promise<void> | void
+  readonly #node: ClientNode
 
-  private constructor(
-    holder: GrantHolder,
-    addresses: ReadonlyMap<PeerId, Address>,
-    channel: PeerChannel,
-    close: () => Promise<void> | void,
-  ) {
-    this.holder = holder
+  private constructor(network: string, addresses: ReadonlyMap<PeerId, Address>, node: ClientNode) {
+    this.holder = { network, key: `${node.peerId}` }
     this.#addresses = addresses
-    this.#channel = channel
-    this.#close = close
+    this.#channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
+    this.#node = node
   }
 
   /** Throws the Faults of the chain. */
@@ -57,10 +54,9 @@ export class PrivateEdges implements AsyncDisposable {
   }
 
   static async of(network: string, addresses: ReadonlyMap<PeerId, Address>): Promise<PrivateEdges> {
-    const node = await openClientNode()
-    const channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
-    await channel.attach(node)
-    return new PrivateEdges({ network, key: `${node.peerId}` }, addresses, channel, () => node.stop())
+    const edges = new PrivateEdges(network, addresses, await openClientNode())
+    await edges.#channel.attach(edges.#node)
+    return edges
   }
 
   /** Finds the registered key that answers at the address of an edge. Fault net/unreachable. */
@@ -110,21 +106,17 @@ export class PrivateEdges implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#close()
+    await this.#node.stop()
   }
 
   /** Anybody can register any address, so several keys may claim one. */
   async #tryKeys<T>(address: string, use: (peer: PeerId) => Promise<T>): Promise<T> {
-    let failure = new Fault('net/unreachable', `no edge is registered at ${address}`)
-    for (const [peer, { host }] of this.#addresses) {
-      if (host !== address) continue
-      try {
-        return await use(peer)
-      } catch (error) {
-        if (!isFault(error, 'net/unreachable') || error instanceof EarlierEdgeFault) throw error
-        failure = error
-      }
-    }
-    throw failure
+    const peers = [...this.#addresses].flatMap(([peer, { host }]) => (host === address ? [peer] : []))
+    if (peers.length === 0) throw new Fault('net/unreachable', `no edge is registered at ${address}`)
+    return askInTurn(
+      peers,
+      use,
+      error => isFault(error, 'net/unreachable') && !(error instanceof EarlierEdgeFault),
+    )
   }
 }

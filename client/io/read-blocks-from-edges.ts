@@ -9,6 +9,7 @@ import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { edgeOrigin } from '../edge-origin.ts'
 
 export interface BlockReader extends Disposable {
   /** Fault content/missing if no edge sends the block. */
@@ -22,8 +23,8 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[]): BlockReader {
   const client = createHttpClient({ connectionsMax })
   /** The edge that had the last block is queried first. */
   let first = 0
-  const ask = async ({ address, httpPort }: EdgeEndpoint, cid: CID): Promise<Uint8Array | undefined> => {
-    const url = `http://${address}:${httpPort}/ipfs/${formatCid(cid)}?format=raw`
+  const ask = async (edge: EdgeEndpoint, cid: CID): Promise<Uint8Array | undefined> => {
+    const url = `${edgeOrigin(edge)}/ipfs/${formatCid(cid)}?format=raw`
     const request = { bytesMax: blockBytesMax, totalMs }
     const answer = await client.request(url, request).catch(() => undefined)
     const isIt = answer?.status === 200 && answer.body !== undefined && verifies(cid, answer.body)

@@ -2,6 +2,7 @@
 // read: for one changed file among 20,000, a few blocks.
 
 import type { CID } from 'multiformats/cid'
+import { Fault } from '../../base/fault.ts'
 import { formatCid, rawCodec } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
@@ -33,6 +34,7 @@ interface Link {
 /** A file has a size, a folder has entries. */
 type Entry = { readonly sizeBytes: number } | { readonly entries: ReadonlyMap<string, Link> }
 
+/** A few folders can contain each other so often that their paths have no end in practice. */
 const entriesMax = 1_000_000
 
 async function read(
@@ -55,9 +57,10 @@ async function read(
   return { entries }
 }
 
-/** The changes by path. Throws what `get` throws, and `content/unsupported`. */
+/** Returns the changes by path. Faults: content/unsupported, bytes/too-large, and those of `get`. */
 export async function compareVersions(before: SiteTree, after: SiteTree): Promise<FileChange[]> {
   const changes: FileChange[] = []
+  let entries = 0
   const compare = async (path: string, a: Link | undefined, b: Link | undefined): Promise<void> => {
     if (a && b && formatCid(a.cid) === formatCid(b.cid)) return
     const [left, right] = await Promise.all([read(before, path, a), read(after, path, b)])
@@ -72,6 +75,9 @@ export async function compareVersions(before: SiteTree, after: SiteTree): Promis
       entry !== undefined && 'entries' in entry ? entry.entries : new Map<string, Link>(),
     )
     const names = new Set([...old!.keys(), ...current!.keys()])
+    entries += names.size
+    if (entries > entriesMax)
+      throw new Fault('bytes/too-large', `the versions differ in more than ${entriesMax} paths`)
     const below = (name: string): string => (path === '' ? name : `${path}/${name}`)
     await Promise.all([...names].map(name => compare(below(name), old!.get(name), current!.get(name))))
   }

@@ -6,11 +6,11 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
 import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
-import { defaultWalletFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import { addressesOf } from '../network-profile.ts'
-import { type OpenChain, openChain } from '../wallet/chain-access.ts'
+import { openToRead } from '../open-to-read.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
 import { liveVersion } from './follow-source.ts'
@@ -40,11 +40,8 @@ export async function planPublication(
   publisher?: string,
 ): Promise<PublicationPlan> {
   const { name, imported, edges } = await importFor(request)
-  const { network } = request
-  const addresses = await addressesOf(network)
-  const walletFile = network.walletFile || defaultWalletFile()
-  const unused = async (): Promise<string> => ''
-  await using chain = await openChain({ rpc: network.rpc, addresses, walletFile, passphrase: unused })
+  await using chain = await openToRead(request.network)
+  const { addresses } = chain
   await keepEncrypted(chain, edges, {
     name,
     version: imported,

@@ -11,24 +11,17 @@ import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { EdgeMonitor } from '../io/edge-monitor.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
-import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
-import type { Steps } from '../progress.ts'
+import type { Network } from '../network-profile.ts'
+import { openToRead } from '../open-to-read.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
-import { openChain } from '../wallet/chain-access.ts'
 import { cidOf } from './point-name.ts'
+import type { Delivery } from './store-copies.ts'
 import { readAccess, type VersionAccess } from './version-access.ts'
 
 interface CodeRequest extends SelectionOptions {
   readonly network: Network
   readonly publicCode?: boolean | undefined
-}
-
-interface RuleSession {
-  readonly monitor: EdgeMonitor
-  readonly steps: Steps
-  readonly allowsEarlierEdges: boolean
 }
 
 const earlierAmong = (reports: readonly EdgeReport[]): string[] =>
@@ -42,8 +35,9 @@ const earlierText = (addresses: readonly string[]): string =>
  * does not admit counts too, because it answers whoever asks it. Faults: publish/discloses, content/*.
  */
 export async function edgesIgnoringRules(
-  { monitor, steps, allowsEarlierEdges }: RuleSession,
+  { monitor, steps }: Delivery,
   root: CID,
+  allowsEarlierEdges: boolean,
 ): Promise<string[]> {
   const earlier = earlierAmong(await edgeReports({ edges: monitor.live() }))
   if (earlier.length === 0) return []
@@ -57,7 +51,7 @@ export async function edgesIgnoringRules(
         'Its passwords, lists of addresses and exceptions from the cache would not hold there. The site is unchanged.',
       hint: 'Ask their operators to upgrade, or accept that with --allow-earlier-edges.',
     })
-  await steps.step(`note: ${what}`, async () => {})
+  await steps.note(what)
   return earlier
 }
 
@@ -79,11 +73,8 @@ export async function isCodePrivate(request: CodeRequest, name: string): Promise
       hint: 'Ask their operators to upgrade.',
     })
   if (request.publicCode) return false
-  const present = await liveAccess(
-    request,
-    name,
-    live.map(({ edge }) => edge),
-  )
+  const edges = live.map(({ edge }) => edge)
+  const present = await liveAccess({ ...request.network, edges }, name)
   const isOpen = present !== undefined && present.keyId === undefined
   if (isOpen && (present.hasFunctions || earlier.length === live.length)) return false
   throw new Fault('publish/discloses', `${what}. They cannot run encrypted code`, {
@@ -94,20 +85,10 @@ export async function isCodePrivate(request: CodeRequest, name: string): Promise
 }
 
 /** Returns undefined if no edge has the live version. */
-async function liveAccess(
-  { network }: CodeRequest,
-  name: string,
-  edges: readonly NetworkEdge[],
-): Promise<VersionAccess | undefined> {
-  const addresses = await addressesOf(network)
-  await using chain = await openChain({
-    rpc: network.rpc,
-    addresses,
-    walletFile: '',
-    passphrase: async () => '',
-  })
-  const root = cidOf((await readName(chain.reader, addresses, name)).contenthash)
+async function liveAccess(network: Network, name: string): Promise<VersionAccess | undefined> {
+  await using chain = await openToRead(network)
+  const root = cidOf((await readName(chain.reader, chain.addresses, name)).contenthash)
   if (root === undefined) return { hasFunctions: false, keyId: undefined, guards: new Set() }
-  using blocks = readBlocksFrom(edges)
+  using blocks = readBlocksFrom(network.edges)
   return await readAccess(blocks.get, parseCid(root)).catch(withoutFault)
 }

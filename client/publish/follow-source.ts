@@ -16,7 +16,7 @@ import { PinningKey, permitText, pinSource } from '../../registry-contract/signe
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
-import { awaitBlock } from './confirm-by-dns.ts'
+import { awaitEdges, hasReadBlock } from './confirm-by-dns.ts'
 import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { signGrant, whenRegistered } from './upload-missing-blocks.ts'
@@ -121,7 +121,7 @@ async function requireSupport(edge: NetworkEdge, name: string): Promise<void> {
 }
 
 async function follow(session: Session, name: OwnedName, source: string, note?: PinNote): Promise<Followed> {
-  const { account, monitor, steps, deadlineMs } = session
+  const { account, monitor, steps } = session
   const authorization = await signGrant(account.wallet, name.label, sourceRoot(source))
   const call = { params: { name: name.label }, body: { source, note }, authorization }
   const edges = await steps.step('the edges have the present version', async () => {
@@ -135,7 +135,7 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
   const { transaction, blockNumber } = await steps.step(`${name.label} follows its source`, () =>
     pointName(account, name, sourceContenthash(source)),
   )
-  await awaitBlock({ monitor, deadlineMs, what: source }, blockNumber, steps)
+  await awaitEdges(session, source, edge => hasReadBlock(edge, blockNumber))
   return { source, root: edges.find(({ isCurrent }) => isCurrent)!.root, transaction, edges }
 }
 

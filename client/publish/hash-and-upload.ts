@@ -5,16 +5,14 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
-import type { SkippedEntry } from '../../content/io/scan-folder.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
-import { becomesEncrypted, keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
 import { isCodePrivate } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
-import { type OwnedName, ownName } from './point-name.ts'
+import type { OwnedName } from './point-name.ts'
 import type { PrivateValueOptions } from './private-values.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { requireNotReserved } from './reserved-labels.ts'
@@ -41,18 +39,12 @@ export interface FolderRequest extends SessionOptions, SelectionOptions, Private
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
 }
 
-export interface FolderSummary {
+export interface FolderSummary
+  extends Pick<Imported, 'files' | 'bytes' | 'skipped' | 'foldersWithoutIndex' | 'ruleNotes'> {
   readonly name: string
   readonly root: string
-  readonly files: number
-  readonly bytes: number
   /** So many names begin with a dot and were not published. */
   readonly hiddenLeftOut: number
-  readonly skipped: readonly SkippedEntry[]
-  /** Folders with pages but without index.html: their own address is not found. */
-  readonly foldersWithoutIndex: readonly string[]
-  /** The notes name rules of the site that have no effect. */
-  readonly ruleNotes: readonly string[]
 }
 
 export interface StoredCode {
@@ -76,37 +68,26 @@ export interface StoredFolder {
 }
 
 /**
- * Calls `action` when edges store the folder. `isLive` says whether the name will point to it, which costs gas. Faults:
- * name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable.
+ * Returns when edges store the folder, with a session that `stack` ends. `isLive` says whether the name will point to
+ * it. Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable.
  */
-export async function withStoredFolder<T>(
+export async function storeFolder(
   request: FolderRequest,
   isLive: boolean,
-  action: (stored: StoredFolder) => Promise<T>,
-): Promise<T> {
+  stack: AsyncDisposableStack,
+): Promise<StoredFolder> {
   const { name, imported, edges } = await importFor(request)
   const summary = summaryOf(name, imported)
-  await using session = await openSession(request, edges)
-  const { account, monitor, steps, deadlineMs, copies } = session
-  const next = { name, version: imported, makePublic: request.makePublic, publisher: account.wallet.address }
+  const session = stack.use(await openSession(request, edges))
   const sameKey = request.newKey ? undefined : request.siteKey
-  await keepEncrypted(account.chain, edges, { ...next, sameKey })
-  const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
-  const owned = await ownName(
-    account,
-    name,
-    isLive ? imported.root : undefined,
-    session.confirm,
-    steps,
-    clearsFirst,
-  )
+  const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   await request.siteKey?.store?.()
   const { root } = summary
-  const grant = await signGrant(account.wallet, name, root)
-  const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
+  const grant = await signGrant(session.account.wallet, name, root)
+  const stored = await uploadMissingBlocks(session, imported, grant)
   const code = await storeCode(session, imported, name, grant)
   await request.onStored?.({ name, root })
-  return await action({ session, owned, imported, grant, summary: { ...summary, ...stored, ...code } })
+  return { session, owned, imported, grant, summary: { ...summary, ...stored, ...code } }
 }
 
 async function storeCode(
@@ -125,12 +106,8 @@ async function storeCode(
   return { serverCode: { readers: isOpen ? 'all edges' : 'admitted edges', guardedFiles, guardedPath } }
 }
 
-/** Everything that can be checked before anything is spent. */
-export async function importFor(request: FolderRequest): Promise<{
-  readonly name: string
-  readonly imported: ImportedSite
-  readonly edges: readonly NetworkEdge[]
-}> {
+/** Checks everything that can be checked before anything is spent. */
+export async function importFor(request: FolderRequest) {
   const { label: name } = await normalizeLabel(request.name)
   requireNotReserved(name)
   const imported =
@@ -162,11 +139,12 @@ export function summaryOf(name: string, imported: Imported): FolderSummary {
  */
 async function edgesFor(imported: Imported, network: Network): Promise<readonly NetworkEdge[]> {
   const live = requireLive(await edgeReports(network))
-  const { root } = imported.earlier ?? {}
-  const [storing, others] = [true, false].map(stores =>
-    live.filter(({ status }) => (root !== undefined && status.content.holds.includes(root)) === stores),
+  const stores = ({ status }: (typeof live)[number]): number =>
+    Number(status.content.holds.some(root => root === imported.earlier?.root))
+  return acceptingEdges(
+    imported,
+    live.sort((a, b) => stores(b) - stores(a)),
   )
-  return acceptingEdges(imported, [...storing!, ...others!])
 }
 
 /** Fault bytes/too-large if there is none. */

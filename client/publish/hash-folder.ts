@@ -12,6 +12,7 @@ import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { importFile, importFolder } from '../../content/io/import-folder.ts'
 import {
+  bytesOfFile,
   type FolderScan,
   requireFolder,
   type ScannedFile,
@@ -21,7 +22,7 @@ import {
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { checkEdgePolicy } from '../io/check-edge-policy.ts'
+import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
 import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
@@ -50,6 +51,9 @@ export interface Imported {
   readonly earlier?: EarlierVersion | undefined
 }
 
+/** An upload needs no more than this. */
+export type SiteBlocks = Pick<Imported, 'root' | 'blocks' | 'earlier'>
+
 export interface ImportedSite extends Imported {
   readonly hasFunctions: boolean
   readonly hasOrigins: boolean
@@ -74,10 +78,11 @@ export async function importSite(
     })
   }
   const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated)
-  await checkEdgePolicy(folder, plain.files)
+  // Edges ignore a policy with errors.
+  parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const counted = rulesText(rules)
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
-  for (const note of rules.notes) await steps.step(`note: ${note}`, async () => {})
+  for (const note of rules.notes) await steps.note(note)
   const hasFunctions = plain.files.has(optionsFile)
   const { scan, sealed } =
     hasFunctions && (await isCodePrivate())
@@ -141,7 +146,7 @@ async function hashFile(file: ScannedFile, onBytes: (bytes: number) => void): Pr
 
 /** Reads the blocks with these CIDs again, each file once. Fault config/unreadable for a file that has changed. */
 export async function readBlocks(
-  { blocks }: Imported,
+  { blocks }: SiteBlocks,
   wanted: ReadonlySet<string>,
   sink: (block: Block) => Promise<void>,
 ): Promise<void> {

@@ -54,7 +54,7 @@ export async function importDag(
     ...rules.notes,
     ...brokenLinks.slice(0, shownMax).map(path => `the symlink ${path} leads to nothing in the site`),
   ]
-  for (const note of ruleNotes) await steps.step(`note: ${note}`, async () => {})
+  for (const note of ruleNotes) await steps.note(note)
   return {
     root,
     blocks: dag.blocks,

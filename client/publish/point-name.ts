@@ -5,7 +5,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
@@ -71,8 +71,7 @@ export function cidOf(contenthash: string): string | undefined {
   try {
     return formatCid(decodeContenthash(fromHex(contenthash)!))
   } catch (error) {
-    if (!isFault(error)) throw error
-    return undefined
+    return withoutFault(error)
   }
 }
 
@@ -117,7 +116,7 @@ export async function ownName(
   const isClearedFirst = clearsFirst && before !== '0x'
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
   if (next !== undefined && followsText(before) !== undefined)
-    await steps.step(`note: after this, ${name} no longer ${followsText(before)}`, async () => {})
+    await steps.note(`after this, ${name} no longer ${followsText(before)}`)
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
   if ((isFree || isClearedFirst || next !== undefined) && costsMoney && wallet.print === undefined) {
     const expenses = await expensesOf(account, name, {

@@ -4,12 +4,7 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import {
-  type FolderRequest,
-  type FolderSummary,
-  type StoredCode,
-  withStoredFolder,
-} from './hash-and-upload.ts'
+import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
 import type { Session } from './publication-session.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
@@ -31,49 +26,44 @@ export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, Stored
 }
 
 /** Faults as those of `publishFolder`. */
-export function previewFolder(request: FolderRequest): Promise<Preview> {
-  return withStoredFolder(
-    request,
-    false,
-    async ({ session, grant, imported, summary: { root: cid, ...summary } }) => {
-      const { name } = summary
-      const { suffix, steps } = session
-      // A label of a host has at most 63 characters.
-      const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
-      const ownHost = versionHost(cid, name, suffix)
-      if (needsSite && ownHost === undefined)
-        throw new Fault(
-          'name/invalid',
-          `${name} is too long for the address of a preview with functions or origins`,
-          {
-            hint: 'Use a name of at most 53 characters.',
-          },
-        )
-      return steps.step('every live edge serves the preview', async rename => {
-        const note = { at: Date.now(), isPreview: true, versions: [{ ...request.source, root: cid }] }
-        const sent = await sendNote(session, name, note)
-        const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
-        const earlier = needsSite
-          ? new Map<NetworkEdge, number>()
-          : await announceByHash(session, others, grant)
-        const edges = [...sent.edges, ...earlier.keys()]
-        if (edges.length === 0) throw sent.refusal ?? new Fault('net/unreachable', 'no edge answers any more')
-        if (earlier.size < others.length)
-          rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
-        const urls = siteUrls(needsSite ? ownHost! : `${cid}.ipfs.${suffix}`, edges)
-        const branch = branchHost(request.source?.branch, name, suffix)
-        return {
-          url: bestUrl(urls)!,
-          cid,
-          ...summary,
-          urls,
-          branchUrls: branch === undefined ? [] : siteUrls(branch, sent.edges),
-          expiresAt: Math.min(sent.expiresAt ?? Number.POSITIVE_INFINITY, ...earlier.values()),
-          edges: edges.map(({ address }) => address),
-        }
-      })
-    },
-  )
+export async function previewFolder(request: FolderRequest): Promise<Preview> {
+  await using stack = new AsyncDisposableStack()
+  const { session, grant, imported, summary: stored } = await storeFolder(request, false, stack)
+  const { root: cid, ...summary } = stored
+  const { name } = summary
+  const { suffix } = request.network
+  // A label of a host has at most 63 characters.
+  const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
+  const ownHost = versionHost(cid, name, suffix)
+  if (needsSite && ownHost === undefined)
+    throw new Fault(
+      'name/invalid',
+      `${name} is too long for the address of a preview with functions or origins`,
+      {
+        hint: 'Use a name of at most 53 characters.',
+      },
+    )
+  return await session.steps.step('every live edge serves the preview', async rename => {
+    const note = { at: Date.now(), isPreview: true, versions: [{ ...request.source, root: cid }] }
+    const sent = await sendNote(session, name, note)
+    const others = session.monitor.live().filter(edge => !sent.edges.includes(edge))
+    const earlier = needsSite ? new Map<NetworkEdge, number>() : await announceByHash(session, others, grant)
+    const edges = [...sent.edges, ...earlier.keys()]
+    if (edges.length === 0) throw sent.refusal ?? new Fault('net/unreachable', 'no edge answers any more')
+    if (earlier.size < others.length)
+      rename(`${edges.length} of ${sent.edges.length + others.length} edges serve the preview`)
+    const urls = siteUrls(needsSite ? ownHost! : `${cid}.ipfs.${suffix}`, edges)
+    const branch = branchHost(request.source?.branch, name, suffix)
+    return {
+      url: bestUrl(urls)!,
+      cid,
+      ...summary,
+      urls,
+      branchUrls: branch === undefined ? [] : siteUrls(branch, sent.edges),
+      expiresAt: Math.min(sent.expiresAt ?? Number.POSITIVE_INFINITY, ...earlier.values()),
+      edges: edges.map(({ address }) => address),
+    }
+  })
 }
 
 /** Edges of release 42b76520 serve the files of a preview under its CID. Returns when it expires at each. */

@@ -5,16 +5,24 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
 import { type OpenWallet, openChain } from '../wallet/chain-access.ts'
-import { awaitBlock, awaitRoot, type Resolution } from './confirm-by-dns.ts'
+import { answersWithRoot, awaitEdges, hasReadBlock, type Resolution } from './confirm-by-dns.ts'
 import { edgesIgnoringRules } from './earlier-edges.ts'
-import { type Account, type ConfirmCost, type OwnedName, pointName, requirePointed } from './point-name.ts'
+import {
+  type Account,
+  type ConfirmCost,
+  type OwnedName,
+  ownName,
+  pointName,
+  requirePointed,
+} from './point-name.ts'
 import { collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
-import { copiesNeeded } from './store-copies.ts'
+import { copiesNeeded, type Delivery } from './store-copies.ts'
 import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
 
 export interface SessionOptions {
@@ -38,60 +46,6 @@ export interface SessionOptions {
   readonly allowEarlierEdges?: boolean | undefined
 }
 
-export interface Session extends AsyncDisposable {
-  readonly suffix: string
-  readonly account: Account
-  readonly monitor: EdgeMonitor
-  /** These edges were live at the start. */
-  readonly edges: readonly NetworkEdge[]
-  /** This list includes the edges that did not answer. */
-  readonly allEdges: readonly NetworkEdge[]
-  readonly steps: Steps
-  readonly deadlineMs: number
-  readonly copies: number
-  readonly confirm: ConfirmCost
-  readonly allowsEarlierEdges: boolean
-}
-
-const defaultDeadlineMs = 120_000
-
-/** Faults: config/unreadable, chain/*, wallet/locked. */
-export async function openSession(options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Session> {
-  const { network, passphrase = noPassphrase, confirm = noConsent, openWallet } = options
-  const copies = copiesNeeded(network.edges.length, options.copies)
-  await using stack = new AsyncDisposableStack()
-  const monitor = stack.use(monitorEdges(edges))
-  const addresses = await addressesOf(network)
-  const walletFile = network.walletFile || defaultWalletFile()
-  const wallet = { walletFile, passphrase, openWallet }
-  const chain = stack.use(await openChain({ rpc: network.rpc, addresses, ...wallet }))
-  const account = { chain, ...(await chain.openRegistrar()) }
-  const steps = createSteps(options.onProgress)
-  const { deadlineMs = defaultDeadlineMs } = options
-  const opened = stack.move()
-  return {
-    suffix: network.suffix,
-    account,
-    monitor,
-    edges,
-    allEdges: network.edges,
-    steps,
-    deadlineMs,
-    copies,
-    confirm,
-    allowsEarlierEdges: options.allowEarlierEdges === true,
-    [Symbol.asyncDispose]: () => opened.disposeAsync(),
-  }
-}
-
-async function noPassphrase(walletFile: string): Promise<string> {
-  throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no passphrase for it`)
-}
-
-async function noConsent(): Promise<void> {
-  throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
-}
-
 export interface LiveVersion extends Receipts {
   /** The term of the name ends then, in ms since the epoch. */
   readonly nameExpiresAt: number
@@ -110,41 +64,106 @@ export interface LiveVersion extends Receipts {
   readonly edgesWithoutRules: readonly string[]
 }
 
-/**
- * Points the name to `root`, and returns when every live edge answers with it. Faults: publish/conflict,
- * publish/discloses, publish/timeout, chain/*, net/unreachable.
- */
-export async function goLive(
-  session: Session,
-  name: OwnedName,
-  root: CID,
-  keeping: Omit<NextLiveVersion, 'root'> = {},
-): Promise<LiveVersion> {
-  const { account, monitor, edges, steps, deadlineMs } = session
-  const edgesWithoutRules = await edgesIgnoringRules(session, root)
-  const kept = await keepVersions(session, name, { ...keeping, root: formatCid(root) })
-  const ownHost = versionHost(formatCid(root), name.label, session.suffix)
-  const change = await steps.step(`${name.label} points to the new content`, () =>
-    pointName(account, name, root),
+const defaultDeadlineMs = 120_000
+
+/** `edges` are the live ones. Faults: config/unreadable, chain/*, wallet/locked. */
+export async function openSession(options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Session> {
+  const { network, passphrase = noPassphrase, openWallet } = options
+  const copies = copiesNeeded(network.edges.length, options.copies)
+  const addresses = await addressesOf(network)
+  const walletFile = network.walletFile || defaultWalletFile()
+  await using stack = new AsyncDisposableStack()
+  const chain = stack.use(
+    await openChain({ rpc: network.rpc, edges, addresses, walletFile, passphrase, openWallet }),
   )
-  const { blockNumber, hasZone, ...pointed } = change
-  const host = `${name.label}.${session.suffix}`
-  const confirmation = { monitor, deadlineMs, what: formatCid(root) }
-  const onWait = (): Promise<void> => requirePointed(account, name.label, root)
-  // With a zone of the owner's, DNS answers come from that zone, so wait until the edges have read the block instead.
-  const resolutions = hasZone
-    ? await awaitBlock(confirmation, blockNumber, steps)
-    : await awaitRoot({ ...confirmation, onWait }, { host, root: formatCid(root) }, steps)
-  const live = monitor.live()
-  return {
-    ...pointed,
-    // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
-    ...(await collectReceipts(session.allEdges, name.label, formatCid(root))),
-    edges: resolutions,
-    failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),
-    urls: siteUrls(host, live),
-    versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
-    droppedEarlier: kept.droppedEarlier,
-    edgesWithoutRules,
+  const session = new Session(options, { chain, ...(await chain.openRegistrar()) }, edges, copies)
+  stack.move()
+  return session
+}
+
+export class Session implements Delivery, AsyncDisposable {
+  readonly account: Account
+  /** These edges were live at the start. */
+  readonly edges: readonly NetworkEdge[]
+  readonly monitor: EdgeMonitor
+  readonly steps: Steps
+  readonly copies: number
+  readonly deadlineMs: number
+  readonly confirm: ConfirmCost
+  readonly #options: SessionOptions
+
+  constructor(options: SessionOptions, account: Account, edges: readonly NetworkEdge[], copies: number) {
+    this.account = account
+    this.edges = edges
+    this.monitor = monitorEdges(edges)
+    this.steps = createSteps(options.onProgress)
+    this.copies = copies
+    this.deadlineMs = options.deadlineMs ?? defaultDeadlineMs
+    this.confirm = options.confirm ?? noConsent
+    this.#options = options
   }
+
+  /**
+   * Makes sure that the version discloses no encrypted site, and that the wallet may publish it. `isLive` says whether
+   * the name will point to it, which costs gas. Faults: those of `keepEncrypted` and `ownName`.
+   */
+  async prepareName(
+    next: Pick<NextVersion, 'name' | 'version' | 'sameKey'>,
+    isLive: boolean,
+  ): Promise<OwnedName> {
+    const { account, edges } = this
+    const { makePublic } = this.#options
+    await keepEncrypted(account.chain, edges, { ...next, makePublic, publisher: account.wallet.address })
+    const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
+    const root = 'blocks' in next.version ? next.version.root : next.version
+    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, clearsFirst)
+  }
+
+  /**
+   * Points the name to `cid`, and returns when every live edge answers with it. Faults: publish/conflict,
+   * publish/discloses, publish/timeout, chain/*, net/unreachable.
+   */
+  async goLive(name: OwnedName, cid: CID, keeping: Omit<NextLiveVersion, 'root'> = {}): Promise<LiveVersion> {
+    const { account, monitor, edges, steps } = this
+    const { network, allowEarlierEdges = false } = this.#options
+    const { label } = name
+    const root = formatCid(cid)
+    const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges)
+    const kept = await keepVersions(this, name, { ...keeping, root })
+    const { blockNumber, hasZone, ...pointed } = await steps.step(`${label} points to the new content`, () =>
+      pointName(account, name, cid),
+    )
+    const host = `${label}.${network.suffix}`
+    const onWait = (): Promise<void> => requirePointed(account, label, cid)
+    // With a zone of the owner's, DNS answers come from that zone, so wait until the edges have read the block instead.
+    const resolutions = hasZone
+      ? await awaitEdges(this, root, edge => hasReadBlock(edge, blockNumber))
+      : await awaitEdges(this, root, edge => answersWithRoot(edge, host, root), onWait)
+    const live = monitor.live()
+    const ownHost = versionHost(root, label, network.suffix)
+    return {
+      ...pointed,
+      // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
+      ...(await collectReceipts(network.edges, label, root)),
+      edges: resolutions,
+      failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),
+      urls: siteUrls(host, live),
+      versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
+      droppedEarlier: kept.droppedEarlier,
+      edgesWithoutRules,
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.monitor[Symbol.dispose]()
+    await this.account.chain[Symbol.asyncDispose]()
+  }
+}
+
+async function noPassphrase(walletFile: string): Promise<string> {
+  throw new Fault('wallet/locked', `${walletFile} is encrypted, and there is no passphrase for it`)
+}
+
+async function noConsent(): Promise<void> {
+  throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
 }

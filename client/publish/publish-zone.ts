@@ -1,14 +1,14 @@
 // Publishes a signed zone on every live edge, in the same order as a site: validate it as an edge would, upload it,
 // wait until two edges store all of it, change the chain, query each edge for the SOA.
 
-import { copyFile, mkdtemp, rm } from 'node:fs/promises'
+import { copyFile, mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { sizeText, toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 import { fileLimits, readWholeFile } from '../../base/io/file.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
-import { encodeContenthash, formatCid } from '../../content/dag/cid.ts'
+import { formatCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import {
@@ -17,15 +17,15 @@ import {
   validatePublication,
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
-import { queryDns } from '../../resolver/io/dns-client.ts'
-import { types } from '../../resolver/wire/codes.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { monitorEdges } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
+import { requireOwner } from '../require-owner.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { awaitEdges, type Resolution } from './confirm-by-dns.ts'
+import { answersWithSerial, awaitEdges, type Resolution } from './confirm-by-dns.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
+import { contenthashOf } from './point-name.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 /** The signed files beside the owner's master file. */
@@ -69,13 +69,14 @@ export async function publishZone(
   const { chain, account, live, copies, deadlineMs } = at
   const { wallet, registrar } = account
   using monitor = monitorEdges(live)
+  const delivery = { monitor, steps, copies, deadlineMs }
   return await withFolder(files, async imported => {
     const root = formatCid(imported.root)
     const grant = await signGrant(wallet, name, root)
-    const stored = await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
+    const { uploadedTo, holders } = await uploadMissingBlocks(delivery, imported, grant)
     const transaction = await steps.step(`point ${name} to this version of its zone`, async () => {
       if (!(await at.point(root))) return undefined
-      const zonehash = hashOf(imported)
+      const zonehash = contenthashOf(imported.root)
       const before = await readName(chain.reader, chain.addresses, name)
       if (before.zonehash.toLowerCase() === zonehash) return undefined
       return (await registrar.setZonehash(name, zonehash)).transaction
@@ -83,9 +84,8 @@ export async function publishZone(
     const zone = nameText(apex)
     const what = `serial ${serial} of ${zone}`
     const edges = at.isServed
-      ? await awaitEdges({ monitor, deadlineMs, what }, edge => serves(edge, zone, serial), steps)
+      ? await awaitEdges(delivery, what, edge => answersWithSerial(edge, zone, serial))
       : []
-    const { uploadedTo, holders } = stored
     return { zone, name, root, serial, bytes, uploadedTo, holders, transaction, edges }
   })
 }
@@ -93,10 +93,6 @@ export async function publishZone(
 /** Returns the CID under which `files` are published. */
 export function rootOfFiles(files: ZoneFiles): Promise<string> {
   return withFolder(files, async ({ root }) => formatCid(root))
-}
-
-function hashOf({ root }: Imported): string {
-  return `0x${toHex(encodeContenthash(root))}`
 }
 
 /** Validates the files as an edge will, before anything is paid for. */
@@ -118,23 +114,10 @@ async function validateFiles({ zone, places }: ZoneFiles): Promise<ValidatedZone
 
 export type Account = Awaited<ReturnType<OpenChain['openRegistrar']>>
 
-/**
- * Returns the account that owns `name`, before keys are made or a file is written. Faults: publish/refused,
- * name/taken.
- */
+/** Returns the account that owns `name`, before keys are made or a file is written. Faults as `requireOwner`. */
 export async function openOwner(chain: OpenChain, name: string): Promise<Account> {
-  const { reader, addresses } = chain
-  const { owner, expiresAt } = await readName(reader, addresses, name)
-  if ((await reader.now()) * 1000 >= expiresAt) {
-    const hint = `Register it with \`inxt name register ${name}\`, or publish a site under it.`
-    throw new Fault('input/invalid', `the name ${name} is not registered`, { hint })
-  }
   const account = await chain.openRegistrar()
-  if (owner !== account.registrar.address)
-    throw new Fault('name/taken', `${name} belongs to ${owner}`, {
-      meaning: 'Only the owner of the name can do this.',
-      hint: 'Use the wallet of the owner.',
-    })
+  await requireOwner(chain, name, account.registrar.address)
   return account
 }
 
@@ -143,28 +126,8 @@ async function withFolder<T>(
   { zone, places }: ZoneFiles,
   action: (imported: Imported) => Promise<T>,
 ): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-zone-'))
-  try {
-    await copyFile(zone, join(folder, zoneFileName))
-    if (places !== undefined) await copyFile(places, join(folder, addressesFileName))
-    return await action(await hashFiles(await scanFolder(folder)))
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-}
-
-async function serves({ address, dnsPort }: NetworkEdge, name: string, serial: number): Promise<boolean> {
-  try {
-    const { answers } = await queryDns({
-      server: address,
-      port: dnsPort,
-      name,
-      type: types.SOA,
-      timeoutMs: 1000,
-    })
-    return answers.some(({ data }) => data.kind === 'authority' && data.serial === serial)
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
-  }
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-zone-'))
+  await copyFile(zone, join(folder.path, zoneFileName))
+  if (places !== undefined) await copyFile(places, join(folder.path, addressesFileName))
+  return await action(await hashFiles(await scanFolder(folder.path)))
 }

@@ -2,13 +2,8 @@
 // files, own the name, upload missing blocks, wait until two edges store all of them, change the chain, wait until
 // every live edge answers with the new root. Another run continues where the last one stopped.
 
-import {
-  type FolderRequest,
-  type FolderSummary,
-  type StoredCode,
-  withStoredFolder,
-} from './hash-and-upload.ts'
-import { goLive, type LiveVersion } from './publication-session.ts'
+import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
+import type { LiveVersion } from './publication-session.ts'
 import type { StoredSite } from './store-copies.ts'
 
 export type PublishRequest = FolderRequest
@@ -16,12 +11,10 @@ export type PublishRequest = FolderRequest
 export interface Publication extends FolderSummary, StoredSite, StoredCode, LiveVersion {}
 
 /** Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable. */
-export function publishFolder(request: PublishRequest): Promise<Publication> {
-  return withStoredFolder(request, true, async ({ session, owned, imported, summary }) => {
-    const { source, dropEarlier, newKey } = request
-    return {
-      ...summary,
-      ...(await goLive(session, owned, imported.root, { source, dropEarlier: dropEarlier || newKey })),
-    }
-  })
+export async function publishFolder(request: PublishRequest): Promise<Publication> {
+  const { source, dropEarlier, newKey } = request
+  await using stack = new AsyncDisposableStack()
+  const { session, owned, imported, summary } = await storeFolder(request, true, stack)
+  const live = await session.goLive(owned, imported.root, { source, dropEarlier: dropEarlier || newKey })
+  return { ...summary, ...live }
 }

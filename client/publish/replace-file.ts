@@ -8,9 +8,8 @@ import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { liveEdges } from '../status.ts'
-import type { Imported } from './hash-folder.ts'
 import { ownName } from './point-name.ts'
-import { goLive, type LiveVersion, openSession, type SessionOptions } from './publication-session.ts'
+import { type LiveVersion, openSession, type SessionOptions } from './publication-session.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface ReplaceRequest extends SessionOptions {
@@ -38,19 +37,10 @@ export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion 
   add(changed)
   const entry = { name: file, cid: changed.cid, totalBytes: changed.bytes.length }
   const { cid } = await buildDirectory([...node.links.filter(link => link.name !== file), entry], add)
-  const nothing = {
-    files: 1,
-    bytes: entry.totalBytes,
-    sizes: new Map(),
-    skipped: [],
-    foldersWithoutIndex: [],
-  }
-  const imported: Imported = { root: cid, blocks, ruleNotes: [], ...nothing }
   await using session = await openSession(request, edges)
-  const { account, confirm, monitor, steps, deadlineMs, copies } = session
+  const { account, confirm, steps } = session
   const owned = await ownName(account, name, cid, confirm, steps)
   const root = formatCid(cid)
-  const grant = await signGrant(account.wallet, name, root)
-  await uploadMissingBlocks({ imported, grant, root, copies, deadlineMs }, monitor, steps)
-  return { root, ...(await goLive(session, owned, cid)) }
+  await uploadMissingBlocks(session, { root: cid, blocks }, await signGrant(account.wallet, name, root))
+  return { root, ...(await session.goLive(owned, cid)) }
 }

@@ -1,6 +1,7 @@
 // Requests a page of a site from one edge, as a visitor would.
 
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { edgeOrigin } from '../edge-origin.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface StartPage {
@@ -22,15 +23,11 @@ const entities: Record<string, string> = {
 }
 
 /** Never throws. */
-export async function requestStartPage(
-  { address, httpPort }: NetworkEdge,
-  host: string,
-  path = '/',
-): Promise<StartPage> {
+export async function requestStartPage(edge: NetworkEdge, host: string, path = '/'): Promise<StartPage> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
     const request = { headers: { host, accept: 'text/html,*/*', 'user-agent': 'inxt' }, bytesMax, totalMs }
-    const { status, headers, body } = await client.request(`http://${address}:${httpPort}${path}`, request)
+    const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
     const text = body?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
     const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined

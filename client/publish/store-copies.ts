@@ -12,11 +12,13 @@ import type { EdgeMonitor } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
 
-export interface CopiesRequest {
-  readonly root: string
-  /** The number of edges that must store the version. */
+/** The edges of one publication, and how long it waits for how many of them. */
+export interface Delivery {
+  readonly monitor: EdgeMonitor
+  readonly steps: Steps
+  /** This many edges must store a version. */
   readonly copies: number
-  /** The wait for copies ends after this time without progress. */
+  /** Each wait ends after this time without progress. */
   readonly deadlineMs: number
 }
 
@@ -48,12 +50,12 @@ const aloneMs = 3000
  * and that of an edge if none accepts the version.
  */
 export async function storeCopies(
-  request: CopiesRequest,
-  monitor: EdgeMonitor,
-  steps: Steps,
+  delivery: Delivery,
+  root: string,
   send: (edge: NetworkEdge) => Promise<number>,
 ): Promise<StoredSite> {
-  const copies = new Copies(request, monitor, steps)
+  const { monitor } = delivery
+  const copies = new Copies(delivery, root)
   let first: Omit<StoredSite, 'holders'> | undefined
   let source: NetworkEdge | undefined
   for (const edge of monitor.live()) {
@@ -80,7 +82,7 @@ export async function storeCopies(
   if (await copies.wait(source, Number.POSITIVE_INFINITY)) return { ...first, holders: copies.holders() }
   const reasons =
     failures.length > 0 ? failures.map(({ message }) => message) : ['the other edges cannot be reached']
-  const what = `only ${copies.holders().length} of ${request.copies} edges store ${request.root}`
+  const what = `only ${copies.holders().length} of ${delivery.copies} edges store ${root}`
   throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'))
 }
 
@@ -89,32 +91,30 @@ const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')
 class Copies {
   /** These edges did not accept the version. The keys are their addresses. */
   readonly failures = new Map<string, Fault>()
-  readonly #request: CopiesRequest
-  readonly #monitor: EdgeMonitor
-  readonly #steps: Steps
+  readonly #delivery: Delivery
+  readonly #root: string
   readonly #holders = new Set<string>()
 
-  constructor(request: CopiesRequest, monitor: EdgeMonitor, steps: Steps) {
-    this.#request = request
-    this.#monitor = monitor
-    this.#steps = steps
+  constructor(delivery: Delivery, root: string) {
+    this.#delivery = delivery
+    this.#root = root
   }
 
   holders(): string[] {
-    return [...this.#holders].filter(address => !this.#monitor.hasFailed(address)).sort()
+    return [...this.#holders].filter(address => !this.#delivery.monitor.hasFailed(address)).sort()
   }
 
   /** Waits while other edges may copy the version from `source`, which stores it. Returns whether enough have. */
   wait(source: NetworkEdge, untilAt: number): Promise<boolean> {
-    const { copies, root, deadlineMs } = this.#request
-    const signal = this.#monitor.signalOf(source)
+    const { monitor, steps, copies, deadlineMs } = this.#delivery
+    const signal = monitor.signalOf(source)
     this.#holders.add(source.address)
     const title = copies === 1 ? 'the edge stores all of it' : `at least ${copies} edges store all of it`
-    const waited = this.#steps.bar(title, copies, async advance => {
+    const waited = steps.bar(title, copies, async advance => {
       const startedAt = performance.now()
-      let [progressAt, bytes, shown] = [startedAt, this.#monitor.storedBytes(), 0]
+      let [progressAt, bytes, shown] = [startedAt, monitor.storedBytes(), 0]
       for (let pauseMs = 20; ; pauseMs = Math.min(1.2 * pauseMs, 500)) {
-        const call = { params: { cid: root }, timeoutMs: 3000, signal }
+        const call = { params: { cid: this.#root }, timeoutMs: 3000, signal }
         const found = await callEdge(source, edgeApi.holders, call).catch(withoutFault)
         for (const { address } of found?.holders ?? []) this.#holders.add(address)
         const count = Math.min(copies, this.holders().length)
@@ -122,7 +122,7 @@ class Copies {
         shown = Math.max(shown, count)
         if (count === copies) return true
         const now = performance.now()
-        if (this.#monitor.storedBytes() !== bytes) [progressAt, bytes] = [now, this.#monitor.storedBytes()]
+        if (monitor.storedBytes() !== bytes) [progressAt, bytes] = [now, monitor.storedBytes()]
         const isOver = signal.aborted || now > Math.min(untilAt, progressAt + deadlineMs)
         // The Fault marks the step as failed.
         if (isOver || (now > startedAt + aloneMs && (await this.#isAlone(source))))

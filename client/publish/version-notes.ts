@@ -15,19 +15,16 @@ import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
-import type { EdgeMonitor } from '../io/edge-monitor.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { changeBlocksOf } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
+import type { Delivery } from './store-copies.ts'
 import { whenRegistered } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
-interface NoteSession {
-  readonly account: Account
-  readonly monitor: EdgeMonitor
-}
+type NoteSession = Delivery & { readonly account: Account }
 
 /** Anybody can read these members. */
 export type VersionSource = Omit<NotedVersion, 'root'>
@@ -118,7 +115,12 @@ export async function keepVersions(
     if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error
     return { edges: [], refusal: error, expiresAt: undefined }
   })
-  return { ...sent, droppedEarlier: isDropped }
+  const isIgnored = isDropped && sent.edges.length === 0
+  if (isIgnored)
+    await session.steps.note(
+      `no edge has dropped the earlier versions: ${sent.refusal?.message ?? 'none answers'}`,
+    )
+  return { ...sent, droppedEarlier: isDropped && !isIgnored }
 }
 
 /** A version that cannot be read counts as one without guards. */

@@ -3,11 +3,11 @@
 // The list comes from the chain alone, because a single edge could invent addresses. Proximity is only a preference,
 // so it comes from the edges, which know their round trips.
 
-import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import type { EdgeStatus } from '../../base/api/edge.ts'
 import { createMeter } from '../../base/meter.ts'
 import { followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** An entry of the file that `inxt zone sign --edges` reads. */
@@ -28,14 +28,10 @@ export async function registeredEdges(
   live: readonly NetworkEdge[],
 ): Promise<ListedAddress[]> {
   const listed = await readRegistry(endpoints, addresses)
-  const statuses = await Promise.allSettled(
-    live.map(edge => callEdge(edge, edgeApi.status, { timeoutMs: 3000 })),
-  )
   const indices = new Map(listed.map(({ ipv4 }, index) => [ipv4, index]))
   const near = new Map<number, number[]>()
-  for (const outcome of statuses) {
-    if (outcome.status === 'rejected') continue
-    const [self, ...others] = outcome.value.members
+  for (const { status } of await edgeReports({ edges: live })) {
+    const [self, ...others] = status?.members ?? []
     const own = self && indices.get(self.host)
     if (own === undefined) continue
     const rttMs = ({ rttMs }: EdgeStatus['members'][number]): number =>

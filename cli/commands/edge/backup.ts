@@ -8,7 +8,7 @@ import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { unreadable, unwritten } from '../../../base/io/file.ts'
+import { syncFolder, unreadable, unwritten } from '../../../base/io/file.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
@@ -71,6 +71,7 @@ export async function writeBackup(
     await using written = await fs.open(draft)
     await written.sync()
     await fs.rename(draft, file)
+    await syncFolder(dirname(file))
   } catch (error) {
     throw isSystemError(error) ? unwritten(file, error) : error
   } finally {

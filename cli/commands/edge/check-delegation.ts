@@ -4,6 +4,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
+import { failed, ok, warning } from '../../../client/check-result.ts'
 import { checkDelegation, type DelegationCheck } from '../network/delegation.ts'
 
 /**
@@ -28,22 +29,13 @@ export function delegationResult(
   const name = 'delegation'
   if (unclear !== undefined) {
     const what = `the zone above ${suffix} could not be read: ${unclear}`
-    return {
-      name,
-      state: 'warning',
-      what,
-      hint: 'Check that this machine can reach other name servers at port 53.',
-    }
+    return warning(name, what, 'Check that this machine can reach other name servers at port 53.')
   }
-  if (missing.length + outdated.length === 0)
-    return { name, state: 'ok', what: `the zone above ${suffix} names the edges`, hint: '' }
+  if (missing.length + outdated.length === 0) return ok(name, `the zone above ${suffix} names the edges`)
   // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
   const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))
   const changes = missing.map(record => `add ${record}`).concat(outdated.map(record => `remove ${record}`))
-  return {
-    name,
-    state: hasWrongGlue ? 'failed' : 'warning',
-    what: `the zone above ${suffix} ${hasWrongGlue ? 'has an outdated address' : 'differs from the edges'}`,
-    hint: changes.join('\n'),
-  }
+  if (hasWrongGlue)
+    return failed(name, `the zone above ${suffix} has an outdated address`, changes.join('\n'))
+  return warning(name, `the zone above ${suffix} differs from the edges`, changes.join('\n'))
 }

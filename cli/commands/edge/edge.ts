@@ -4,7 +4,7 @@ import { Session } from 'node:inspector'
 import { join } from 'node:path'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { type Log, openLog } from '../../../base/io/log.ts'
+import { openLog } from '../../../base/io/log.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
 import { restoreReserve } from '../../../content/io/disk-space.ts'
 import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
@@ -25,17 +25,18 @@ const closeMs = 10_000
 export async function edge(options: EdgeOptions): Promise<void> {
   limitHeapGrowth()
   const { data, settings, renamed } = await edgeSettings(options)
-  const { log, reopen } = openLog({
+  const logging = openLog({
     name: settings['edge.address'],
     level: settings['log.level'],
     file: settings['log.file'],
   })
+  const { log } = logging
   logRenamed(renamed, log)
   const stopped = shutdownSignal()
   try {
     const unlock = await lockFolder(data, () => restoreReserve(join(data, 'blocks')))
     let started: Edge | undefined
-    onReloadSignal(() => void reload({ options, edge: started, log, reopen }))
+    onReloadSignal(() => void reload(options, started, logging))
     const node = await startEdge({
       settings,
       folder: data,
@@ -46,7 +47,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
       throw error
     })
     started = node
-    log.info({ peer: node.peer, data: join(data) }, 'edge serves')
+    log.info({ peer: node.peer, data }, 'edge serves')
     notifyParent({ ready: true })
     notifySystemd('ready')
     collectGarbage()
@@ -72,16 +73,12 @@ export async function edge(options: EdgeOptions): Promise<void> {
   process.exit(0)
 }
 
-interface ReloadContext {
-  readonly options: EdgeOptions
-  /** It is undefined while the edge starts. A signal then only reopens the log file. */
-  readonly edge: Edge | undefined
-  readonly log: Log
-  readonly reopen: (file?: string) => void
-}
-
-/** SIGHUP. Invalid settings are logged, and the edge continues with the current ones. */
-async function reload({ options, edge, log, reopen }: ReloadContext): Promise<void> {
+/** Handles SIGHUP. Invalid settings are logged and not applied. While the edge starts, only the log is reopened. */
+async function reload(
+  options: EdgeOptions,
+  edge: Edge | undefined,
+  { log, reopen }: ReturnType<typeof openLog>,
+): Promise<void> {
   try {
     reopen(edge?.settings['log.file'])
     if (edge === undefined) return

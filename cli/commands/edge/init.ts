@@ -10,25 +10,26 @@
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
+import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../../../base/fault.ts'
-import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
-import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { knownChain } from '../../../registry-contract/deployment/known-chains.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
+import { markFailed } from '../../command-caller.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { checkSettings, printChecks } from '../doctor.ts'
-import { writeSettings } from './settings-file.ts'
+import { ownAddresses } from './own-addresses.ts'
+import { readSettingsFile, writeSettings } from './settings-file.ts'
 
 export interface InitOptions extends NetworkOptions {
   folder: string
@@ -47,8 +48,7 @@ export interface InitOptions extends NetworkOptions {
 export async function edgeInit(options: InitOptions): Promise<void> {
   const folder = resolve(options.folder)
   const file = resolve(options.config ?? join(folder, 'edge.json'))
-  const before = (await readOptionalText(file)) ?? '{\n  "version": 1\n}\n'
-  const { settings: old } = await readSettings(existsSync(file) ? { config: file, set: [] } : { set: [] })
+  const { text: before, settings: old } = await readSettingsFile(file)
   const keepsNetwork =
     options.network === undefined && options.data === undefined && existsSync(old['chain.addresses'])
   const network = keepsNetwork ? undefined : await findNetwork(options)
@@ -73,7 +73,7 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   await writeSettings(file, text)
   const results = await checkSettings({ data: folder, config: file, preset: 'internet', set: [] })
   const isReady = results.every(({ state }) => state !== 'failed')
-  if (!isReady) process.exitCode = 1
+  if (!isReady) markFailed()
   if (options.json) return printJson({ file, isReady, checks: results })
   const terminal = createTerminal()
   printChecks(terminal, results)
@@ -148,18 +148,13 @@ function authorityFor(httpsPort: number, isPublic: boolean): string {
 
 /** The first address of the machine that is not a loopback address is suggested. */
 async function askAddress(): Promise<string> {
-  const local = Object.values(networkInterfaces()).flatMap(entries => entries ?? [])
-  const suggested = local.find(({ family, internal }) => family === 'IPv4' && !internal)?.address
+  const suggested = ownAddresses().find(address => isIPv4(address) && !address.startsWith('127.'))
   if (!process.stdin.isTTY) {
     throw new Fault('input/invalid', 'The address of the edge is missing.', {
       hint: `Add --address with the public IPv4 address of this machine${suggested ? `, such as ${suggested}` : ''}.`,
     })
   }
-  const input = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const typed = await input.question(`  Public IPv4 address of this machine [${suggested ?? ''}] `)
-    return typed.trim() || suggested || ''
-  } finally {
-    input.close()
-  }
+  using input = createInterface({ input: process.stdin, output: process.stderr })
+  const typed = await input.question(`  Public IPv4 address of this machine [${suggested ?? ''}] `)
+  return typed.trim() || suggested || ''
 }

@@ -7,9 +7,11 @@
 // `register` replaces the key on the server, for example after a theft. It also accepts an edge that its owner offers
 // with `inxt edge transfer`.
 
+import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
+import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
@@ -18,31 +20,41 @@ import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
   createEdgeTransactions,
-  type EdgePlace,
   type EdgeTransactionsOptions,
-  type OwnerProof,
   operatorKeyCall,
   signOwner,
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { acceptCall } from '../../../registry-contract/io/wallet/edge-transfer.ts'
-import { requireHex } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
 import { estimateCommit, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import type { Receipt } from '../../../registry-contract/io/wallet/wallet.ts'
-import { confirmExpenses } from '../../cost-confirmation.ts'
+import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { createTerminal, quiet } from '../../terminal.ts'
+import { printJson, resultTerminal } from '../../terminal.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { identityIn } from './leave.ts'
 
+const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))
+const port = v.pipe(wholeNumber, v.maxValue(65_535))
+
 /** `authorize` prints this, and `register` reads it. */
-interface Authorization {
-  readonly owner: string
+const authorizationFile = v.object({
+  owner: accountAddress,
   /** The server of the edge uses this account. */
-  readonly operatorKey: string
-  readonly place: EdgePlace
-  readonly proof: OwnerProof
-}
+  operatorKey: accountAddress,
+  place: v.object({
+    peerKey: hex(32),
+    address: v.string(),
+    ipv6: v.exactOptional(v.string()),
+    dnsPort: port,
+    httpPort: port,
+    httpsPort: v.exactOptional(port),
+    overlayPort: port,
+  }),
+  proof: v.object({ signedAt: wholeNumber, signature: hex(64) }),
+})
+
+type Authorization = Infer<typeof authorizationFile>
 
 export async function edgeAuthorize(typed: string, options: EdgeOptions): Promise<void> {
   const owner = requireAddress(typed, 'an address')
@@ -57,13 +69,11 @@ export async function edgeAuthorize(typed: string, options: EdgeOptions): Promis
     place: edgePlaceOf(settings, `0x${toHex(publicKey)}`),
     proof: await signOwner(chain.addresses, owner, signedAt, sign),
   }
-  process.stdout.write(`${JSON.stringify(authorization, null, 2)}\n`)
+  printJson(authorization)
 }
 
-interface RegisterOptions extends AccountOptions {
+interface RegisterOptions extends AccountOptions, SpendingOptions {
   stake?: number
-  yes: boolean
-  json: boolean
 }
 
 /** A registration usually takes this gas. It cannot be estimated before its permit is signed. */
@@ -86,9 +96,9 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
   const step = offered ?? (await nextStep(account, authorization, options.stake ?? 0))
   const { inxt } = await chain.balancesOf(owner)
   await confirmExpenses(wallet, [step.expense], options, inxt)
-  const terminal = options.json ? quiet : createTerminal()
+  const terminal = resultTerminal(options)
   const { transaction } = await terminal.step(step.done, step.send)
-  if (options.json) process.stdout.write(`${JSON.stringify({ ...place, owner, transaction }, null, 2)}\n`)
+  if (options.json) printJson({ ...place, owner, transaction })
   else terminal.line(`\n  Set chain.owner to ${owner} on the server. transaction ${transaction}\n`)
 }
 
@@ -151,14 +161,6 @@ export function requirePresent(format: 1 | 2): void {
 }
 
 export async function readAuthorization(file: string): Promise<Authorization> {
-  const value = ((await readJson(file)) ?? {}) as Partial<Authorization>
-  const { owner, operatorKey, place, proof } = value
-  const isWhole =
-    [owner, operatorKey, place?.peerKey, place?.address, proof?.signature].every(
-      text => typeof text === 'string',
-    ) && Number.isSafeInteger(proof?.signedAt)
-  if (!isWhole) throw new Fault('input/invalid', `${file} is not the output of \`inxt edge authorize\`.`)
-  requireHex(proof!.signature, 'a signature', 64, 64)
-  requireHex(operatorKey!, 'an address', 20, 20)
-  return value as Authorization
+  const subject = `${file} is not the output of \`inxt edge authorize\`: its content`
+  return parse(authorizationFile, await readJson(file), 'input/invalid', subject)
 }

@@ -2,7 +2,7 @@
 
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
-import { readBytes } from '../../../base/io/file.ts'
+import { readTextFile } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { edgeCalls, slashCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import { createViewCaller } from '../../../registry-contract/io/contract-call.ts'
@@ -14,25 +14,18 @@ import {
   readEvidence,
 } from '../../../registry-contract/proofs/evidence-file.ts'
 import { evidencePart } from '../../../registry-contract/proofs/served-block-statement.ts'
-import { confirmExpenses } from '../../cost-confirmation.ts'
+import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
-import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { printJson, resultTerminal } from '../../terminal.ts'
 import { requirePresent } from './register.ts'
-
-interface ReportOptions extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
 
 const policy = new Interface(slashCalls)
 const registry = new Interface(edgeCalls)
 /** Collecting a reward usually takes this gas. It cannot be estimated before there is a reward. */
 const collectGas = 80_000
 
-export async function edgeReport(file: string, options: ReportOptions): Promise<void> {
-  const bytes = await readBytes(file, evidenceBytesMax)
-  if (bytes === undefined) throw new Fault('config/unreadable', `${file}: there is no such file`)
-  const evidence = readEvidence(Buffer.from(bytes).toString('utf8'), file)
+export async function edgeReport(file: string, options: AccountOptions & SpendingOptions): Promise<void> {
+  const evidence = readEvidence(await readTextFile(file, evidenceBytesMax), file)
   await using chain = await openChainFor(options)
   const { contracts, chainId, format } = chain.addresses
   requirePresent(format)
@@ -52,7 +45,7 @@ export async function edgeReport(file: string, options: ReportOptions): Promise<
   ]
   wallet.print?.([report, collect])
   await confirmExpenses(wallet, expenses, options)
-  const terminal = options.json ? quiet : createTerminal()
+  const terminal = resultTerminal(options)
   const { transaction } = await terminal.step('the edge has lost its stake', () => wallet.send(report))
   const [reward] = await createViewCaller(wallet)(collect.to, registry, 'rewards', wallet.address)
   await terminal.step(`${amountText(BigInt(reward), 'down')} INXT are yours`, () => wallet.send(collect))

@@ -3,7 +3,6 @@
 // Nothing is overwritten, and the archive does not choose where files go: they are written to the data folder and to
 // the settings file only. Paths in the settings are changed to fit.
 
-import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
@@ -18,7 +17,7 @@ import { createTerminal, printJson } from '../../terminal.ts'
 import { isSystemError, manifestName, manifestSchema, pathSettings, tar } from './backup-archive.ts'
 import { identityIn } from './leave.ts'
 import { service, writeSettings } from './settings-file.ts'
-import { prepareService, startService } from './systemd-service.ts'
+import { giveToService, prepareService, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
   data: string
@@ -47,7 +46,7 @@ export async function edgeRestore(
   const isService = data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
   if (isService) {
     await prepareService(restored)
-    spawnSync('chown', ['-R', `${service.user}:`, data, config])
+    giveToService(restored)
   }
   const isStarted = isService && options.start && (await startService(restored, true))
   if (options.json) return printJson({ ...restored, isStarted })

@@ -10,7 +10,6 @@
 import type { KeyObject } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { chmod, chown, lchown, readdir, stat } from 'node:fs/promises'
-import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -26,7 +25,7 @@ import { ownProfileText, profileName } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
-import { assignmentLayer, readSettings } from '../../../config/io/read-settings.ts'
+import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { renamedSettings } from '../../../config/renamed-settings.ts'
 import { overlayListenAddress } from '../../../daemon/edge-context.ts'
@@ -42,11 +41,18 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { reportError } from '../../report-error.ts'
-import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../../terminal.ts'
+import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { checkDelegation, printDelegation } from '../network/delegation.ts'
-import { checkPorts } from './check-machine.ts'
+import { checkPorts } from './check-ports.ts'
 import { installEngine } from './install-engine.ts'
-import { service, withUsualPaths, writeSettings } from './settings-file.ts'
+import { isLocalAddress, ownAddresses } from './own-addresses.ts'
+import {
+  readSettingsFile,
+  type SettingsFile,
+  service,
+  withUsualPaths,
+  writeSettings,
+} from './settings-file.ts'
 import { logHint, prepareService, requireSystemd, startService } from './systemd-service.ts'
 
 export interface SetupOptions {
@@ -90,7 +96,7 @@ export class ServerSetup {
   readonly joined: Addresses | undefined
   readonly #options: SetupOptions
   readonly #config: string
-  readonly #before: { readonly text: string | undefined; readonly settings: Settings }
+  readonly #before: SettingsFile
   #text = ''
   #isChanged = false
 
@@ -98,10 +104,10 @@ export class ServerSetup {
     options: SetupOptions,
     config: string,
     joined: Addresses | undefined,
-    before: { readonly text: string | undefined; readonly settings: Settings },
+    before: SettingsFile,
   ) {
     this.data = resolve(options.data)
-    this.terminal = options.json ? quiet : createTerminal()
+    this.terminal = resultTerminal(options)
     this.joined = joined
     this.#options = options
     this.#config = config
@@ -119,10 +125,9 @@ export class ServerSetup {
       found ?? (isService && data === service.data ? service.config : join(data, 'edge.json')),
     )
     if (isService) requireSystemd({ data, config })
-    const text = await readOptionalText(config)
-    const { settings } = await readSettings(text === undefined ? { set: [] } : { config, set: [] })
-    const joined = await readAddresses(settings['chain.addresses'] || join(data, 'contracts.json'))
-    return new ServerSetup(options, config, joined, { text, settings })
+    const before = await readSettingsFile(config)
+    const joined = await readAddresses(before.settings['chain.addresses'] || join(data, 'contracts.json'))
+    return new ServerSetup(options, config, joined, before)
   }
 
   get keyFile(): string {
@@ -146,10 +151,7 @@ export class ServerSetup {
   /** Chooses the settings, checks the ports, and creates user, folders and identity. */
   async prepare(network: Surroundings): Promise<{ settings: Settings; key: KeyObject }> {
     const [inviter] = network.edges
-    const text = withSettings(
-      this.#before.text ?? '{\n  "version": 1\n}\n',
-      await this.#changes(network, inviter),
-    )
+    const text = withSettings(this.#before.text, await this.#changes(network, inviter))
     const settings = settingsFrom([{ source: this.#config, values: parseJsonText(text) }])
     // An edge that has joined holds its ports itself.
     if (this.joined === undefined) await this.#checkPorts(settings, network.edges)
@@ -222,11 +224,8 @@ export class ServerSetup {
       ...set,
       ...Object.entries(named).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`)),
     ])
-    const written = valueSpans(this.#before.text ?? '{}')
-    const typed = settingsFrom([
-      { source: this.#config, values: parseJsonText(this.#before.text ?? '{}') },
-      layer,
-    ])
+    const written = valueSpans(this.#before.text)
+    const typed = settingsFrom([{ source: this.#config, values: parseJsonText(this.#before.text) }, layer])
     const names = Object.keys(layer.values as object).map(
       name => (renamedSettings as Record<string, string>)[name] ?? name,
     )
@@ -257,7 +256,7 @@ export class ServerSetup {
     await this.terminal.step(
       `the ports of ${settings['edge.address']} are ${others.length > 0 ? 'open' : 'free'}`,
       async () => {
-        const problem = (await checkPorts({ settings, others })).find(({ state }) => state === 'failed')
+        const problem = (await checkPorts(settings, others)).find(({ state }) => state === 'failed')
         if (problem === undefined) return
         const meaning = 'An edge needs its ports for DNS, HTTP, HTTPS and other edges. Nothing was changed.'
         throw new Fault('net/port-taken', problem.what, { meaning, hint: problem.hint })
@@ -267,7 +266,7 @@ export class ServerSetup {
 
   async #save(addresses: Addresses, settings: Settings): Promise<void> {
     const profile = { rpc: settings['chain.rpc'], addresses, edges: [], walletFile: this.keyFile }
-    if (this.#text !== this.#before.text) {
+    if (!this.#before.exists || this.#text !== this.#before.text) {
       await writeSettings(this.#config, this.#text)
       this.#isChanged = true
     }
@@ -294,7 +293,7 @@ export class ServerSetup {
     const files = ['identity.pem', 'operator.json', 'contracts.json', profileName, 'chain', ...copy]
     for (const file of files.map(name => join(this.data, name)).filter(existsSync))
       await lchown(file, uid, gid)
-    if (this.#before.text !== undefined) return
+    if (this.#before.exists) return
     await chown(this.#config, this.#config.startsWith(`${this.data}/`) ? uid : 0, gid)
     await chmod(this.#config, 0o640)
   }
@@ -357,7 +356,7 @@ function ownEndpoint(settings: Settings): EdgeEndpoint {
 async function findAddress(inviter: ChainPeer | undefined): Promise<string> {
   if (inviter !== undefined) return (await callEdge(inviter, edgeApi.ports)).address.replace(/^::ffff:/, '')
   const own = [await addressTowards(farAddress), ...ownAddresses()].filter(address => address !== undefined)
-  const found = own.find(address => !isPrivateAddress(address) && !/^(127|169\.254)\.|:/.test(address))
+  const found = own.find(address => !isLocalAddress(address) && !address.includes(':'))
   if (found !== undefined) return found
   const local = own.find(isPrivateAddress)
   throw new Fault('input/invalid', 'this machine has no public IPv4 address of its own', {
@@ -376,8 +375,4 @@ async function listenAddressFor(
   if (ownAddresses().includes(address) || address.startsWith('127.')) return ''
   const local = (await addressTowards(inviter?.address ?? farAddress)) ?? '0.0.0.0'
   return ipv6 === '' ? local : `${local},${ipv6}`
-}
-
-function ownAddresses(): string[] {
-  return Object.values(networkInterfaces()).flatMap(entries => entries?.map(({ address }) => address) ?? [])
 }

@@ -4,17 +4,17 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, chown, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeWhole } from '../../../base/io/file.ts'
+import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import type { EdgeOptions } from '../../read-edge-settings.ts'
 import { createTerminal } from '../../terminal.ts'
 
 /** deploy/systemd/inxt-edge.service runs the edge as this user and group, with these paths. */
 export const service = { user: 'inxt', data: '/var/lib/inxt', config: '/etc/inxt/edge.json' } as const
-
-/** An operator who uses this authority accepts its terms. */
 
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
@@ -23,6 +23,20 @@ export function withUsualPaths<Options extends EdgeOptions>(options: Options): O
   if (data !== undefined) candidates.push(join(data, 'edge.json'))
   const config = options.config ?? candidates.find(file => existsSync(file))
   return Object.assign({}, options, data && { data }, config && { config })
+}
+
+export interface SettingsFile {
+  readonly exists: boolean
+  readonly text: string
+  readonly settings: Settings
+}
+
+/** A missing file is read as one without settings. Faults: config/invalid, config/unreadable. */
+export async function readSettingsFile(config: string): Promise<SettingsFile> {
+  const text = await readOptionalText(config)
+  const exists = text !== undefined
+  const { settings } = await readSettings({ ...(exists && { config }), set: [] })
+  return { exists, text: text ?? '{\n  "version": 1\n}\n', settings }
 }
 
 /**

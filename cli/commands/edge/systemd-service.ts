@@ -75,6 +75,11 @@ export async function prepareService({ data, config }: ServicePaths): Promise<vo
   run('chown', `${user}:`, data)
 }
 
+/** Makes the user of the service the owner of all its files. */
+export function giveToService({ data, config }: ServicePaths): void {
+  run('chown', '-R', `${service.user}:`, data, config)
+}
+
 /** systemd.syntax(7) and systemd.service(5) define the quoting. */
 function quoted(word: string): string {
   return /^[\w@+./-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')

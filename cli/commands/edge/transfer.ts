@@ -4,17 +4,12 @@ import { Fault } from '../../../base/fault.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createEdgeTransactions } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { offerCall } from '../../../registry-contract/io/wallet/edge-transfer.ts'
-import { sendConfirmed } from '../../cost-confirmation.ts'
+import { type SpendingOptions, sendConfirmed } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { readAuthorization, requirePresent } from './register.ts'
 
-interface TransferOptions extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
-
-export async function edgeTransfer(file: string, options: TransferOptions): Promise<void> {
+export async function edgeTransfer(file: string, options: AccountOptions & SpendingOptions): Promise<void> {
   const { owner: to, place } = await readAuthorization(file)
   await using chain = await openChainFor(options)
   const { addresses, rpc } = chain

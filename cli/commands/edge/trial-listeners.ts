@@ -18,37 +18,32 @@ export async function openTrialListeners(
   tcpPorts: readonly number[],
   dnsPort: number,
 ): Promise<AsyncDisposable> {
-  const stack = new AsyncDisposableStack()
-  try {
-    for (const address of addresses) {
-      for (const port of [...tcpPorts, dnsPort]) {
-        const sockets = new Set<Socket>()
-        const server = createServer(socket => {
-          sockets.add(socket)
-          socket.on('error', () => {})
-        })
-        await listenTcp(server, 'TCP', { address, port })
-        stack.defer(async () => {
-          for (const socket of sockets) socket.destroy()
-          await new Promise(resolve => server.close(resolve))
-        })
-      }
-      const udp = createSocket({
-        type: address.includes(':') ? 'udp6' : 'udp4',
-        ipv6Only: address.includes(':'),
+  await using stack = new AsyncDisposableStack()
+  for (const address of addresses) {
+    for (const port of [...tcpPorts, dnsPort]) {
+      const sockets = new Set<Socket>()
+      const server = createServer(socket => {
+        sockets.add(socket)
+        socket.on('error', () => {})
       })
-      udp.on('message', (query, from) => {
-        if (query.length >= 12) udp.send(refuse(query), from.port, from.address)
+      await listenTcp(server, 'TCP', { address, port })
+      stack.defer(async () => {
+        for (const socket of sockets) socket.destroy()
+        await new Promise(resolve => server.close(resolve))
       })
-      await new Promise<void>((resolve, reject) => {
-        udp.once('error', error => reject(bindFault(error, 'UDP', { address, port: dnsPort })))
-        udp.bind({ address, port: dnsPort, exclusive: true }, resolve)
-      })
-      stack.defer(() => new Promise(resolve => udp.close(resolve)))
     }
-    return stack
-  } catch (error) {
-    await stack.disposeAsync()
-    throw error
+    const udp = createSocket({
+      type: address.includes(':') ? 'udp6' : 'udp4',
+      ipv6Only: address.includes(':'),
+    })
+    udp.on('message', (query, from) => {
+      if (query.length >= 12) udp.send(refuse(query), from.port, from.address)
+    })
+    await new Promise<void>((resolve, reject) => {
+      udp.once('error', error => reject(bindFault(error, 'UDP', { address, port: dnsPort })))
+      udp.bind({ address, port: dnsPort, exclusive: true }, resolve)
+    })
+    stack.defer(() => new Promise(resolve => udp.close(resolve)))
   }
+  return stack.move()
 }

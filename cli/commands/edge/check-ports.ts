@@ -1,0 +1,88 @@
+// Checks that the ports of an edge that does not run yet are free, and that other edges reach them.
+
+import { isIPv4 } from 'node:net'
+import { edgeApi, type PortsResponse } from '../../../base/api/edge.ts'
+import { readResponse } from '../../../base/api/response.ts'
+import type { QueryOf } from '../../../base/api/route.ts'
+import { targetOf } from '../../../base/api/route.ts'
+import { isFault } from '../../../base/fault.ts'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { createHttpClient } from '../../../base/io/http-client.ts'
+import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
+import { openHint } from '../../../client/check-running-edge.ts'
+import { edgeOrigin } from '../../../client/edge-origin.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { listenAddresses } from '../../../daemon/edge-context.ts'
+import { openTrialListeners } from './trial-listeners.ts'
+
+const takenHint =
+  'Stop the program that uses it, which `ss -lnptu` names, or let it listen at another address.'
+const resolvedHint =
+  ' For systemd-resolved, set DNSStubListener=no in ' +
+  '/etc/systemd/resolved.conf, link /etc/resolv.conf to /run/systemd/resolve/resolv.conf, and restart it.'
+
+const askedMax = 5
+const answerMs = 10_000
+
+/** Returns the first answer of another edge. The request leaves from the address to be checked. */
+async function askForPorts(
+  settings: Settings,
+  others: readonly EdgeEndpoint[],
+  query: QueryOf<typeof edgeApi.ports>,
+): Promise<PortsResponse | undefined> {
+  const localAddress = listenAddresses(settings).find(address => isIPv4(address) && address !== '0.0.0.0')
+  const client = createHttpClient({ connectionsMax: 1, localAddress })
+  const ask = async (edge: EdgeEndpoint): Promise<PortsResponse> => {
+    const url = edgeOrigin(edge) + targetOf(edgeApi.ports, { query })
+    const { status, body } = await client.request(url, { bytesMax: 10_000, totalMs: answerMs })
+    return readResponse(edgeApi.ports, edge.address, status, `${body}`)
+  }
+  try {
+    return await Promise.any(others.slice(0, askedMax).map(ask))
+  } catch {
+    return undefined
+  } finally {
+    client.close()
+  }
+}
+
+/** Listens at the ports of the edge, and has another edge connect to them. */
+export async function checkPorts(
+  settings: Settings,
+  others: readonly EdgeEndpoint[],
+): Promise<CheckResult[]> {
+  const tcp = [settings['http.port'], settings['http.tlsPort'], settings['overlay.port']].filter(
+    port => port !== 0,
+  )
+  const dns = settings['dns.port']
+  const trial = await openTrialListeners(listenAddresses(settings), tcp, dns).catch(error => {
+    if (isFault(error)) return error
+    throw error
+  })
+  if (isFault(trial, 'net/port-taken'))
+    return [failed('ports', trial.message, takenHint + (trial.message.includes(':53: ') ? resolvedHint : ''))]
+  if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
+  await using _ = trial
+  const all = [dns, ...tcp].join(', ')
+  const local = ok('ports', `${all} are free`)
+  if (others.length === 0)
+    return [
+      local,
+      warning('reachability', 'not checked: there is no other edge yet', 'Run `inxt doctor` later.'),
+    ]
+  const answer = await askForPorts(settings, others, { tcp, dns: [dns] })
+  if (answer === undefined) {
+    const hint = 'Check that this machine can open connections to other edges.'
+    return [local, failed('reachability', 'no other edge answers', hint)]
+  }
+  const closed = [
+    ...Object.entries(answer.dns).flatMap(([port, isOpen]) => (isOpen ? [] : [`${port} (DNS, UDP and TCP)`])),
+    ...Object.entries(answer.tcp).flatMap(([port, isOpen]) => (isOpen ? [] : [port])),
+  ]
+  if (closed.length > 0)
+    return [local, failed('reachability', `other edges cannot reach port ${closed.join(', ')}`, openHint)]
+  const seen = answer.address.replace(/^::ffff:/, '')
+  if (seen === settings['edge.address']) return [local, ok('reachability', `another edge reaches ${all}`)]
+  const hint = `Set edge.address to ${seen}, unless the edge announces another address on purpose.`
+  return [local, warning('reachability', `other edges see this machine as ${seen}`, hint)]
+}

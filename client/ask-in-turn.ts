@@ -1,0 +1,22 @@
+// Sends a request to one edge after the other, until one answers.
+
+import { isEdgeFailure } from '../base/api/response.ts'
+import { Fault } from '../base/fault.ts'
+
+/** By default a refusal is an answer, too. If all edges are passed over, the error of the last one is thrown. */
+export async function askInTurn<Edge, Answer>(
+  edges: Iterable<Edge>,
+  ask: (edge: Edge) => Promise<Answer>,
+  isPassedOver: (error: unknown) => boolean = isEdgeFailure,
+): Promise<Answer> {
+  let last: unknown = new Fault('net/unreachable', 'no edge of this network is known')
+  for (const edge of edges) {
+    try {
+      return await ask(edge)
+    } catch (error) {
+      if (!isPassedOver(error)) throw error
+      last = error
+    }
+  }
+  throw last
+}

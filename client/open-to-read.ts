@@ -1,0 +1,18 @@
+// Opens the chain of a network for code that signs nothing, and so needs no passphrase.
+
+import { defaultWalletFile } from '../registry-contract/io/wallet/wallet-file.ts'
+import { addressesOf, type Network } from './network-profile.ts'
+import { type OpenChain, openChain } from './wallet/chain-access.ts'
+
+/** Faults: config/unreadable, state/broken, chain/*. */
+export async function openToRead(network: Network): Promise<OpenChain> {
+  const { rpc, edges } = network
+  const walletFile = network.walletFile || defaultWalletFile()
+  return openChain({
+    rpc,
+    edges,
+    addresses: await addressesOf(network),
+    walletFile,
+    passphrase: async () => '',
+  })
+}
