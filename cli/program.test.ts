@@ -61,3 +61,14 @@ test('the options of `edge --standalone` are accepted and not listed', () => {
     assert.ok(!text.includes(`--${name} `), name)
   }
 })
+
+test('a mistyped publication is told what to type', async () => {
+  const rows: [words: string, expected: object][] = [
+    ['mysite.eth', { message: /is an ENS name/, hint: /content hash.*inxt follow NAME mysite\.eth/ }],
+    ['./site mysite.eth', { message: /is an ENS name/ }],
+    ['ipfs://bafkqaaa a --gateway gateway.example', { message: /--gateway.*begins with https:\/\// }],
+    ['ipfs://bafkqaaa a --router router.example', { message: /--router.*begins with https:\/\// }],
+  ]
+  for (const [words, expected] of rows)
+    await assert.rejects(program.parseAsync(['publish', ...words.split(' ')], { from: 'user' }), expected)
+})

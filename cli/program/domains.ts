@@ -7,6 +7,7 @@ import {
   example,
   newKeyOption,
   onChain,
+  repeatable,
   spending,
   wholeNumber,
   withWallet,
@@ -65,18 +66,8 @@ export function addDomains(program: Command): void {
     .argument('[file]', 'export of Cloudflare, Route 53 or BIND (default: ask the present name servers)')
     .option(...fromOption)
     .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
-    .option(
-      '--name <name>',
-      'further name to ask for if the servers do not list the zone; may be repeated',
-      collect,
-      [],
-    )
-    .option(
-      '--site <name>',
-      'host that shows the site instead; @ is the domain itself; may be repeated',
-      collect,
-      [],
-    )
+    .option(...repeatable('--name <name>', 'further name to ask for if the servers do not list the zone'))
+    .option(...repeatable('--site <name>', 'host that shows the site instead; @ is the domain itself'))
     .addOption(
       new Option('--proxied <way>', "what hosts behind Cloudflare's proxy show").choices(['site', 'direct']),
     )

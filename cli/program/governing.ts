@@ -3,11 +3,13 @@
 import type { Command } from 'commander'
 import { example, onChain, spending } from './options.ts'
 
+const governing = () => import('../commands/powers.ts')
+
 export function addGoverning(program: Command): void {
   const powers = program.command('powers').description('show and change who may govern the contracts')
   example(onChain(powers.command('show')), 'inxt powers show')
     .description('show the holders of all powers, and announced changes')
-    .action(async options => (await import('../commands/powers.ts')).powersShow(options))
+    .action(async options => (await governing()).powersShow(options))
   for (const [change, description] of [
     ['grant', 'announce a holder of a power; it takes effect after the notice period'],
     ['revoke', 'announce the end of a grant, or withdraw one that has not started'],
@@ -18,25 +20,21 @@ export function addGoverning(program: Command): void {
       .argument('<address>', 'Ethereum address of the holder')
       .option('--contract <name>', 'contract, for the power governor')
       .action(async (power, address, options) =>
-        (await import('../commands/powers.ts')).powersChange(change, power, address, options),
+        (await governing()).powersChange(change, power, address, options),
       )
   example(spending(powers.command('lock')), 'inxt powers lock registrar')
     .description('make the holders of a power final; nobody can undo it')
     .argument('<power>', 'registrar, slasher, collector, spender or governor')
     .option('--contract <name>', 'contract, for the power governor')
-    .action(async (power, options) =>
-      (await import('../commands/powers.ts')).powersChange('lock', power, '', options),
-    )
+    .action(async (power, options) => (await governing()).powersChange('lock', power, '', options))
 
   const treasury = program.command('treasury').description('show and spend the rent of names')
   example(onChain(treasury.command('show')), 'inxt treasury show')
     .description('show what the treasury has')
-    .action(async options => (await import('../commands/powers.ts')).treasuryShow(options))
+    .action(async options => (await governing()).treasuryShow(options))
   example(spending(treasury.command('pay')), 'inxt treasury pay 0x… 100')
     .description('pay INXT from the treasury, as a holder of the power spender')
     .argument('<address>', 'Ethereum address')
     .argument('<amount>', 'amount in INXT, such as 12.5')
-    .action(async (address, amount, options) =>
-      (await import('../commands/powers.ts')).treasuryPay(address, amount, options),
-    )
+    .action(async (address, amount, options) => (await governing()).treasuryPay(address, amount, options))
 }

@@ -3,13 +3,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
 import {
-  collect,
-  copiesOption,
   example,
   granting,
   makePublicOption,
   onNetwork,
+  repeatable,
   spending,
+  storing,
   wholeNumber,
   withJson,
 } from './options.ts'
@@ -29,11 +29,7 @@ function size(text: string): number {
   return bytes
 }
 
-function changing(command: Command): Command {
-  return spending(command)
-    .option(...copiesOption)
-    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 180)
-}
+const changing = (command: Command): Command => storing(command, 180)
 
 export function addHosting(program: Command): void {
   example(withJson(onNetwork(program.command('machines'))), 'inxt machines --cpu 2 --memory 4g --price-max 5')
@@ -43,7 +39,7 @@ export function addHosting(program: Command): void {
     .option('--bandwidth <mbit>', 'Mbit/s that an application must be able to send', amount)
     .option('--arch <name>', 'architecture of the programs, such as amd64 or arm64')
     .option(...nearOption)
-    .option('--country <code>', 'only machines in this country, such as DE; may be repeated', collect, [])
+    .option(...repeatable('--country <code>', 'only machines in this country, such as DE'))
     .option('--price-max <inxt>', 'highest price of a month at full use, in INXT', amount)
     .action(async options => (await import('../commands/machines.ts')).machines(options))
 

@@ -4,18 +4,18 @@ import type { Command } from 'commander'
 import { example } from './options.ts'
 import { publishing, siteWords } from './publishing.ts'
 
+const following = () => import('../commands/follow.ts')
+
 export function addIpfs(program: Command): void {
   example(publishing(program.command('follow')), 'inxt follow mysite mysite.eth')
     .description('let the edges publish each new version of an ENS name, a DNSLink or an IPNS key')
     .argument('<name>', 'name of the site, without suffix')
     .argument('[source]', 'ENS name, domain with a DNSLink record, or IPNS key (default: show the state)')
     .option('--stop', 'keep the present version, and follow nothing', false)
-    .action(async (name, source, options) =>
-      (await import('../commands/follow.ts')).follow(name, source, options),
-    )
+    .action(async (name, source, options) => (await following()).follow(name, source, options))
 
   example(publishing(program.command('pin-key')), 'inxt pin-key mysite')
     .description('print a key with which IPFS tools publish one site through the Pinning Service API')
     .argument(...siteWords)
-    .action(async (name, options) => (await import('../commands/follow.ts')).pinKey(name, options))
+    .action(async (name, options) => (await following()).pinKey(name, options))
 }

@@ -3,6 +3,8 @@
 import type { Command } from 'commander'
 import { example, makePublicOption, onChain, spending, wholeNumber, withWallet } from './options.ts'
 
+const names = () => import('../commands/name/name.ts')
+
 const nameWords = ['<name>', 'the name, without suffix'] as const
 
 export function addNames(program: Command): void {
@@ -14,7 +16,7 @@ export function addNames(program: Command): void {
     .option('--years <count>', 'registration period in years', wholeNumber, 1)
     .option('--content <cid>', 'root of the content that the name points to')
     .option('--force', 'accept content that no edge stores', false)
-    .action(async (name, options) => (await import('../commands/name/name.ts')).nameRegister(name, options))
+    .action(async (name, options) => (await names()).nameRegister(name, options))
 
   example(spending(name.command('renew')), 'inxt name renew mysite --years 1')
     .description('extend the registration of a name; anyone can pay for it')
@@ -25,7 +27,7 @@ export function addNames(program: Command): void {
       'renew only if the name expires within this time, for a daily timer',
       wholeNumber,
     )
-    .action(async (name, options) => (await import('../commands/name/name.ts')).nameRenew(name, options))
+    .action(async (name, options) => (await names()).nameRenew(name, options))
 
   example(
     spending(name.command('transfer')),
@@ -34,9 +36,7 @@ export function addNames(program: Command): void {
     .description('transfer a name to another account, with its content and zone but without its data')
     .argument(...nameWords)
     .argument('<address>', 'Ethereum address of the new owner')
-    .action(async (name, to, options) =>
-      (await import('../commands/name/name.ts')).nameTransfer(name, to, options),
-    )
+    .action(async (name, to, options) => (await names()).nameTransfer(name, to, options))
 
   example(
     withWallet(onChain(name.command('hand-over'))),
@@ -62,7 +62,7 @@ export function addNames(program: Command): void {
       'account that may set the content, such as a build server; `none` removes it',
     )
     .option('--zone-delegate <address>', 'account that may set the zone; `none` removes it')
-    .action(async (name, options) => (await import('../commands/name/name.ts')).nameSet(name, options))
+    .action(async (name, options) => (await names()).nameSet(name, options))
 
   example(onChain(name.command('show')), 'inxt name show mysite')
     .description('show owner, expiry, content and history, verified by a storage proof')

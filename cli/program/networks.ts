@@ -1,8 +1,10 @@
 // Commands about whole networks: choosing, observing and creating them.
 
 import type { Command } from 'commander'
-import { example, onNetwork, wholeNumber, withJson, withWallet } from './options.ts'
+import { example, onNetwork, wholeNumber, withJson, withWallet, yesOption } from './options.ts'
 import { addPrivateNetworks } from './private-networks.ts'
+
+const networks = () => import('../commands/network/network.ts')
 
 const publicRpc = [
   '--public-rpc <url>',
@@ -21,27 +23,25 @@ export function addNetworks(program: Command): void {
     .argument('<source>', 'URL, profile file, folder of a devnet, or domain that publishes its network')
     .option('--name <name>', 'name for the network (default: its suffix)')
     .option('--rpc <url>', 'your own Ethereum endpoint, in place of that in the profile')
-    .action(async (source, options) =>
-      (await import('../commands/network/network.ts')).networkAdd(source, options),
-    )
+    .action(async (source, options) => (await networks()).networkAdd(source, options))
 
   example(withJson(network.command('list')), 'inxt network list')
     .description('list the added networks; * marks the one in use')
-    .action(async options => (await import('../commands/network/network.ts')).networkList(options))
+    .action(async options => (await networks()).networkList(options))
 
   example(network.command('use'), 'inxt network use inxt.example.org')
     .description('choose the network for commands without --network')
     .argument('<name>', 'name of an added network, or devnet')
-    .action(async name => (await import('../commands/network/network.ts')).networkUse(name))
+    .action(async name => (await networks()).networkUse(name))
 
   example(onNetwork(network.command('show')), 'inxt network show --data .inxt')
     .description('print the profile of a network, for others to add')
     .option(...publicRpc)
-    .action(async options => (await import('../commands/network/network.ts')).networkShow(options))
+    .action(async options => (await networks()).networkShow(options))
 
   example(withJson(onNetwork(network.command('delegation'))), 'inxt network delegation')
     .description('print the records that delegate the suffix to the edges, for the zone above it')
-    .action(async options => (await import('../commands/network/network.ts')).networkDelegation(options))
+    .action(async options => (await networks()).networkDelegation(options))
 
   example(withJson(onNetwork(program.command('status'))), 'inxt status --edge 2')
     .description('show the state of every edge: members, names, content, problems')
@@ -109,6 +109,6 @@ export function addDeployment(program: Command): void {
     .option('--faucet <url>', 'address of the faucet of a test network, for its profile')
     .option('--replace', 'create new contracts although the network is deployed', false)
     .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
-    .option('--yes', 'accept the cost without a prompt', false)
+    .option(...yesOption)
     .action(async options => (await import('../commands/deploy.ts')).deploy(options))
 }

@@ -10,9 +10,20 @@ const walletGroup = 'Wallet:'
 export const collect = (value: string, previous: string[] = []): string[] => [...previous, value]
 
 export function wholeNumber(text: string): number {
-  const value = Number(text)
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('It must be a whole number.')
-  return value
+  return Number(text)
+}
+
+/** Collects URLs of HTTP servers. One value may have several, separated by commas. */
+export function collectUrls(text: string, previous: string[]): string[] {
+  if (text.split(',').every(url => /^https?:\/\/[^\s?#]+$/.test(url) && URL.canParse(url)))
+    return collect(text, previous)
+  throw new InvalidArgumentError('It must be a URL that begins with https:// or http://, without a query.')
+}
+
+/** Returns the arguments of `option` for one that may be repeated. Its value is a list, which is empty by default. */
+export function repeatable(flags: string, description: string) {
+  return [flags, `${description}; may be repeated`, collect, [] as string[]] as const
 }
 
 /** Adds the example at the end of a command's help. */
@@ -68,6 +79,14 @@ export const copiesOption = [
   wholeNumber,
 ] as const
 
+export const timeoutOption = [
+  '--timeout <seconds>',
+  'time limit for each step without progress',
+  wholeNumber,
+] as const
+
+export const yesOption = ['--yes', 'accept the cost without a prompt', false] as const
+
 export const makePublicOption = [
   '--make-public',
   'let a version that everybody can read replace an encrypted site',
@@ -95,7 +114,23 @@ export function printing(command: Command): Command {
 
 /** Adds the options of commands that send transactions. */
 export function spending(command: Command): Command {
-  return printing(withWallet(onChain(command))).option('--yes', 'accept the cost without a prompt', false)
+  return printing(withWallet(onChain(command))).option(...yesOption)
+}
+
+/** Adds the options of commands that wait until edges store a new version. */
+export function storing(command: Command, timeoutS = 120): Command {
+  return spending(command)
+    .option(...copiesOption)
+    .option(...timeoutOption, timeoutS)
+}
+
+/** Adds the options of commands about one edge. */
+export function onEdge(command: Command): Command {
+  return command
+    .option('--data <folder>', 'folder for the identity, content and state of the edge')
+    .option('--config <file>', 'JSON file with settings (docs/reference/settings.md)')
+    .option('--preset <name>', 'default settings: internet or devnet', 'internet')
+    .option(...repeatable('--set <name=value>', 'one setting'))
 }
 
 export const dropMxOption = ['--drop-mx', 'continue although a name loses its MX records', false] as const

@@ -2,7 +2,20 @@
 
 import type { Command } from 'commander'
 import { defaultPolicy, outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
-import { collect, example, granting, onChain, printing, spending, wholeNumber, withJson } from './options.ts'
+import {
+  example,
+  granting,
+  onChain,
+  onEdge,
+  printing,
+  spending,
+  wholeNumber,
+  withJson,
+  yesOption,
+} from './options.ts'
+
+const accounts = () => import('../commands/account.ts')
+const earned = () => import('../commands/earnings.ts')
 
 const amountWords = 'amount in INXT, such as 12.5'
 
@@ -12,9 +25,7 @@ export function addPayments(program: Command): void {
   example(onChain(account.command('show')).option('--wallet <file>', 'wallet file'), 'inxt account show')
     .description('show balance, terms, and until when the account is funded')
     .argument('[address]', 'Ethereum address (default: that of your wallet)')
-    .action(async (address, options) =>
-      (await import('../commands/account.ts')).accountShow(address, options),
-    )
+    .action(async (address, options) => (await accounts()).accountShow(address, options))
 
   const rules = (command: Command): Command =>
     spending(command)
@@ -27,13 +38,11 @@ export function addPayments(program: Command): void {
   example(rules(account.command('deposit')), 'inxt account deposit 100')
     .description('add INXT to your account; the first deposit also chooses edges and accepts your names')
     .argument('<amount>', amountWords)
-    .action(async (amount, options) =>
-      (await import('../commands/account.ts')).accountDeposit(amount, options),
-    )
+    .action(async (amount, options) => (await accounts()).accountDeposit(amount, options))
 
   example(rules(account.command('set')), 'inxt account set --daily-max 5')
     .description('change the daily maximum of your account')
-    .action(async options => (await import('../commands/account.ts')).accountSet(options))
+    .action(async options => (await accounts()).accountSet(options))
 
   example(spending(account.command('allow')), 'inxt account allow 203.0.113.7 --cap 0.5')
     .description('choose the edges that may bill your account, from the next period on')
@@ -60,17 +69,17 @@ export function addPayments(program: Command): void {
       '--no-arrears',
       'do not pay for unpaid periods from before the network replaced its payment contract',
     )
-    .action(async (edges, options) => (await import('../commands/account.ts')).accountAllow(edges, options))
+    .action(async (edges, options) => (await accounts()).accountAllow(edges, options))
 
   example(spending(account.command('drop')), 'inxt account drop 203.0.113.7')
     .description('stop paying edges, from the next period on')
     .argument('<edges...>', 'addresses or entries of edges')
-    .action(async (edges, options) => (await import('../commands/account.ts')).accountDrop(edges, options))
+    .action(async (edges, options) => (await accounts()).accountDrop(edges, options))
 
   example(spending(account.command('accept')), 'inxt account accept mysite')
     .description('pay for the use of your names, from the next period on')
     .argument('[names...]', 'names that you own (default: all of them)')
-    .action(async (names, options) => (await import('../commands/account.ts')).accountAccept(names, options))
+    .action(async (names, options) => (await accounts()).accountAccept(names, options))
 
   example(spending(account.command('review')), 'inxt account review --drop --yes')
     .description('compare what the edges bill, and forecast how long the balance lasts')
@@ -81,37 +90,28 @@ export function addPayments(program: Command): void {
       outlierFactor,
     )
     .option('--drop', 'drop the edges that are outliers, fail audits, or bill more than they state', false)
-    .action(async options => (await import('../commands/account.ts')).accountReview(options))
+    .action(async options => (await accounts()).accountReview(options))
 
   example(spending(account.command('withdraw')), 'inxt account withdraw 20')
     .description('announce a withdrawal; run again without an amount to get it when it is due')
     .argument('[amount]', `${amountWords} (default: all)`)
     .option('--cancel', 'cancel the announced withdrawal', false)
-    .action(async (amount, options) =>
-      (await import('../commands/account.ts')).accountWithdraw(amount, options),
-    )
-
-  const onEdge = (command: Command): Command =>
-    withJson(command)
-      .option('--data <folder>', 'data folder of the edge')
-      .option('--config <file>', 'JSON file with settings (docs/reference/settings.md)')
-      .option('--preset <name>', 'default settings: internet or devnet', 'internet')
-      .option('--set <name=value>', 'one setting; may be repeated', collect, [])
+    .action(async (amount, options) => (await accounts()).accountWithdraw(amount, options))
 
   const earnings = program.command('earnings').description('show and collect what an edge earned')
   const edge = '--data /var/lib/inxt --config edge.json'
 
-  example(onEdge(earnings.command('show')), `inxt earnings show ${edge}`)
+  example(withJson(onEdge(earnings.command('show'))), `inxt earnings show ${edge}`)
     .description('show what the edge earned and was not paid yet, by site and service')
-    .action(async options => (await import('../commands/earnings.ts')).earningsShow(options))
+    .action(async options => (await earned()).earningsShow(options))
 
-  example(printing(onEdge(earnings.command('claim'))), `inxt earnings claim ${edge}`)
+  example(printing(withJson(onEdge(earnings.command('claim')))), `inxt earnings claim ${edge}`)
     .description('collect the earnings now, whatever the gas costs; the edge also collects by itself')
-    .option('--yes', 'accept the cost without a prompt', false)
+    .option(...yesOption)
     .option('--no-bonus', 'leave the bonuses out')
-    .action(async options => (await import('../commands/earnings.ts')).earningsClaim(options))
+    .action(async options => (await earned()).earningsClaim(options))
 
   example(granting(earnings.command('verify')), 'inxt earnings verify')
     .description('recompute the bills of your account and of your edges from the statements of the edges')
-    .action(async options => (await import('../commands/earnings.ts')).earningsVerify(options))
+    .action(async options => (await earned()).earningsVerify(options))
 }

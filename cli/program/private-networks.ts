@@ -2,7 +2,7 @@
 
 import { Argument, type Command, Option } from 'commander'
 import { usualInvitation } from '../commands/network/usual-invitation.ts'
-import { collect, example, onNetwork, wholeNumber, withJson, withWallet } from './options.ts'
+import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
 
 /** Adds the options of the commands that set up a server. */
 function settingUp(command: Command): Command {
@@ -16,7 +16,7 @@ function settingUp(command: Command): Command {
       '--config <file>',
       'settings file (default: /etc/inxt/edge.json, or edge.json in the data folder)',
     )
-    .option('--set <name=value>', 'one setting to write to that file; may be repeated', collect, [])
+    .option(...repeatable('--set <name=value>', 'one setting to write to that file'))
     .option('--foreground', 'run the edge in this process, without a user and a service', false)
     .option('--no-start', 'write the files, and neither install a service nor start the edge')
 }

@@ -4,6 +4,9 @@ import type { Command } from 'commander'
 import { collect, example, onChain, spending, wholeNumber, withWallet } from './options.ts'
 import { publishing, siteWords } from './publishing.ts'
 
+const proxies = () => import('../commands/proxy.ts')
+const purges = () => import('../commands/purge.ts')
+
 export function addProxy(program: Command): void {
   const name = ['<name>', 'name of the site, without suffix'] as const
   const proxy = program
@@ -25,16 +28,14 @@ export function addProxy(program: Command): void {
     .description('put an existing web server behind the edges')
     .argument(...name)
     .argument('<origin>', 'scheme, host and optionally port of the server')
-    .action(async (site, origin, options) =>
-      (await import('../commands/proxy.ts')).proxy(site, origin, options),
-    )
+    .action(async (site, origin, options) => (await proxies()).proxy(site, origin, options))
 
   example(publishing(program.command('origin')), 'inxt origin mysite --url https://new.example.com')
     .description('print the _proxy.json of a site, or change its origin or that file and keep the rest')
     .argument(...siteWords)
     .option('--url <origin>', 'scheme, host and optionally port of the new server')
     .option('--rules <file>', 'new _proxy.json; - is standard input')
-    .action(async (site, options) => (await import('../commands/proxy.ts')).originSettings(site, options))
+    .action(async (site, options) => (await proxies()).originSettings(site, options))
 
   example(withWallet(onChain(program.command('purge'))), 'inxt purge mysite /news --prefix /blog/')
     .description('remove cached responses of the origins of a site at all edges')
@@ -43,12 +44,12 @@ export function addProxy(program: Command): void {
     .option('--prefix <path>', 'everything that begins with this path (repeatable)', collect)
     .option('--tag <tag>', 'responses with this value in Cache-Tag or Surrogate-Key (repeatable)', collect)
     .option('--all', 'everything of the site', false)
-    .action(async (site, urls, options) => (await import('../commands/purge.ts')).purge(site, urls, options))
+    .action(async (site, urls, options) => (await purges()).purge(site, urls, options))
 
   example(spending(program.command('purge-key')), 'inxt purge-key mysite')
     .description('print a key with which an application can purge one site by an HTTP call')
     .argument(...siteWords)
     .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
     .option('--revoke', 'make all earlier purge keys of the site invalid, by a transaction', false)
-    .action(async (site, options) => (await import('../commands/purge.ts')).purgeKey(site, options))
+    .action(async (site, options) => (await purges()).purgeKey(site, options))
 }

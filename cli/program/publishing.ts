@@ -3,16 +3,22 @@
 import type { Command } from 'commander'
 import {
   collect,
+  collectUrls,
   copiesOption,
   example,
   granting,
   makePublicOption,
   onChain,
+  repeatable,
   spending,
+  timeoutOption,
   wholeNumber,
   withJson,
   withWallet,
 } from './options.ts'
+
+const versions = () => import('../commands/versions.ts')
+const deployKeys = () => import('../commands/deploy-key.ts')
 
 export const siteWords = [
   '[name]',
@@ -29,14 +35,14 @@ export function publishing(command: Command): Command {
       'go live although edges of an earlier release ignore access rules',
       false,
     )
-    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
+    .option(...timeoutOption, 120)
 }
 
 function selecting(command: Command): Command {
   return command
     .option('--drop-earlier', 'stop serving the earlier versions at their own addresses', false)
     .option('--hidden', 'include names that begin with a dot, except those that may contain secrets', false)
-    .option('--include <path>', 'publish this file or folder in any case; may be repeated', collect, [])
+    .option(...repeatable('--include <path>', 'publish this file or folder in any case'))
 }
 
 export function addPublishing(program: Command): void {
@@ -58,28 +64,20 @@ export function addPublishing(program: Command): void {
     .option(
       '--gateway <url>',
       'with ipfs://: trustless gateway, in place of the public sources; may be repeated',
-      collect,
+      collectUrls,
       [],
     )
     .option(
       '--router <url>',
       'with ipfs://: server of delegated routing, in place of the public sources; may be repeated',
-      collect,
+      collectUrls,
       [],
     )
     .option(
-      '--provider-network <cidr>',
-      'with ipfs://: private network in which providers may be; may be repeated',
-      collect,
-      [],
+      ...repeatable('--provider-network <cidr>', 'with ipfs://: private network in which providers may be'),
     )
     .option('--public-code', 'do not encrypt the code of functions and the files that they guard', false)
-    .option(
-      '--public-value <name>',
-      'this value of .env may be in public files; may be repeated',
-      collect,
-      [],
-    )
+    .option(...repeatable('--public-value <name>', 'this value of .env may be in public files'))
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')
     .description('publish a folder as a site, or as a preview that only its own address shows')
@@ -127,41 +125,35 @@ function addVersions(program: Command): void {
     .description('make a preview the live version of its site')
     .argument('[name]', 'name of the site, or the address of a preview')
     .argument('[version]', 'CID or address of the preview (default: the last one from this machine)')
-    .action(async (name, version, options) =>
-      (await import('../commands/versions.ts')).promote(name, version, options),
-    )
+    .action(async (name, version, options) => (await versions()).promote(name, version, options))
 
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')
     .description('return to an earlier version of a site')
     .argument(...siteWords)
     .argument('[version]', 'number in `inxt history`, CID or address (default: one version further back)')
-    .action(async (name, version, options) =>
-      (await import('../commands/versions.ts')).rollback(name, version, options),
-    )
+    .action(async (name, version, options) => (await versions()).rollback(name, version, options))
 
   example(spending(program.command('unpublish')), 'inxt unpublish mysite')
     .description('take a site off the network; the name and its history remain')
     .argument(...siteWords)
-    .action(async (name, options) => (await import('../commands/versions.ts')).unpublish(name, options))
+    .action(async (name, options) => (await versions()).unpublish(name, options))
 
   example(withWallet(onChain(program.command('sites'))), 'inxt sites')
     .description('list the sites that you can publish')
-    .action(async options => (await import('../commands/versions.ts')).sites(options))
+    .action(async options => (await versions()).sites(options))
 
   example(onChain(program.command('history')), 'inxt history mysite')
     .description('list the versions and previews of a site with their addresses')
     .argument(...siteWords)
     .option('--limit <count>', 'number of versions', wholeNumber, 20)
     .option('--previews', 'list the previews only', false)
-    .action(async (name, options) => (await import('../commands/versions.ts')).history(name, options))
+    .action(async (name, options) => (await versions()).history(name, options))
 
   example(onChain(program.command('diff')), 'inxt diff mysite ./site')
     .description('list the files that differ between two versions')
     .argument('<before>', 'name of a site, CID, address of a preview, or folder')
     .argument('<after>', 'as above')
-    .action(async (before, after, options) =>
-      (await import('../commands/versions.ts')).diff(before, after, options),
-    )
+    .action(async (before, after, options) => (await versions()).diff(before, after, options))
 }
 
 function addReceipts(program: Command): void {
@@ -194,17 +186,15 @@ function addDeployKeys(program: Command): void {
       '--key-passphrase-file <file>',
       'file with the passphrase of the key (default: as for the wallet)',
     )
-    .action(async (name, options) => (await import('../commands/deploy-key.ts')).deployKeyNew(name, options))
+    .action(async (name, options) => (await deployKeys()).deployKeyNew(name, options))
 
   example(onChain(key.command('list')), 'inxt deploy-key list mysite')
     .description('show the key that can publish a name; a name has one at a time')
     .argument(...siteWords)
-    .action(async (name, options) => (await import('../commands/deploy-key.ts')).deployKeyList(name, options))
+    .action(async (name, options) => (await deployKeys()).deployKeyList(name, options))
 
   example(spending(key.command('revoke')), 'inxt deploy-key revoke mysite')
     .description('stop the key from publishing')
     .argument(...siteWords)
-    .action(async (name, options) =>
-      (await import('../commands/deploy-key.ts')).deployKeyRevoke(name, options),
-    )
+    .action(async (name, options) => (await deployKeys()).deployKeyRevoke(name, options))
 }

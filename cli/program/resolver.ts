@@ -1,7 +1,9 @@
 // `inxt resolver`: the local DNS resolver and the commands about it.
 
 import { type Command, Option } from 'commander'
-import { collect, example, onNetwork, wholeNumber, withJson } from './options.ts'
+import { collect, example, onNetwork, repeatable, wholeNumber, withJson } from './options.ts'
+
+const running = () => import('../commands/resolver/control.ts')
 
 const defaultPage = '127.0.0.1:5380'
 
@@ -86,7 +88,7 @@ export function addResolver(program: Command): void {
       '--gateway [address:port]',
       'serve the sites of the network and of .eth here, checked by hash (default: ports 80 and 443 of 127.0.0.1)',
     )
-    .option('--set <name=value>', 'one setting of ENS or IPFS for --gateway; may be repeated', collect, [])
+    .option(...repeatable('--set <name=value>', 'one setting of ENS or IPFS for --gateway'))
     .option('--gateway-https <address:port>', 'the same over HTTPS, with a certificate authority of your own')
     .option('--share <address:port>', 'share visited sites with the local network, found by mDNS')
     .option('--gateway-folder <folder>', 'folder for visited sites (default: in ~/.cache/inxt)')
@@ -105,50 +107,44 @@ function addControl(resolver: Command): void {
 
   example(control('status'), 'inxt resolver status')
     .description('show queries, cache, servers and names of the running resolver')
-    .action(async options => (await import('../commands/resolver/control.ts')).resolverStatus(options))
+    .action(async options => (await running()).resolverStatus(options))
 
   example(control('flush'), 'inxt resolver flush example.com')
     .description('remove cached answers')
     .argument('[name]', 'name whose answers, and those of all names below, are removed (default: all)')
-    .action(async (name, options) =>
-      (await import('../commands/resolver/control.ts')).resolverFlush(name, options),
-    )
+    .action(async (name, options) => (await running()).resolverFlush(name, options))
 
   example(control('why'), 'inxt resolver why www.example.com AAAA')
     .description('show how a name is answered, and why')
     .argument('<name>', 'name or URL to look up')
     .option('--client <name|address>', 'apply the rules for this client')
     .argument('[type]', 'record type', 'A')
-    .action(async (name, type, options) =>
-      (await import('../commands/resolver/control.ts')).resolverWhy(name, type, options),
-    )
+    .action(async (name, type, options) => (await running()).resolverWhy(name, type, options))
 
   for (const name of ['block', 'unblock'] as const) {
     example(control(name), `inxt resolver ${name} ads.example`)
       .description(`${name} a domain and the names below it, by a rule in the configuration file`)
       .argument('<name>', 'domain or URL')
       .option('--client <name|address>', 'change only the rules of this entry of "clients"')
-      .action(async (domain, options) =>
-        (await import('../commands/resolver/control.ts')).resolverRule(domain, name === 'block', options),
-      )
+      .action(async (domain, options) => (await running()).resolverRule(domain, name === 'block', options))
   }
 
   example(control('pause'), 'inxt resolver pause --minutes 30')
     .description('block no name for some minutes')
     .option('--minutes <count>', 'for how long; 0 ends it', wholeNumber, 5)
-    .action(async options => (await import('../commands/resolver/control.ts')).resolverPause(options))
+    .action(async options => (await running()).resolverPause(options))
 
   example(control('password'), 'inxt resolver password')
     .description('set the password with which other machines sign in at the page')
     .option('--passphrase-file <file>', 'file with the password (default: INXT_PASSPHRASE, or a prompt)')
-    .action(async options => (await import('../commands/resolver/control.ts')).resolverPassword(options))
+    .action(async options => (await running()).resolverPassword(options))
 
   example(control('login'), 'inxt resolver login')
     .description(
       'open the log-in page of a network (captive portal): ask its own DNS servers for some minutes',
     )
     .option('--minutes <count>', 'for how long; 0 ends it', wholeNumber, 10)
-    .action(async options => (await import('../commands/resolver/control.ts')).resolverLogin(options))
+    .action(async options => (await running()).resolverLogin(options))
 }
 
 function addInstall(resolver: Command): void {

@@ -5,8 +5,21 @@
 import { type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
 import type { StandaloneOptions } from '../../daemon/standalone/name-server.ts'
-import { collect, example, onNetwork, printing, spending, wholeNumber, withJson } from './options.ts'
+import {
+  collect,
+  example,
+  onEdge,
+  onNetwork,
+  printing,
+  repeatable,
+  spending,
+  wholeNumber,
+  withJson,
+  yesOption,
+} from './options.ts'
 import { addEdgeJoin } from './private-networks.ts'
+
+const registration = () => import('../commands/edge/register.ts')
 
 type ServeOptions = Omit<StandaloneHttpOptions, 'car'>
 
@@ -118,15 +131,6 @@ export function addServe(program: Command): void {
     .action(({ allow, dns, ...options }) => serveHttp({ ...options, gateway: { allow, dns } }))
 }
 
-/** Adds the options of commands about one edge. */
-function onEdge(command: Command): Command {
-  return command
-    .option('--data <folder>', 'folder for the identity, content and state of the edge')
-    .option('--config <file>', 'JSON file with settings (docs/reference/settings.md)')
-    .option('--preset <name>', 'default settings: internet or devnet', 'internet')
-    .option('--set <name=value>', 'one setting; may be repeated', collect, [])
-}
-
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
     .description('check an edge and its machine, or a site: name, edges, storage and start page')
@@ -207,7 +211,7 @@ export function addEdge(program: Command): void {
   )
     .description('remove the edge from the registry; run again after the unbonding period to get the stake')
     .option('--undo', 'return an edge that has left to the registry', false)
-    .option('--yes', 'accept the cost without a prompt', false)
+    .option(...yesOption)
     .action(async options => (await import('../commands/edge/leave.ts')).edgeLeave(options))
 
   addBackup(edge)
@@ -245,9 +249,7 @@ function addStakeCommands(edge: Command): void {
   )
     .description('authorize another wallet to own this edge and its stake')
     .argument('<owner>', 'Ethereum address of the owner')
-    .action(async (owner, options) =>
-      (await import('../commands/edge/register.ts')).edgeAuthorize(owner, options),
-    )
+    .action(async (owner, options) => (await registration()).edgeAuthorize(owner, options))
 
   example(spending(edge.command('register')), 'inxt edge register edge.authorization --wallet owner.json')
     .description(
@@ -255,9 +257,7 @@ function addStakeCommands(edge: Command): void {
     )
     .argument('<file>', 'output of `inxt edge authorize`')
     .option('--stake <inxt>', 'stake (default: the minimum)', wholeNumber)
-    .action(async (file, options) =>
-      (await import('../commands/edge/register.ts')).edgeRegister(file, options),
-    )
+    .action(async (file, options) => (await registration()).edgeRegister(file, options))
 
   example(spending(edge.command('transfer')), 'inxt edge transfer edge.authorization --wallet owner.json')
     .description('offer an edge and its stake to the owner whom it authorized')
@@ -286,7 +286,7 @@ export function addDevnet(program: Command): void {
     .option('--overlay-port <port>', 'port of every edge for other edges', wholeNumber, 4001)
     .option('--chain-port <port>', 'port of the local Ethereum chain', wholeNumber, 8545)
     .option('--network <n>', 'address range: the edges use 127.0.<n>.1, 127.0.<n>.2 …', wholeNumber, 1)
-    .option('--set <name=value>', 'one setting of every edge; may be repeated', collect, [])
+    .option(...repeatable('--set <name=value>', 'one setting of every edge'))
     .option('--no-examples', 'publish the site welcome only, and not the guestbook')
     .action(async options => (await import('../commands/devnet.ts')).devnet(options))
 }

@@ -2,22 +2,18 @@
 
 import type { Command } from 'commander'
 import { durationMs } from '../commands/service/parse-duration.ts'
-import { collect, copiesOption, example, onNetwork, spending, wholeNumber, withJson } from './options.ts'
+import { example, onNetwork, repeatable, storing, wholeNumber, withJson } from './options.ts'
+
+const discoveries = () => import('../commands/discovery.ts')
 
 const load = () => import('../commands/service/register.ts')
 const nameWords = ['<name>', 'name of the service, as people read it'] as const
 const domainWords = ['<domain>', 'site, or a domain below it, such as lab.mysite'] as const
-const allowWords = [
+const allowOption = repeatable(
   '--allow <network>',
-  'show it only to clients in this network, such as 198.51.100.0/24; may be repeated',
-] as const
+  'show it only to clients in this network, such as 198.51.100.0/24',
+)
 const underOption = ['--under <domain>', 'site, or a domain below it, such as lab.mysite'] as const
-
-function changing(command: Command): Command {
-  return spending(command)
-    .option(...copiesOption)
-    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
-}
 
 export function addServices(program: Command): void {
   const service = program
@@ -25,7 +21,7 @@ export function addServices(program: Command): void {
     .description('register services of this machine below a site, and list those of others')
 
   example(
-    changing(service.command('register')),
+    storing(service.command('register')),
     'inxt service register demo --type _http._tcp --port 8000 --under lab.mysite',
   )
     .description('let others find a service of this machine by DNS')
@@ -33,17 +29,12 @@ export function addServices(program: Command): void {
     .requiredOption('--type <type>', 'type of the service, such as _http._tcp or _ipp._tcp')
     .requiredOption('--port <port>', 'port of the service', wholeNumber)
     .requiredOption(...underOption)
-    .option(
-      '--host <address>',
-      'IP address of the service (default: that of this machine); may be repeated',
-      collect,
-      [],
-    )
-    .option('--tag <text>', 'text for clients, such as path=/docs; may be repeated', collect, [])
-    .option('--subtype <name>', 'subtype, such as _printer; may be repeated', collect, [])
+    .option(...repeatable('--host <address>', 'IP address of the service (default: that of this machine)'))
+    .option(...repeatable('--tag <text>', 'text for clients, such as path=/docs'))
+    .option(...repeatable('--subtype <name>', 'subtype, such as _printer'))
     .option('--weight <number>', 'share of the clients among equally near machines', wholeNumber, 1)
     .option('--check <kind>', 'health check: tcp, udp, http:PATH, script:COMMAND or none (default: tcp)')
-    .option(...allowWords, collect, [])
+    .option(...allowOption)
     .option('--lease <duration>', 'time until the registration ends, up to 2d (default: 1d)', durationMs)
     .option('--maintenance', 'register the service, but send it no clients yet', false)
     .option(
@@ -77,7 +68,7 @@ export function addServices(program: Command): void {
     .argument(...domainWords)
     .action(async (domain, options) => (await load()).serviceWatch(domain, options))
 
-  example(changing(service.command('remove')), 'inxt service remove demo --under lab.mysite')
+  example(storing(service.command('remove')), 'inxt service remove demo --under lab.mysite')
     .description('remove a service, also that of another machine')
     .argument(...nameWords)
     .requiredOption(...underOption)
@@ -85,7 +76,7 @@ export function addServices(program: Command): void {
     .option('--host <address>', 'the service at this address, whichever machine registered it')
     .action(async (name, options) => (await load()).serviceRemove(name, options))
 
-  example(changing(service.command('maintenance')), 'inxt service maintenance demo --under lab.mysite')
+  example(storing(service.command('maintenance')), 'inxt service maintenance demo --under lab.mysite')
     .description('take a service out of answers for a while, or bring it back with --end')
     .argument(...nameWords)
     .requiredOption(...underOption)
@@ -103,20 +94,16 @@ export function addDiscovery(program: Command): void {
     'data folder of an edge on this machine that answers the queries (default: `inxt resolver` does)',
   ] as const
 
-  example(changing(discovery.command('enable')), 'inxt discovery enable lab.mysite')
+  example(storing(discovery.command('enable')), 'inxt discovery enable lab.mysite')
     .description('publish what devices announce on the networks of this machine')
     .argument(...domainWords)
     .option(...edge)
-    .option(...allowWords, collect, [])
-    .action(async (domain, options) =>
-      (await import('../commands/discovery.ts')).discoveryEnable(domain, options),
-    )
+    .option(...allowOption)
+    .action(async (domain, options) => (await discoveries()).discoveryEnable(domain, options))
 
-  example(changing(discovery.command('disable')), 'inxt discovery disable lab.mysite')
+  example(storing(discovery.command('disable')), 'inxt discovery disable lab.mysite')
     .description('stop publishing the networks of this machine')
     .argument(...domainWords)
     .option(...edge)
-    .action(async (domain, options) =>
-      (await import('../commands/discovery.ts')).discoveryDisable(domain, options),
-    )
+    .action(async (domain, options) => (await discoveries()).discoveryDisable(domain, options))
 }

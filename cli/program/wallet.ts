@@ -3,12 +3,14 @@
 import { type Command, Option } from 'commander'
 import { example, onChain, spending, withJson, withWallet } from './options.ts'
 
+const wallets = () => import('../commands/wallet/wallet.ts')
+
 export function addWallet(program: Command): void {
   const wallet = program.command('wallet').description('create, import and show an encrypted wallet file')
 
   example(withJson(withWallet(wallet.command('new'))), 'inxt wallet new')
     .description('create a wallet; existing files are not overwritten')
-    .action(async options => (await import('../commands/wallet/wallet.ts')).walletNew(options))
+    .action(async options => (await wallets()).walletNew(options))
 
   example(withJson(withWallet(wallet.command('import'))), 'inxt wallet import --from key.txt')
     .description('encrypt an existing private key')
@@ -16,13 +18,11 @@ export function addWallet(program: Command): void {
       '--from <file>',
       'file with the private key or its words; - is standard input (default: a prompt)',
     )
-    .action(async options =>
-      (await import('../commands/wallet/wallet.ts')).walletImport(options.from, options),
-    )
+    .action(async options => (await wallets()).walletImport(options.from, options))
 
   example(withWallet(onChain(wallet.command('show'))), 'inxt wallet show')
     .description('show address and balances')
-    .action(async options => (await import('../commands/wallet/wallet.ts')).walletShow(options))
+    .action(async options => (await wallets()).walletShow(options))
 
   example(
     onChain(wallet.command('balance')),
@@ -31,9 +31,7 @@ export function addWallet(program: Command): void {
     .description('show the balances of any account')
     .argument('[address]', 'Ethereum address (default: that of your wallet)')
     .option('--wallet <file>', 'wallet file')
-    .action(async (address, options) =>
-      (await import('../commands/wallet/wallet.ts')).walletBalance(address, options),
-    )
+    .action(async (address, options) => (await wallets()).walletBalance(address, options))
 
   example(
     spending(wallet.command('send')),

@@ -2,15 +2,18 @@
 
 import type { Command } from 'commander'
 import {
-  collect,
   copiesOption,
   dropMxOption,
   example,
   newKeyOption,
   onNetwork,
+  repeatable,
+  timeoutOption,
   wholeNumber,
   withJson,
 } from './options.ts'
+
+const publications = () => import('../commands/zone/publish.ts')
 
 function withKeys(command: Command, isZoneRequired = true): Command {
   const named = isZoneRequired
@@ -35,12 +38,7 @@ function signing(command: Command): Command {
       'p256',
     )
     .option('--days <count>', 'validity of the signatures in days', wholeNumber, 14)
-    .option(
-      '--site <name>',
-      'name below the zone that shows the site; @ is the zone itself; may be repeated',
-      collect,
-      [],
-    )
+    .option(...repeatable('--site <name>', 'name below the zone that shows the site; @ is the zone itself'))
     .option('--out <file>', 'signed zone file (default: FILE.signed)')
     .option('--bundle <file>', 'file for the signed addresses of the edges (default: FILE.places)')
     .option(
@@ -67,7 +65,7 @@ function publishing(command: Command): Command {
     .option(...newKeyOption)
     .option('--replace-records', 'serve the file in place of the records of `inxt dns`', false)
     .option(...copiesOption)
-    .option('--timeout <seconds>', 'time limit for each step without progress', wholeNumber, 120)
+    .option(...timeoutOption, 120)
 }
 
 export function addZones(program: Command): void {
@@ -81,16 +79,12 @@ export function addZones(program: Command): void {
 
   example(publishing(zone.command('publish')), 'inxt zone publish mysite.zone mysite')
     .description('sign a zone file and publish it to every edge')
-    .action(async (file, name, options) =>
-      (await import('../commands/zone/publish.ts')).zonePublish(file, name, options),
-    )
+    .action(async (file, name, options) => (await publications()).zonePublish(file, name, options))
 
   example(publishing(zone.command('keep')), 'inxt zone keep mysite.zone mysite --every 60')
     .description('publish again if the file or the edges changed, or signatures expire soon')
     .option('--every <minutes>', 'keep running and check at this interval (default: check once)', wholeNumber)
-    .action(async (file, name, options) =>
-      (await import('../commands/zone/publish.ts')).zoneKeep(file, name, options),
-    )
+    .action(async (file, name, options) => (await publications()).zoneKeep(file, name, options))
 
   example(withJson(zone.command('check')), 'inxt zone check example.com.zone --zone example.com')
     .description('check a zone file, and validate the signatures of a signed one')
