@@ -217,7 +217,19 @@ export class DomainZones {
     for (const { claim } of domains.confirmed()) this.#update(claim.name)
   }
 
+  /** Owners write what zones are built from, so one zone must stop neither the others nor the start of the edge. */
   #update(domain: string): void {
+    try {
+      this.#rebuild(domain)
+    } catch (err) {
+      this.#options.context.log.error(
+        { err, domain },
+        'building the zone of a domain failed because of a bug',
+      )
+    }
+  }
+
+  #rebuild(domain: string): void {
     const { domains, published } = this.#options
     const confirmed = domains.confirmedOf(domain)
     const log = confirmed && domains.logs.find({ domain, owner: confirmed.claim.owner })

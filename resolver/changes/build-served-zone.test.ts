@@ -11,7 +11,7 @@ import { createZoneLookup } from '../zone/look-up-name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type BuildOptions, buildServedZone } from './build-served-zone.ts'
 import type { Entry } from './change.ts'
-import { dnskeyText } from './change-key.ts'
+import { dnskeyText, zoneKeyOf } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
 import { date, edited, logWith } from './testing-changes.ts'
 import type { Surroundings } from './zone-records.ts'
@@ -144,4 +144,16 @@ test('a signed zone answers for services, and its denials then cover none of the
   assert.equal(setAt('example.com', types.MX)!.signatures.length, 1)
   assert.deepEqual(setAt('example.com', types.DNSKEY), keys)
   assert.deepEqual([chain[0] === 'dc', ends()[0]], [false, 'dc'])
+})
+
+test('a secret that is no key of its algorithm signs nothing', () => {
+  for (const [algorithm, bytes] of [
+    [13, 32],
+    [14, 48],
+    [15, 1],
+  ])
+    assert.equal(
+      zoneKeyOf(`256 3 ${algorithm} AA==`, parseName('example.com'), new Uint8Array(bytes!)),
+      undefined,
+    )
 })

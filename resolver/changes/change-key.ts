@@ -2,7 +2,6 @@
 // Ed25519 key follows from it. So a bridge or an edge that checks a TSIG can sign the change in the name of that key.
 
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto'
-import { isFault } from '../../base/fault.ts'
 import { isSupported } from '../dnssec/algorithms.ts'
 import { type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
 import type { TsigKey } from '../transfer/tsig.ts'
@@ -61,8 +60,7 @@ export function zoneKeyOf(id: string, apex: Name, secret: Uint8Array): SigningKe
   try {
     const key = isSupported(algorithm) ? signingKey(apex, false, algorithm, secret) : undefined
     return key && dnskeyText(key) === id ? key : undefined
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
+  } catch {
+    return undefined // OpenSSL has errors of its own, such as for a scalar of zero
   }
 }
