@@ -2,9 +2,9 @@
 //
 // The lists are filled only while a network pays through the contract of release 42b76520 (reported-earnings.ts).
 
-import { createPublicKey, verify } from 'node:crypto'
+import { isSignedByEdge } from '../names/edge-owner.ts'
 import * as v from 'valibot'
-import { fromHex, utf8 } from '../../base/bytes.ts'
+import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { hex, type Infer, parse, recordOf, wholeNumber } from '../../base/schema.ts'
 import { priceNames } from './prices.ts'
@@ -56,8 +56,6 @@ export function reportBytes(report: Omit<UsageReport, 'signature'>): Uint8Array 
 /** Fault `bytes/malformed` for anything but a report that the edge signed. */
 export function checkReport(json: unknown): UsageReport {
   const report = parse(usageReport, json, 'bytes/malformed', 'the usage report')
-  const x = Buffer.from(fromHex(report.peerKey)!).toString('base64url')
-  const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
-  if (verify(null, reportBytes(report), key, fromHex(report.signature)!)) return report
+  if (isSignedByEdge(report.peerKey, reportBytes(report), report.signature)) return report
   throw new Fault('bytes/malformed', `the signature of the usage report of ${report.peerKey} is not valid`)
 }

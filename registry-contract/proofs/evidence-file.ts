@@ -1,5 +1,7 @@
 // A file with the evidence against an edge: the statement that it signed, and the bytes that it served.
 
+import * as v from 'valibot'
+import { hex, wholeNumber } from '../../base/schema.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Statement, servedRoot, statementSigner } from './served-block-statement.ts'
 
@@ -18,7 +20,23 @@ export interface Evidence {
 /** Limit for the file; a block has at most 2 MiB. */
 export const evidenceBytesMax = 4 * 1024 * 1024
 const version = 1
-const [word, address] = [/^0x[0-9a-f]{64}$/, /^0x[0-9a-f]{40}$/]
+
+const evidenceFile = v.object({
+  version: v.literal(version),
+  chainId: wholeNumber,
+  policy: hex(20),
+  owner: hex(20),
+  statement: v.object({
+    peerKey: hex(32),
+    entry: wholeNumber,
+    digest: hex(32),
+    length: wholeNumber,
+    root: hex(32),
+    servedAt: wholeNumber,
+  }),
+  signature: v.fallback(v.string(), ''),
+  bytes: v.string(),
+})
 
 export function writeEvidence({ bytes, ...evidence }: Evidence): string {
   return JSON.stringify({ version, ...evidence, bytes: Buffer.from(bytes).toString('base64') }, null, 2)
@@ -31,30 +49,13 @@ export function readEvidence(text: string, file: string): Evidence {
       hint: 'An edge writes such files to the folder `evidence` when another one sends wrong data.',
     })
   }
-  let value: Partial<Omit<Evidence, 'bytes'>> & { version?: unknown; bytes?: unknown }
-  try {
-    value = JSON.parse(text) ?? {}
-  } catch {
-    return refuse('is not JSON')
-  }
-  const { chainId = -1, policy = '', owner = '', signature = '', bytes: encoded } = value
-  const {
-    peerKey = '',
-    digest = '',
-    root = '',
-    entry = -1,
-    length = -1,
-    servedAt = -1,
-  } = value.statement ?? {}
-  const isValid =
-    value.version === version &&
-    [chainId, entry, length, servedAt].every(number => Number.isSafeInteger(number) && number >= 0) &&
-    [peerKey, digest, root].every(text => word.test(text)) &&
-    [policy, owner].every(text => address.test(text)) &&
-    typeof encoded === 'string'
-  if (!isValid) return refuse('is no evidence against an edge')
-  const bytes = new Uint8Array(Buffer.from(encoded, 'base64'))
-  const statement = { peerKey, entry, digest, length, root, servedAt }
+  const json = v.safeParse(v.pipe(v.string(), v.parseJson()), text)
+  if (!json.success) return refuse('is not JSON')
+  const { success, output } = v.safeParse(evidenceFile, json.output)
+  if (!success) return refuse('is no evidence against an edge')
+  const { chainId, policy, owner, statement, signature } = output
+  const { root, length, digest } = statement
+  const bytes = new Uint8Array(Buffer.from(output.bytes, 'base64'))
   const served = servedRoot(bytes)
   if (served.root !== root || bytes.length !== length)
     return refuse('is damaged: the signed bytes are others')

@@ -7,6 +7,7 @@
 //
 // `eth_call` would need a thousand lines less, but its answer is only as trustworthy as the endpoint.
 
+import type { ProofAnswer } from './proof-answers.ts'
 import { RLP } from '@ethereumjs/rlp'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { assert, Fault } from '../../base/fault.ts'
@@ -30,11 +31,6 @@ export interface ProvenName extends NameRecord {
   readonly block: BlockHeader
 }
 
-interface Account {
-  readonly storageRoot: string
-  readonly codeHash: string
-}
-
 function invalid(what: string): never {
   throw new Fault('proof/invalid', what)
 }
@@ -53,15 +49,6 @@ function decoded(bytes: Uint8Array, what: string): unknown {
   }
 }
 
-function accountOf(value: Uint8Array | undefined): Account {
-  if (!value) invalid('Account: the contract does not exist in that block.')
-  const fields = decoded(value, 'Account: the entry')
-  const [, , storageRoot, codeHash] = Array.isArray(fields) && fields.length === 4 ? fields : []
-  const whole = [storageRoot, codeHash].every(hash => hash instanceof Uint8Array && hash.length === 32)
-  if (!whole) invalid('Account: the entry is not an account.')
-  return { storageRoot: `0x${toHex(storageRoot)}`, codeHash: `0x${toHex(codeHash)}` }
-}
-
 /** The 32 bytes of a slot. The trie stores them without leading zeros, and omits empty slots. */
 function wordOf(value: Uint8Array | undefined): Uint8Array {
   const word = new Uint8Array(32)
@@ -73,11 +60,25 @@ function wordOf(value: Uint8Array | undefined): Uint8Array {
   return word
 }
 
-function requireAccount(value: Uint8Array | undefined, target: ProofTarget): Account {
-  const account = accountOf(value)
-  if (target.codeHash !== undefined && account.codeHash !== target.codeHash.toLowerCase())
+/** Verifies the account of the contract, and returns the walks through the state trie and through its storage. */
+async function openStorage(
+  { stateRoot }: BlockHeader,
+  target: Omit<ProofTarget, 'node'>,
+  nodes: ProofAnswer,
+): Promise<{ accounts: TrieWalk; slots: TrieWalk }> {
+  const accounts = walkTrie('Account', stateRoot)
+  accounts.add(nodes.account)
+  const entry = await accounts.get(bytesOf(target.registry, 20, 'address'))
+  if (!entry) invalid('Account: the contract does not exist in that block.')
+  const fields = decoded(entry, 'Account: the entry')
+  const [, , storageRoot, codeHash] = Array.isArray(fields) && fields.length === 4 ? fields : []
+  const whole = [storageRoot, codeHash].every(hash => hash instanceof Uint8Array && hash.length === 32)
+  if (!whole) invalid('Account: the entry is not an account.')
+  if (target.codeHash !== undefined && `0x${toHex(codeHash)}` !== target.codeHash.toLowerCase())
     invalid('Account: the contract has another code than the registry.')
-  return account
+  const slots = walkTrie('Storage', `0x${toHex(storageRoot)}`)
+  slots.add(nodes.storage)
+  return { accounts, slots }
 }
 
 /** Reads the words of the records. The first ones of each determine which slots follow. */
@@ -109,26 +110,16 @@ export async function verifyProof(
   if (block.hash !== trustedHash.toLowerCase()) invalid('Header: its hash is not the trusted one.')
   if (proof.account.length > accountNodesMax || proof.storage.length > storageNodesMax)
     throw new Fault('bytes/too-large', 'The proof has more nodes than a path can have.')
-
-  const accounts = walkTrie('Account', block.stateRoot)
-  accounts.add(proof.account)
-  const entry = await accounts.get(bytesOf(target.registry, 20, 'address'))
+  const { accounts, slots } = await openStorage(block, target, proof)
   requireExact('Account', accounts, proof.account)
-  const { storageRoot } = requireAccount(entry, target)
-
   const node = bytesOf(target.node, 32, 'node')
-  const slots = walkTrie('Storage', storageRoot)
-  slots.add(proof.storage)
   const words = await readWords(slots, [node], async () => {})
   requireExact('Storage', slots, proof.storage)
   return { ...recordOf(node, words), block }
 }
 
 /** One request of `eth_getProof`: the nodes of every path, in any order, possibly too many or too few. */
-export type NodesOf = (slots: readonly Uint8Array[]) => Promise<{
-  readonly account: readonly Uint8Array[]
-  readonly storage: readonly Uint8Array[]
-}>
+export type NodesOf = (slots: readonly Uint8Array[]) => Promise<ProofAnswer>
 
 /**
  * Creates the proof of a record from answers of an endpoint, with only the necessary nodes. Faults: as `verifyProof`,
@@ -141,14 +132,7 @@ export async function createProof(
 ): Promise<NameProof> {
   const node = bytesOf(target.node, 32, 'node')
   const common = commonSlotsOf(node)
-  const first = await nodesOf(common)
-  const accounts = walkTrie('Account', readHeader(header).stateRoot)
-  accounts.add(first.account)
-  const entry = await accounts.get(bytesOf(target.registry, 20, 'address'))
-  const { storageRoot } = requireAccount(entry, target)
-
-  const slots = walkTrie('Storage', storageRoot)
-  slots.add(first.storage)
+  const { accounts, slots } = await openStorage(readHeader(header), target, await nodesOf(common))
   const requested = new Set(common.map(toHex))
   await readWords(slots, [node], async missing => {
     const others = missing.filter(slot => !requested.has(toHex(slot)))
@@ -169,12 +153,7 @@ export async function readRecords(
 ): Promise<NameRecord[]> {
   const nodes = names.map(name => bytesOf(name, 32, 'node'))
   const first = await nodesOf(nodes.flatMap(node => slotsOf(node, new Map())))
-  const accounts = walkTrie('Account', readHeader(header).stateRoot)
-  accounts.add(first.account)
-  const entry = await accounts.get(bytesOf(target.registry, 20, 'address'))
-  const { storageRoot } = requireAccount(entry, { ...target, node: '' })
-  const slots = walkTrie('Storage', storageRoot)
-  slots.add(first.storage)
+  const { slots } = await openStorage(readHeader(header), target, first)
   let rounds = 0
   const words = await readWords(slots, nodes, async missing => {
     if (rounds++ > 0) slots.add((await nodesOf(missing)).storage)

@@ -5,6 +5,7 @@
 // and the hash of the part. Edge and reader both compute the root from the bytes, so a reader accepts no root over
 // other bytes. The last state is the hash of the bytes: if it is not the requested one, the last part is the evidence.
 
+import { signerOfHash } from '../signed/signed-text.ts'
 import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { _SHA256 } from '@noble/hashes/sha2.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
@@ -169,14 +170,6 @@ export function statementSigner(
   domain: StatementDomain,
   signature: string,
 ): string | undefined {
-  const bytes = /^0x[0-9a-f]{128}1[bc]$/.test(signature) ? fromHex(signature.slice(2)) : undefined
-  if (bytes === undefined) return undefined
-  try {
-    const recovered = concatBytes([Uint8Array.of(bytes[64]! - 27), bytes.subarray(0, 64)])
-    const key = secp256k1.recoverPublicKey(recovered, signedHash(statement, domain), { prehash: false })
-    const point = secp256k1.Point.fromBytes(key).toBytes(false)
-    return `0x${toHex(keccak_256(point.subarray(1)).subarray(-20))}`
-  } catch {
-    return undefined
-  }
+  if (!/^0x[0-9a-f]{128}1[bc]$/.test(signature)) return undefined
+  return signerOfHash(signedHash(statement, domain), signature)
 }

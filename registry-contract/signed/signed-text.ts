@@ -13,7 +13,11 @@ export function hashOfText(signedText: string): Uint8Array {
 
 /** `signature` is 65 bytes as 0x… hexadecimal. Returns the address as 0x… in lower case; undefined if it is invalid. */
 export function signerOfText(signedText: string, signature: string): string | undefined {
-  const hash = hashOfText(signedText)
+  return signerOfHash(hashOfText(signedText), signature)
+}
+
+/** Like contracts, it rejects the second form of a signature (EIP-2). */
+export function signerOfHash(hash: Uint8Array, signature: string): string | undefined {
   const bytes = Buffer.from(signature.slice(2), 'hex')
   if (bytes.length !== 65) return undefined
   try {

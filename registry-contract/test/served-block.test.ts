@@ -1,5 +1,6 @@
 // Statements that edges sign, and the evidence in them, against the contract on a local chain.
 
+import { secp256k1 } from '@noble/curves/secp256k1.js'
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { SigningKey, sha256 } from 'ethers/crypto'
@@ -28,6 +29,12 @@ before(async () => {
 })
 after(() => chain.stop())
 
+/** Returns the other valid signature of the same key and hash, which the contract rejects (EIP-2). */
+function secondForm(signature: string): string {
+  const s = secp256k1.Point.Fn.ORDER - BigInt(`0x${signature.slice(66, 130)}`)
+  return signature.slice(0, 66) + s.toString(16).padStart(64, '0') + (signature.endsWith('1b') ? '1c' : '1b')
+}
+
 test('an edge loses its stake for a signed statement about wrong bytes, and for no true one', async () => {
   const { computeAddress } = await import('ethers/transaction')
   const address = computeAddress(operator.publicKey).toLowerCase()
@@ -52,6 +59,7 @@ test('an edge loses its stake for a signed statement about wrong bytes, and for 
       const signature = signStatement(statement, domain, fromHex(operator.privateKey)!)
       assert.equal(statementSigner(statement, domain, signature), address)
       assert.notEqual(statementSigner({ ...statement, length: 7 }, domain, signature), address)
+      assert.equal(statementSigner(statement, domain, secondForm(signature)), undefined)
       const words = [Object.values(statement), owner, signature, evidencePart(bytes)]
       const isLie = bytes !== block
       assert.equal(await model.send(owner, policy, 'report', words), isLie, `${length} bytes, ${isLie}`)

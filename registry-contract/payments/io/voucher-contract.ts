@@ -3,7 +3,8 @@
 
 import { Interface } from 'ethers/abi'
 import { TypedDataEncoder } from 'ethers/hash'
-import { recoverAddress } from 'ethers/transaction'
+import { fromHex } from '../../../base/bytes.ts'
+import { signerOfHash } from '../../signed/signed-text.ts'
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { paymentApi, type Voucher } from '../../../base/api/payments.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
@@ -176,7 +177,7 @@ export class VoucherContract {
     reports: Reports,
   ): Promise<{ to: string; data: string }> {
     const { domain, types } = this.typedText(voucher)
-    const digest = TypedDataEncoder.hash(domain, types, voucher)
+    const digest = fromHex(TypedDataEncoder.hash(domain, types, voucher))!
     let reason = ''
     const ask = async (approver: RegisteredEdge): Promise<string | undefined> => {
       const endpoint = endpointOf(approver)
@@ -190,7 +191,7 @@ export class VoucherContract {
             await callEdge(endpoint, paymentApi.sendReports, { body: { reports: all.slice(i, i + sentMax) } })
           return request()
         })
-        return signerOf(digest, signature) === approver.operatorKey ? signature.slice(2) : undefined
+        return signerOfHash(digest, signature) === approver.operatorKey ? signature.slice(2) : undefined
       } catch (error) {
         if (!isFault(error)) throw error
         reason = ` ${error.message}`
@@ -230,13 +231,5 @@ export class VoucherContract {
       approvers: await this.#contracts.approvers(id),
       dues,
     }
-  }
-}
-
-function signerOf(digest: string, signature: string): string | undefined {
-  try {
-    return recoverAddress(digest, signature).toLowerCase()
-  } catch {
-    return undefined
   }
 }
