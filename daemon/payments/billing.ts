@@ -1,6 +1,7 @@
 // What an edge with prices does by itself: it records use in its ledger, collects when that is worth the gas, and
 // refuses sites beyond its credit. Times are arguments, in seconds since the epoch.
 
+import { isDeepStrictEqual } from 'node:util'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { amountText } from '../../base/text/token-amount.ts'
@@ -66,7 +67,7 @@ export class Billing {
   #rounds = 0
   /** These payers have used something since the last check of credit. It is undefined before the first one. */
   #active: Set<string> | undefined
-  readonly #refused = new Map<string, ReadonlySet<string>>()
+  #refused: ReadonlyMap<string, ReadonlySet<string>> = new Map()
 
   constructor(parts: BillingParts) {
     this.#parts = parts
@@ -130,25 +131,31 @@ export class Billing {
     const takesVouchers = await contracts.takesVouchers()
     if (edge === undefined || !(takesVouchers || (await contracts.isOpen()))) {
       // No owner could pay this edge now.
-      const hadRefused = this.#refused.size > 0
-      this.#refused.clear()
       this.#active = undefined
-      return hadRefused
+      return this.#refuse(new Map())
     }
     const payers = new Set([...(this.#active ?? ledger.payers()), ...this.#refused.keys()])
-    this.#active = new Set()
-    let isChanged = false
-    for (const payer of payers) {
-      const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
-      const standing = await (takesVouchers
-        ? contracts.voucherStanding(...asked)
-        : contracts.standing(...asked))
-      const periods = [...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS))]
-      const sites = new Set(sitesBeyondCredit(periods, standing, credit, { now, periodS }))
-      isChanged ||= sites.symmetricDifference(this.#refused.get(payer) ?? new Set()).size > 0
-      if (sites.size === 0) this.#refused.delete(payer)
-      else this.#refused.set(payer, sites)
+    const active = (this.#active = new Set<string>())
+    const refused = new Map<string, ReadonlySet<string>>()
+    try {
+      for (const payer of payers) {
+        const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
+        const standing = await (takesVouchers ? contracts.voucherStanding(...asked) : contracts.standing(...asked))
+        const periods = [...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS))]
+        const sites = sitesBeyondCredit(periods, standing, credit, { now, periodS })
+        if (sites.length > 0) refused.set(payer, new Set(sites))
+      }
+    } catch (error) {
+      // Nothing has changed, and the next check begins with the same payers.
+      this.#active = payers.union(active)
+      throw error
     }
+    return this.#refuse(refused)
+  }
+
+  #refuse(refused: ReadonlyMap<string, ReadonlySet<string>>): boolean {
+    const isChanged = !isDeepStrictEqual(refused, this.#refused)
+    this.#refused = refused
     return isChanged
   }
 
