@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { setImmediate } from 'node:timers/promises'
 import { test } from 'node:test'
 import { toHex } from '../../base/bytes.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -11,7 +12,7 @@ import { type TestKey, testKey } from '../../overlay/testing-peers.ts'
 import { encodeHeader } from '../../registry-contract/proofs/block-header.ts'
 import { encodeProof } from '../../registry-contract/proofs/proof-codec.ts'
 import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
-import { createProofs } from './name-proofs.ts'
+import { createProofs, publishNames } from './name-proofs.ts'
 
 const word = (byte: string): string => `0x${byte.repeat(32)}`
 
@@ -94,4 +95,29 @@ test('unknown peers cannot use up the checks of registered edges', async () => {
   for (let i = 0; i < 12; i++) results.push(await checkProof(recordOf(testKey(1), i)))
   assert.deepEqual(results, [...Array(10).fill(false), undefined, undefined], 'ten a second are checked')
   assert.equal(await checkProof(recordOf(edge, 1)), false, 'checked')
+})
+
+test('a name that changes while its proof is requested gets another proof', async () => {
+  let height = 1
+  const asked: number[] = []
+  const first = Promise.withResolvers<Uint8Array>()
+  const network = {
+    liveEdges: () => [{ peer: 'self' }],
+    overlay: { peer: 'self', records: { publish: async () => {} } },
+    follower: { registry: { head: () => ({ number: height }) } },
+  }
+  const prove = (_: string, at: number) => {
+    asked.push(at)
+    return first.promise
+  }
+  await using stack = new AsyncDisposableStack()
+  const onChanges = publishNames({ settings, stack } as never, network as never, { prove } as never)
+  const change = (...labels: string[]) => onChanges({ labels, edges: false, claims: false, gaps: 0 })
+  change('mysite')
+  height = 2
+  change('mysite')
+  first.resolve(new Uint8Array())
+  await setImmediate()
+  change()
+  assert.deepEqual(asked, [1, 2])
 })

@@ -5,6 +5,7 @@
 // that their own endpoints agree on, or that validators signed (`trusted-headers.ts`). A record that cannot be checked
 // now (its block is unknown yet, or there are too many requests) is not stored, and its sender is not penalised.
 
+import { memoize } from '../../base/memoize.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -18,7 +19,7 @@ import { isPrivateNetwork, knownChain } from '../../registry-contract/deployment
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny } from '../../registry-contract/io/request-proof.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import type { Changes, Registry } from '../../registry-contract/names/registry.ts'
+import type { Changes } from '../../registry-contract/names/registry.ts'
 import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { type ProofTarget, verifyProof } from '../../registry-contract/proofs/name-proof.ts'
 import { decodeProof, encodeProof } from '../../registry-contract/proofs/proof-codec.ts'
@@ -70,7 +71,11 @@ export function createProofs(
     registered: new TokenBucket(checksPerS.registered, startedAt),
     others: new TokenBucket(checksPerS.others, startedAt),
   }
-  const isRegistered = createVouching(follower.registry)
+  const registeredPeers = memoize(
+    () => follower.registry.edges(),
+    edges => new Set(edges.map(({ peerKey }) => peerIdOf(fromHex(peerKey)!))),
+  )
+  const isRegistered = (peer: PeerId): boolean => registeredPeers().has(peer)
   const { blockMs, isRollup } = knownChain(addresses.chainId)
   const aheadMax = aheadMsMax[isRollup ? 'rollup' : 'ethereum'] / blockMs
   const cited = createCitedHeaders(headers, {
@@ -148,22 +153,6 @@ function createProver(
   }
 }
 
-function createVouching(registry: Pick<Registry, 'edges'>): (peer: PeerId) => boolean {
-  let known: { edges: readonly unknown[]; peers: ReadonlySet<PeerId> } = {
-    edges: [],
-    peers: new Set(),
-  }
-  return peer => {
-    const edges = registry.edges()
-    if (edges !== known.edges)
-      known = {
-        edges,
-        peers: new Set(edges.map(({ peerKey }) => peerIdOf(fromHex(peerKey)!))),
-      }
-    return known.peers.has(peer)
-  }
-}
-
 /** Publishes the names whose home this edge is once the block that changed them is final. */
 export function publishNames(
   { settings, log, stack }: EdgeContext,
@@ -184,7 +173,8 @@ export function publishNames(
     const key = nameKey(settings['edge.suffix'], label)
     const proof = isResponsible(key) ? await proofs.prove(label, height) : 'not ours'
     if (proof === undefined) return
-    waiting.delete(label)
+    // The name may have changed again while its proof was requested.
+    if (waiting.get(label) === height) waiting.delete(label)
     if (proof !== 'not ours') await network.overlay.records.publish(key, proof, nameLifeMs)
   }
   const turn = async (): Promise<void> => {
