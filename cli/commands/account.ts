@@ -1,5 +1,6 @@
 // `inxt account`: the deposit from which the owner of sites pays edges, and the terms on which they may bill it.
 
+import type { SendingOptions } from './wallet/send-steps.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import {
@@ -23,11 +24,6 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
-
-interface Spending extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
 
 interface RuleOptions {
   dailyMax?: string
@@ -140,7 +136,7 @@ async function send(
   { chain }: OwnerAccount,
   wallet: Wallet,
   changes: readonly AccountChange[],
-  options: Spending,
+  options: SendingOptions,
 ): Promise<string | undefined> {
   if (changes.length === 0) return undefined
   const payment = createPayment({ wallet, token: chain.addresses.contracts.InxtToken.address })
@@ -161,7 +157,7 @@ async function send(
   return sent[0]
 }
 
-async function change(options: Spending, plan: AccountPlan): Promise<void> {
+async function change(options: SendingOptions, plan: AccountPlan): Promise<void> {
   await using chain = await openChainFor(options)
   const wallet = await chain.openWallet()
   const account = await OwnerAccount.read(chain, wallet.address)
@@ -182,12 +178,12 @@ function approversIn({ state }: OwnerAccount, { approvers }: RuleOptions): strin
 const amountIn = (text: string | undefined): bigint | undefined =>
   text === undefined ? undefined : requireAmount(text)
 
-export async function accountDeposit(text: string, options: Spending & RuleOptions): Promise<void> {
+export async function accountDeposit(text: string, options: SendingOptions & RuleOptions): Promise<void> {
   const [amount, dailyMax] = [requireAmount(text), amountIn(options.dailyMax)]
   await change(options, account => account.deposit(amount, dailyMax, approversIn(account, options)))
 }
 
-export async function accountSet(options: Spending & RuleOptions): Promise<void> {
+export async function accountSet(options: SendingOptions & RuleOptions): Promise<void> {
   const dailyMax = amountIn(options.dailyMax)
   if (dailyMax === undefined && options.approvers === undefined)
     throw new Fault('input/invalid', 'There is nothing to set.', { hint: 'Use --daily-max.' })
@@ -197,13 +193,13 @@ export async function accountSet(options: Spending & RuleOptions): Promise<void>
 /** Announces a withdrawal, or takes the one that is due. */
 export async function accountWithdraw(
   text: string | undefined,
-  options: Spending & { cancel: boolean },
+  options: SendingOptions & { cancel: boolean },
 ): Promise<void> {
   const amount = amountIn(text)
   await change(options, account => (options.cancel ? account.cancelWithdrawal() : account.withdraw(amount)))
 }
 
-interface AllowOptions extends Spending {
+interface AllowOptions extends SendingOptions {
   cap?: string
   count: number
   priceMax?: string
@@ -232,11 +228,11 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
   )
 }
 
-export async function accountDrop(named: string[], options: Spending): Promise<void> {
+export async function accountDrop(named: string[], options: SendingOptions): Promise<void> {
   await change(options, account => account.drop(named))
 }
 
-export async function accountAccept(names: string[], options: Spending): Promise<void> {
+export async function accountAccept(names: string[], options: SendingOptions): Promise<void> {
   const labels = await Promise.all(names.map(name => siteLabel(name)))
   await change(options, account => account.accept(labels))
 }
@@ -277,7 +273,7 @@ function printReview({ edges, expectedUntil }: Review): void {
   terminal.line()
 }
 
-export async function accountReview(options: Spending & { factor: number; drop: boolean }): Promise<void> {
+export async function accountReview(options: SendingOptions & { factor: number; drop: boolean }): Promise<void> {
   if (options.factor < 2)
     throw new Fault('input/invalid', `--factor ${options.factor}: it must be at least 2`)
   // The encrypted channel takes long to load, and the other commands do not need it.

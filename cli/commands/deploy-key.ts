@@ -1,7 +1,8 @@
 // `inxt deploy-key`: keys for build servers. A deploy key is an account of its own, which the chain allows to change
 // the content of one name. Edges allow it more only by its scopes. It pays its gas itself, so it gets a little ETH.
 
-import { stat } from 'node:fs/promises'
+import { type SendingOptions, type Step, sendSteps } from './wallet/send-steps.ts'
+import { existsSync } from 'node:fs'
 import { Fault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { requireOwner } from '../../client/require-owner.ts'
@@ -10,7 +11,7 @@ import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
-import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { createKeystore } from '../../registry-contract/io/wallet/keystore.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
@@ -22,20 +23,14 @@ import {
   scopesKey,
   scopeTexts,
 } from '../../registry-contract/signed/access-rules.ts'
-import { confirmExpenses } from '../cost-confirmation.ts'
-import { type AccountOptions, openChainFor } from '../open-chain.ts'
+import { openChainFor } from '../open-chain.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
-import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { createTerminal, printJson } from '../terminal.ts'
 import { confirmAccessChange } from './confirm-access-change.ts'
 import { warnOfSource } from './warn-of-source.ts'
 
-interface KeyOptions extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
-
-interface NewOptions extends KeyOptions {
+interface NewOptions extends SendingOptions {
   out?: string
   scope?: string[]
   eth: string
@@ -44,11 +39,7 @@ interface NewOptions extends KeyOptions {
 
 /** An existing file is used again, so that an interrupted command can be repeated. */
 async function openKey(file: string, passphraseFile: string | undefined): Promise<string> {
-  const isThere = await stat(file).then(
-    () => true,
-    () => false,
-  )
-  const address = isThere ? await readWalletAddress(file) : undefined
+  const address = existsSync(file) ? await readWalletAddress(file) : undefined
   if (address !== undefined) return address
   return createKeystore({ file, passphrase: await choosePassphrase({ file: passphraseFile }) })
 }
@@ -105,34 +96,25 @@ export async function deployKeyNew(typed: string, options: NewOptions): Promise<
   terminal.line(`  INXT_PASSPHRASE=… inxt publish FOLDER ${name} --wallet ${file} --yes\n`)
 }
 
-export async function deployKeyList(typed: string, options: KeyOptions): Promise<void> {
+export async function deployKeyList(typed: string, options: SendingOptions): Promise<void> {
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const address = await delegateOf(chain, name)
-  const keys =
-    address === undefined
-      ? []
-      : [
-          {
-            address,
-            eth: (await chain.balancesOf(address)).eth,
-            scopes: await scopesOf(chain, name, address),
-          },
-        ]
-  if (options.json)
-    return printJson(keys.map(({ address, eth, scopes }) => ({ address, ethWei: `${eth}`, scopes })))
-  const terminal = createTerminal()
-  terminal.line()
-  for (const { address, eth, scopes } of keys) {
-    const funds = isPrivateNetwork(chain.addresses) ? '' : `, and has ${amountText(eth, 'down')} ETH for gas`
-    terminal.line(`  ${address} can publish ${name}${funds}`)
-    for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
+  if (address === undefined) {
+    if (options.json) return printJson([])
+    return createTerminal().line(`\n  ${name} has no deploy key. Make one: inxt deploy-key new ${name}\n`)
   }
-  if (keys.length === 0) terminal.line(`  ${name} has no deploy key. Make one: inxt deploy-key new ${name}`)
+  const { eth } = await chain.balancesOf(address)
+  const scopes = await scopesOf(chain, name, address)
+  if (options.json) return printJson([{ address, ethWei: `${eth}`, scopes }])
+  const terminal = createTerminal()
+  const funds = isPrivateNetwork(chain.addresses) ? '' : `, and has ${amountText(eth, 'down')} ETH for gas`
+  terminal.line(`\n  ${address} can publish ${name}${funds}`)
+  for (const line of rightsLines(scopes)) terminal.line(`  ${line}`)
   terminal.line()
 }
 
-export async function deployKeyRevoke(typed: string, options: KeyOptions): Promise<void> {
+export async function deployKeyRevoke(typed: string, options: SendingOptions): Promise<void> {
   const name = await siteLabel(typed)
   await using chain = await openChainFor(options)
   const before = await delegateOf(chain, name)
@@ -143,8 +125,8 @@ export async function deployKeyRevoke(typed: string, options: KeyOptions): Promi
     const call = await registrar.calls.setDelegate(name, zeroAddress)
     const what = `stop ${before} from publishing ${name}`
     unconfirmedEdges = await carryOut(chain, wallet, [{ what, call }], options)
+    await warnOfSource(chain, name)
   }
-  if (before !== undefined) await warnOfSource(chain, name)
   if (options.json) return printJson({ name, revoked: before ?? null, unconfirmedEdges })
   const text = before === undefined ? `${name} has no deploy key` : `${before} can publish ${name} no more`
   createTerminal().line(`\n  ${text}.\n`)
@@ -183,26 +165,14 @@ async function delegateOf({ reader, addresses }: OpenChain, name: string): Promi
   return delegate === zeroAddress ? undefined : delegate
 }
 
-interface Step {
-  readonly what: string
-  readonly call: Call
-}
-
 /** Returns the addresses of the edges that did not confirm the change. */
 async function carryOut(
   chain: OpenChain,
   wallet: Wallet,
   steps: readonly Step[],
-  options: KeyOptions,
+  options: SendingOptions,
 ): Promise<string[]> {
   if (steps.length === 0) return []
-  const expenses = await Promise.all(
-    steps.map(async ({ what, call }) => ({ what, gas: await wallet.estimate(call), inxt: 0n })),
-  )
-  wallet.print?.(steps.map(({ call }) => call))
-  await confirmExpenses(wallet, expenses, options)
-  const terminal = options.json ? quiet : createTerminal()
-  let block = 0
-  for (const { what, call } of steps) block = (await terminal.step(what, () => wallet.send(call))).blockNumber
-  return confirmAccessChange(chain, block, options)
+  const receipts = await sendSteps(wallet, steps, options)
+  return confirmAccessChange(chain, receipts.at(-1)!.blockNumber, options)
 }

@@ -3,6 +3,7 @@
 // The first two read the ledger in the edge's folder, so they also work while the edge is stopped. Under the contract
 // of release 42b76520, all three read the public reports of edges instead.
 
+import { sendSteps } from './wallet/send-steps.ts'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
@@ -24,10 +25,9 @@ import { readDue } from '../../daemon/payments/billing.ts'
 import { Ledger, ledgerFile, openLedgerFile } from '../../daemon/payments/io/ledger.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { confirmExpenses } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
-import { createTerminal, printJson, printWarning, quiet, type Terminal } from '../terminal.ts'
+import { createTerminal, printJson, printWarning, type Terminal } from '../terminal.ts'
 import { identityIn } from './edge/leave.ts'
 
 type EarningsOptions = EdgeOptions & { json: boolean; bonus?: boolean }
@@ -171,23 +171,13 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
   if (missing > 0n) output.line(`\n  Accounts cannot pay ${amountText(missing)} INXT now. ${fate}`)
   const wallet = await chain.openWallet()
   const claims = await prepare(unpaid.claims)
-  const expenses = await Promise.all(
-    claims.map(async ({ call, dues: paid }) => {
-      const payable = total(paid, due => due.payable)
-      const what = `collect ${amountText(payable, 'down')} INXT`
-      return { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt: 0n }
-    }),
-  )
-  wallet.print?.(claims.map(({ call }) => call))
-  await confirmExpenses(wallet, expenses, options)
-  const terminal = options.json ? quiet : createTerminal()
-  const paid: object[] = []
-  for (const [i, claim] of claims.entries()) {
-    const { transaction } = await terminal.step(expenses[i]!.what, () => wallet.send(claim.call))
-    paid.push({ ...claimJson(claim), transaction })
-  }
-  if (options.json) return printJson(paid)
-  terminal.line()
+  const steps = claims.map(({ call, dues: paid }) => {
+    const payable = total(paid, due => due.payable)
+    return { what: `collect ${amountText(payable, 'down')} INXT`, call }
+  })
+  const receipts = await sendSteps(wallet, steps, options)
+  if (!options.json) return output.line()
+  printJson(receipts.map(({ transaction }, i) => ({ ...claimJson(claims[i]!), transaction })))
 }
 
 /** Without a wallet, the bills are listed but not recomputed. */

@@ -6,6 +6,7 @@
 // An account gets something only while it has less than half of what is given, and a client three times a day, so a
 // faucet needs no list of accounts. `inxt wallet fund` is the client.
 
+import { LRUCache } from 'lru-cache'
 import { Interface } from 'ethers/abi'
 import { Fault, isFault } from '../../base/fault.ts'
 import { openLog } from '../../base/io/log.ts'
@@ -86,13 +87,11 @@ async function give(chain: OpenChain, wallet: Wallet, to: string, gift: Gift): P
 }
 
 export function createFaucet(gift: Gift, send: (recipient: string) => Promise<string[]>): Handler {
-  const requests = new Map<string, number[]>()
+  const requests = new LRUCache<string, number[]>({ max: clientsMax })
   const requireFew = (client: string, now: number): void => {
     const recent = (requests.get(client) ?? []).filter(at => now - at < dayMs)
     if (recent.length >= requestsPerDay)
       throw new Fault('net/limited', `${client} has asked ${requestsPerDay} times today`)
-    requests.delete(client)
-    if (requests.size >= clientsMax) requests.delete(requests.keys().next().value!)
     requests.set(client, [...recent, now])
   }
   const page = Buffer.from(

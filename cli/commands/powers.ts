@@ -1,8 +1,10 @@
 // `inxt powers` and `inxt treasury`: for those who govern the contracts of a network (docs/reference/contracts.md).
 
+import { requireAmount, requireReceiver } from './wallet/send.ts'
+import type { SendingOptions } from './wallet/send-steps.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import { amountText } from '../../base/text/token-amount.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../../registry-contract/io/wallet/powers.ts'
@@ -10,11 +12,6 @@ import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
-
-interface ChangeOptions extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
 
 const dayText = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 
@@ -40,7 +37,7 @@ export async function powersShow(options: AccountOptions & { json: boolean }): P
 }
 
 /** Sends a call, or prints it. Faults: `chain/*`, `wallet/*`. */
-async function send(chain: OpenChain, call: Call, what: string, options: ChangeOptions): Promise<void> {
+async function send(chain: OpenChain, call: Call, what: string, options: SendingOptions): Promise<void> {
   if (options.print) return printJson(call)
   const wallet = await chain.openWallet()
   const { transaction } = await sendConfirmed(wallet, what, call, options)
@@ -53,7 +50,7 @@ export async function powersChange(
   change: 'grant' | 'revoke' | 'lock',
   power: string,
   holder: string,
-  options: ChangeOptions & { contract?: string },
+  options: SendingOptions & { contract?: string },
 ): Promise<void> {
   const name = contractOf(power, options.contract)
   const address = change === 'lock' ? '' : requireAddress(holder, 'an address')
@@ -71,15 +68,12 @@ export async function treasuryShow(options: AccountOptions & { json: boolean }):
   createTerminal().line(`\n  ${amountText(inxt, 'down')} INXT in the treasury ${address}\n`)
 }
 
-export async function treasuryPay(recipient: string, amount: string, options: ChangeOptions): Promise<void> {
+export async function treasuryPay(recipient: string, amount: string, options: SendingOptions): Promise<void> {
   const to = requireAddress(recipient, 'an address')
-  const wei = parseAmount(amount)
-  if (wei === undefined)
-    throw new Fault('input/invalid', `${JSON.stringify(amount)} is not an amount`, {
-      hint: 'Use a positive number such as 12.5.',
-    })
+  const wei = requireAmount(amount)
   await using chain = await openChainFor(options)
   const treasury = requireContract(chain, 'Treasury')
+  requireReceiver(chain.addresses, to, 'inxt')
   const { inxt } = await chain.balancesOf(treasury)
   if (inxt < wei)
     throw new Fault('wallet/empty', `The treasury has ${amountText(inxt, 'down')} INXT, not ${amount}.`)

@@ -1,7 +1,8 @@
 // The account of an owner of sites, and the transactions that change it: funds in PaymentAccounts, and the terms for
 // edges in EdgePayments. Commands and the dashboard show them to the owner before they are sent.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { Fault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
@@ -225,12 +226,12 @@ export class OwnerAccount {
   async accept(labels: readonly string[]): Promise<AccountChange[]> {
     this.requireTerms()
     const names = labels.length > 0 ? labels : await this.#unaccepted()
-    const owned = labels.length > 0 ? await this.names().catch(withoutFault) : undefined
-    const foreign = owned && labels.find(label => !owned.some(({ name }) => name === label))
-    if (foreign !== undefined)
-      throw new Fault('input/invalid', `${this.state.payer} does not own the name ${foreign}.`, {
-        hint: `\`inxt name show ${foreign}\` prints its owner, who alone can pay for it.`,
-      })
+    const { reader, addresses } = this.chain
+    for (const label of labels)
+      if ((await readName(reader, addresses, label)).owner !== this.state.payer)
+        throw new Fault('input/invalid', `${this.state.payer} does not own the name ${label}.`, {
+          hint: `\`inxt name show ${label}\` prints its owner, who alone can pay for it.`,
+        })
     return names.length === 0 ? [] : [this.#terms(`pay for ${names.join(', ')}`, this.#acceptCalls(names, 0))]
   }
 

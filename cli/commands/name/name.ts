@@ -1,5 +1,6 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
+import { type SendingOptions, type Step, sendSteps } from '../wallet/send-steps.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
@@ -8,26 +9,20 @@ import { requireNotReserved } from '../../../client/publish/reserved-labels.ts'
 import { edgesInRegistry, requireStored } from '../../../client/registry-from-edges.ts'
 import { requireOwner } from '../../../client/require-owner.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
-import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { type Call, revertOf, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../../registry-contract/io/wallet/encode-name-calls.ts'
 import type { NameTransactions } from '../../../registry-contract/io/wallet/name-transactions.ts'
-import type { Attempt, Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import type { Receipt, Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { confirmExpenses, requireConsent } from '../../cost-confirmation.ts'
-import { type AccountOptions, openChainFor } from '../../open-chain.ts'
+import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { warnOfSource } from '../warn-of-source.ts'
 import { hashOf } from './parse-contenthash.ts'
-
-export interface NameOptions extends AccountOptions {
-  yes: boolean
-  json: boolean
-}
 
 interface NameSession {
   readonly chain: OpenChain
@@ -36,14 +31,13 @@ interface NameSession {
   readonly name: NormalizedLabel
   /** It prints nothing with --json. */
   readonly terminal: Terminal
-  agree(expenses: readonly Expense[]): Promise<void>
 }
 
 /** It is the receipt of the last transaction, or undefined if none was necessary. */
 type Outcome = Receipt | undefined
 
 /** With --print alone, a command acts for the owner of the name, if there is one. */
-async function ownerToPrintFor(options: NameOptions, label: string): Promise<string | undefined> {
+async function ownerToPrintFor(options: SendingOptions, label: string): Promise<string | undefined> {
   if (!options.print || options.account !== undefined) return options.account
   await using chain = await openChainFor(options)
   const { owner, expiresAt } = await readName(chain.reader, chain.addresses, label)
@@ -53,7 +47,7 @@ async function ownerToPrintFor(options: NameOptions, label: string): Promise<str
 /** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
-  options: NameOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
+  options: SendingOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
   action: (session: NameSession) => Promise<Outcome>,
 ): Promise<void> {
   const name = await normalizeLabel(typed)
@@ -62,11 +56,7 @@ async function withSession(
   const terminal = options.json ? quiet : createTerminal()
   if (name.shown !== name.label) terminal.line(`\n  ${name.shown} is ${name.label} in the DNS`)
   const { wallet, registrar } = await chain.openRegistrar()
-  const agree: NameSession['agree'] = async expenses => {
-    const { inxt } = await chain.balancesOf(wallet.address)
-    await confirmExpenses(wallet, expenses, options, inxt)
-  }
-  const outcome = await action({ chain, wallet, registrar, name, terminal, agree })
+  const outcome = await action({ chain, wallet, registrar, name, terminal })
   const { transaction = null, blockNumber = 0 } = outcome ?? {}
   const unconfirmedEdges = options.changesAccess
     ? await confirmAccessChange(chain, blockNumber, options)
@@ -100,12 +90,12 @@ function yearsText(years: number): string {
 
 export async function nameRegister(
   typed: string,
-  options: NameOptions & { years: number; content?: string; force: boolean },
+  options: SendingOptions & { years: number; content?: string; force: boolean },
 ): Promise<void> {
   const { years } = options
   const contenthash = options.content === undefined ? '0x' : hashOf(options.content, '--content')
   const forNew = { ...options, isNew: true }
-  await withSession(typed, forNew, async ({ chain, registrar, name, terminal, agree }) => {
+  await withSession(typed, forNew, async ({ chain, wallet, registrar, name, terminal }) => {
     requireNotReserved(name.label)
     await registrar.requireFree(name.label)
     if (!options.force) await warnIfUnserved(chain, contenthash)
@@ -114,7 +104,7 @@ export async function nameRegister(
       registrar.commitmentAgeMs(),
       registrar.registrationGas(contenthash !== '0x'),
     ])
-    await agree([
+    const expenses = [
       { what: 'commit', gas: gas.commit, inxt: 0n },
       {
         what: `${durationText(restMs)} later: register for ${yearsText(years)}`,
@@ -123,7 +113,8 @@ export async function nameRegister(
         inxt: rent,
       },
       ...(premium === 0n ? [] : [{ what: 'premium for a recently released name', gas: 0, inxt: premium }]),
-    ])
+    ]
+    await confirmExpenses(wallet, expenses, options, await registrar.payment.balance())
     const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${yearsText(years)}`}`
     return terminal.step(done, report => {
       const words = {
@@ -137,34 +128,13 @@ export async function nameRegister(
   })
 }
 
-interface Transaction {
-  /** Description before the transaction, in the cost table; `done` is the one afterwards. */
-  readonly todo: string
-  readonly done: string
-  readonly call: Call
-  /** The unit is INXT wei. */
-  readonly inxt?: bigint
-  readonly attempt?: Attempt
-}
-
-/** Estimates all transactions, asks for consent, and sends them. Printed ones are only estimated. */
-async function carryOut(session: NameSession, transactions: readonly Transaction[]): Promise<Outcome> {
-  const { wallet, terminal, agree } = session
-  const expenses = transactions.map(async ({ todo, call, inxt = 0n }) => {
-    return { what: todo, gas: await wallet.estimate(call), inxt }
-  })
-  const estimated = await Promise.all(expenses)
-  wallet.print?.(transactions.map(({ call }) => call))
-  await agree(estimated)
-  let last: Receipt | undefined
-  for (const { done, call, attempt } of transactions)
-    last = await terminal.step(done, () => wallet.send(call, attempt))
-  return last
+async function carryOut({ wallet, registrar }: NameSession, steps: readonly Step[], options: SendingOptions): Promise<Outcome> {
+  return (await sendSteps(wallet, steps, options, await registrar.payment.balance())).at(-1)
 }
 
 export async function nameRenew(
   typed: string,
-  options: NameOptions & { years: number; within?: number },
+  options: SendingOptions & { years: number; within?: number },
 ): Promise<void> {
   const { years, within } = options
   await withSession(typed, options, async session => {
@@ -181,9 +151,9 @@ export async function nameRenew(
     const term = yearsText(years)
     const done = `${name.label} is renewed for ${term}`
     const attempt = renewalAttempt(call, name.label, years)
-    const todo =
+    const what =
       owner === registrar.address ? `renew for ${term}` : `renew for ${term}, for its owner ${owner}`
-    return carryOut(session, [{ todo, done, call, attempt, inxt: rent }]).catch(error => {
+    return carryOut(session, [{ what, done, call, attempt, inxt: rent }], options).catch(error => {
       throw termOr(error, name.label)
     })
   })
@@ -204,7 +174,7 @@ function termOr(error: unknown, label: string): unknown {
   })
 }
 
-export async function nameTransfer(typed: string, toTyped: string, options: NameOptions): Promise<void> {
+export async function nameTransfer(typed: string, toTyped: string, options: SendingOptions): Promise<void> {
   const to = requireAddress(toTyped, 'an address')
   await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
@@ -221,8 +191,8 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
     await warnOfSource(session.chain, label)
     // A private network has no cost to confirm.
     if (session.chain.addresses.builtIn !== undefined && !options.print) await requireConsent(options.yes)
-    const transfer = { todo: `transfer to ${to}`, done: `${label} is transferred`, call }
-    return carryOut(session, [transfer]).catch(error => {
+    const transfer = { what: `transfer to ${to}`, done: `${label} is transferred`, call }
+    return carryOut(session, [transfer], options).catch(error => {
       throw receiverOr(error, to)
     })
   })
@@ -252,7 +222,7 @@ async function warnIfUnserved(chain: OpenChain, contenthash: string): Promise<vo
   }
 }
 
-interface SetOptions extends NameOptions {
+interface SetOptions extends SendingOptions {
   force: boolean
   makePublic?: boolean
   content?: string
@@ -268,9 +238,9 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
     await requireHolder(session)
     const { calls } = session.registrar
     const { label } = session.name
-    const steps: Transaction[] = []
+    const steps: Step[] = []
     const add = (what: string, value: string, call: Call): unknown =>
-      steps.push({ todo: `set ${what}`, done: `${what} is ${value}`, call })
+      steps.push({ what: `set ${what}`, done: `${what} is ${value}`, call })
     if (content !== undefined) {
       const contenthash = hashOf(content, '--content')
       if (!options.force) await requireServed(session.chain, contenthash)
@@ -297,7 +267,7 @@ export async function nameSet(typed: string, options: SetOptions): Promise<void>
         hint: 'Give --content, --zone, --delegate or --zone-delegate; `none` removes the value.',
       })
     }
-    return carryOut(session, steps)
+    return carryOut(session, steps, options)
   })
 }
 

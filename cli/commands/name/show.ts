@@ -22,10 +22,6 @@ import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 import { dayText } from './name.ts'
 
-interface ShowOptions extends AccountOptions {
-  json: boolean
-}
-
 type Proof = 'verified' | 'failed' | 'unavailable'
 
 interface Proven {
@@ -39,7 +35,7 @@ interface Proven {
 /** Maximum number of printed changes. */
 const changesShown = 20
 
-export async function nameShow(typed: string, options: ShowOptions): Promise<void> {
+export async function nameShow(typed: string, options: AccountOptions & { json: boolean }): Promise<void> {
   const name = await normalizeLabel(typed)
   await using chain = await openChainFor(options)
   const shown = await prove(chain, name.label)
@@ -102,16 +98,7 @@ async function prove(chain: OpenChain, label: string): Promise<Proven> {
 }
 
 function differences(reported: NameRecord, proven: NameRecord): string[] {
-  const fields = [
-    'owner',
-    'delegate',
-    'zoneDelegate',
-    'expiresAt',
-    'sequence',
-    'contenthash',
-    'zonehash',
-  ] as const
-  return fields.filter(field => reported[field] !== proven[field])
+  return (Object.keys(reported) as (keyof NameRecord)[]).filter(field => reported[field] !== proven[field])
 }
 
 function print(
@@ -130,7 +117,7 @@ function print(
   if (reservedLabels.has(name.label)) line('owner', 'none: the name is reserved for the network')
   else if (owner === zeroAddress) line('owner', 'none: the name was never registered')
   else {
-    line('owner', now < expiresAt ? owner : `${owner}(expired)`)
+    line('owner', now < expiresAt ? owner : `${owner} (expired)`)
     if (!neverExpires(expiresAt))
       line('expires', `${dayText(expiresAt)}${now < expiresAt ? '' : terminal.paint('yellow', ' (expired)')}`)
     if (delegate !== zeroAddress) line('delegate', delegate)

@@ -104,9 +104,8 @@ export async function networkAssign(typedName: string, typed: string, options: C
 
 /** Edges accept the signature of a name's owner, whether or not it is a member. So the names must move. */
 async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
-  return (await namesHeldBy(chain, account))
-    .filter(({ owner }) => owner === account)
-    .map(({ label }) => label)
+  const names = await namesHeldBy(chain, account, Number.POSITIVE_INFINITY)
+  return names.flatMap(({ owner, label }) => (owner === account ? label : []))
 }
 
 export async function networkRemove(

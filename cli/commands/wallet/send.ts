@@ -1,23 +1,17 @@
 // `inxt wallet send`: sends INXT or ETH to another account.
 
+import { type SendingOptions, sendSteps } from './send-steps.ts'
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import { amountText, parseAmount } from '../../../base/text/token-amount.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { tokenCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import type { Call } from '../../../registry-contract/io/wallet/contract-reader.ts'
-import { confirmExpenses } from '../../cost-confirmation.ts'
-import { type AccountOptions, openChainFor } from '../../open-chain.ts'
-import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { openChainFor } from '../../open-chain.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
 import { requireAddress } from './parse-address.ts'
 
 const calls = new Interface(tokenCalls)
-
-interface SendOptions extends AccountOptions {
-  currency: 'inxt' | 'eth'
-  yes: boolean
-  json: boolean
-}
 
 /** Refuses a contract that would keep the amount forever. Only the treasury takes INXT, and only the sale ETH. */
 export function requireReceiver({ contracts }: Addresses, to: string, currency: 'inxt' | 'eth'): void {
@@ -28,15 +22,18 @@ export function requireReceiver({ contracts }: Addresses, to: string, currency: 
   })
 }
 
-export async function walletSend(recipient: string, amount: string, options: SendOptions): Promise<void> {
+export function requireAmount(text: string): bigint {
+  const wei = parseAmount(text)
+  if (wei !== undefined) return wei
+  throw new Fault('input/invalid', `${JSON.stringify(text)} is not an amount`, {
+    hint: 'Use a positive number such as 0.5.',
+  })
+}
+
+export async function walletSend(recipient: string, amount: string, options: SendingOptions & { currency: 'inxt' | 'eth' }): Promise<void> {
   const { currency } = options
   const to = requireAddress(recipient, 'an address')
-  const wei = parseAmount(amount)
-  if (wei === undefined) {
-    throw new Fault('input/invalid', `${JSON.stringify(amount)} is not an amount`, {
-      hint: 'Use a positive number such as 0.5.',
-    })
-  }
+  const wei = requireAmount(amount)
   await using chain = await openChainFor(options)
   requireReceiver(chain.addresses, to, currency)
   const wallet = await chain.openWallet()
@@ -53,10 +50,8 @@ export async function walletSend(recipient: string, amount: string, options: Sen
       ? { to, data: '0x', value: `0x${wei.toString(16)}` }
       : { to: token, data: calls.encodeFunctionData('transfer', [to, wei]) }
   const what = `send ${amount} ${currency.toUpperCase()} to ${to}`
-  const expenses = [{ what, gas: await wallet.estimate(call), inxt: currency === 'eth' ? 0n : wei }]
-  await confirmExpenses(wallet, expenses, options, inxt)
-  const terminal = options.json ? quiet : createTerminal()
-  const { transaction } = await terminal.step(what, () => wallet.send(call, { isPayment: true }))
+  const step = { what, call, inxt: currency === 'eth' ? 0n : wei, attempt: { isPayment: true } }
+  const { transaction } = (await sendSteps(wallet, [step], options, inxt))[0]!
   if (options.json) return printJson({ from, to, currency, amountWei: `${wei}`, transaction })
-  terminal.line(`  transaction ${transaction}\n`)
+  createTerminal().line(`  transaction ${transaction}\n`)
 }

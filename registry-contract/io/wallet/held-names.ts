@@ -14,16 +14,19 @@ export interface HeldName extends NameRecord {
 
 /** An account with more names is a machine's, and needs no list. */
 const namesMax = 200
+/** This many names are read at a time. */
+const together = 20
 
 const topicOf = (account: string): string => `0x${account.slice(2).toLowerCase().padStart(64, '0')}`
 
 /**
- * Names of which the account is owner or delegate now, also those whose term has ended, by label. Faults:
- * `chain/unreachable`, `bytes/malformed`.
+ * Names of which the account is owner or delegate now, also those whose term has ended, by label. It looks only at
+ * the `countMax` names that the account got last. Faults: `chain/unreachable`, `bytes/malformed`.
  */
 export async function namesHeldBy(
   { rpc, reader, addresses }: { readonly rpc: Rpc; readonly reader: Reader; readonly addresses: Addresses },
   account: string,
+  countMax = namesMax,
 ): Promise<HeldName[]> {
   const topic = topicOf(account)
   // Registrations and delegates have the account in the third topic, transfers have the receiver in the fourth.
@@ -37,14 +40,15 @@ export async function namesHeldBy(
     if (event === undefined || !('node' in event)) continue
     labels.set(event.node, event.event === 'NameRegistered' ? event.label : labels.get(event.node))
   }
-  const names = await Promise.all(
-    [...labels].slice(-namesMax).map(async ([node, known]): Promise<HeldName[]> => {
-      const label = known ?? (await labelOn(rpc, addresses, node))
-      if (label === undefined) return []
-      const record = await readName(reader, addresses, label)
-      return [record.owner, record.delegate].includes(account.toLowerCase()) ? [{ label, ...record }] : []
-    }),
-  )
+  const read = async ([node, known]: [string, string | undefined]): Promise<HeldName[]> => {
+    const label = known ?? (await labelOn(rpc, addresses, node))
+    if (label === undefined) return []
+    const record = await readName(reader, addresses, label)
+    return [record.owner, record.delegate].includes(account.toLowerCase()) ? [{ label, ...record }] : []
+  }
+  const waiting = [...labels].slice(-countMax)
+  const names: HeldName[][] = []
+  while (waiting.length > 0) names.push(...(await Promise.all(waiting.splice(0, together).map(read))))
   return names.flat().sort((a, b) => a.label.localeCompare(b.label))
 }
 
