@@ -1,6 +1,5 @@
 // `inxt account`: the deposit from which the owner of sites pays edges, and the terms on which they may bill it.
 
-import type { SendingOptions } from './wallet/send-steps.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import {
@@ -24,6 +23,7 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
+import type { SendingOptions } from './wallet/send-steps.ts'
 
 interface RuleOptions {
   dailyMax?: string
@@ -273,7 +273,9 @@ function printReview({ edges, expectedUntil }: Review): void {
   terminal.line()
 }
 
-export async function accountReview(options: SendingOptions & { factor: number; drop: boolean }): Promise<void> {
+export async function accountReview(
+  options: SendingOptions & { factor: number; drop: boolean },
+): Promise<void> {
   if (options.factor < 2)
     throw new Fault('input/invalid', `--factor ${options.factor}: it must be at least 2`)
   // The encrypted channel takes long to load, and the other commands do not need it.

@@ -1,7 +1,6 @@
 // `inxt deploy-key`: keys for build servers. A deploy key is an account of its own, which the chain allows to change
 // the content of one name. Edges allow it more only by its scopes. It pays its gas itself, so it gets a little ETH.
 
-import { type SendingOptions, type Step, sendSteps } from './wallet/send-steps.ts'
 import { existsSync } from 'node:fs'
 import { Fault } from '../../base/fault.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
@@ -28,6 +27,7 @@ import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { confirmAccessChange } from './confirm-access-change.ts'
+import { type SendingOptions, type Step, sendSteps } from './wallet/send-steps.ts'
 import { warnOfSource } from './warn-of-source.ts'
 
 interface NewOptions extends SendingOptions {

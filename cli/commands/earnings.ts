@@ -3,7 +3,6 @@
 // The first two read the ledger in the edge's folder, so they also work while the edge is stopped. Under the contract
 // of release 42b76520, all three read the public reports of edges instead.
 
-import { sendSteps } from './wallet/send-steps.ts'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
@@ -29,6 +28,7 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../terminal.ts'
 import { identityIn } from './edge/leave.ts'
+import { sendSteps } from './wallet/send-steps.ts'
 
 type EarningsOptions = EdgeOptions & { json: boolean; bonus?: boolean }
 

@@ -6,8 +6,8 @@
 // An account gets something only while it has less than half of what is given, and a client three times a day, so a
 // faucet needs no list of accounts. `inxt wallet fund` is the client.
 
-import { LRUCache } from 'lru-cache'
 import { Interface } from 'ethers/abi'
+import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../base/fault.ts'
 import { openLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'

@@ -1,7 +1,5 @@
 // `inxt powers` and `inxt treasury`: for those who govern the contracts of a network (docs/reference/contracts.md).
 
-import { requireAmount, requireReceiver } from './wallet/send.ts'
-import type { SendingOptions } from './wallet/send-steps.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { amountText } from '../../base/text/token-amount.ts'
@@ -12,6 +10,8 @@ import { sendConfirmed } from '../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { requireAddress } from './wallet/parse-address.ts'
+import { requireAmount, requireReceiver } from './wallet/send.ts'
+import type { SendingOptions } from './wallet/send-steps.ts'
 
 const dayText = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 

@@ -1,10 +1,10 @@
 // The account of an owner of sites, and the transactions that change it: funds in PaymentAccounts, and the terms for
 // edges in EdgePayments. Commands and the dashboard show them to the owner before they are sent.
 
-import { readName } from '../../registry-contract/io/read-name.ts'
 import { Fault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { amountText, parseAmount } from '../../base/text/token-amount.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { Spender } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { childNode } from '../../registry-contract/names/label.ts'

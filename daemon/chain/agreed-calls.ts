@@ -6,26 +6,16 @@ import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import type { CallView } from '../../registry-contract/signed/contract-signature.ts'
-import { createVoting } from '../../registry-contract/sync/vote-on-answer.ts'
+import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 
-const pauseMsMax = 5000
-
-function votingOf(endpoints: readonly Rpc[]) {
-  return createVoting({
-    endpoints,
-    need: Math.floor(endpoints.length / 2) + 1,
-    isOneEnough: endpoints.length === 2,
-    now: realClock.now,
-    // The follower of the chain warns of the same endpoints.
-    onWarning() {},
-    pauseMsMax,
-  })
-}
+/** It gives no warnings, because the follower of the chain warns of the same endpoints. */
+const votingOf = (endpoints: readonly Rpc[]) =>
+  new Voting({ endpoints, now: realClock.now, pauseMsMax: 5000 })
 
 /** A revert counts as an answer, because strangers can cause one. */
 export function agreedViews(endpoints: readonly Rpc[]): CallView {
-  const { vote } = votingOf(endpoints)
-  return call => vote('a signature', endpoint => viewsAt(endpoint)(call), String)
+  const voting = votingOf(endpoints)
+  return call => voting.vote('a signature', endpoint => viewsAt(endpoint)(call))
 }
 
 /** The version is requested once for each block that the edge has read, whose hash `head` returns. */
@@ -34,8 +24,8 @@ export function recordsByBlock(
   addresses: Addresses,
   head: () => string | undefined,
 ): TextRecords {
-  const { vote } = votingOf(endpoints)
-  const call: Rpc['call'] = (method, params) => vote('a text record', one => one.call(method, params), String)
+  const voting = votingOf(endpoints)
+  const call: Rpc['call'] = (method, params) => voting.vote('a text record', one => one.call(method, params))
   const records = textRecordsAt({ call }, addresses)
   let known: { hash: string | undefined; version: string } | undefined
   return {

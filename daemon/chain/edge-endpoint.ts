@@ -3,14 +3,14 @@
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { EdgePlace } from '../../registry-contract/io/wallet/edge-transactions.ts'
-import { ipv6Hex, ipv6Text } from '../../registry-contract/names/edge-address.ts'
+import { ipText, ipv6Hex } from '../../registry-contract/names/edge-address.ts'
 
 /** Returns the address in the spelling of the registry. Throws Fault config/invalid if it is invalid. */
 function ipv6Of(text: string): string {
   if (text === '') return ''
   const hex = ipv6Hex(text)
   if (hex === undefined) throw new Fault('config/invalid', `edge.ipv6: ${text} is not an IPv6 address`)
-  return ipv6Text(hex)
+  return ipText(hex)
 }
 
 export function edgePlaceOf(settings: Settings, peerKey: string): Required<EdgePlace> {

@@ -43,7 +43,6 @@ const retried = [
   'access/denied',
 ] as const
 
-/** An edge of a private network has no other usual reason to be without an entry. */
 /** Registers this edge, or updates its entry, if there is a wallet. Throws Faults of the wallet's file. */
 export async function registerEdge(
   context: EdgeContext,
@@ -129,6 +128,7 @@ async function updateEntry(
       } catch (error) {
         if (!retried.some(code => isFault(error, code))) throw error
         const { message: what, hint } = error as Fault
+        // An edge of a private network has no other usual reason to be without an entry.
         const isRefused = chain.builtIn && !isFault(error, 'chain/unreachable')
         log.error(
           { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },

@@ -5,11 +5,11 @@
 // that their own endpoints agree on, or that validators signed (`trusted-headers.ts`). A record that cannot be checked
 // now (its block is unknown yet, or there are too many requests) is not stored, and its sender is not penalised.
 
-import { memoize } from '../../base/memoize.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
+import { memoize } from '../../base/memoize.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import { nameKey } from '../../overlay/records/key-spaces.ts'

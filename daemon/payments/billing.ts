@@ -140,8 +140,12 @@ export class Billing {
     try {
       for (const payer of payers) {
         const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
-        const standing = await (takesVouchers ? contracts.voucherStanding(...asked) : contracts.standing(...asked))
-        const periods = [...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS))]
+        const standing = await (takesVouchers
+          ? contracts.voucherStanding(...asked)
+          : contracts.standing(...asked))
+        const periods = [
+          ...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS)),
+        ]
         const sites = sitesBeyondCredit(periods, standing, credit, { now, periodS })
         if (sites.length > 0) refused.set(payer, new Set(sites))
       }

@@ -11,7 +11,7 @@ import type { Reader } from './wallet/contract-reader.ts'
 export type CallView = (to: string, calls: Interface, name: string, ...values: unknown[]) => Promise<Result>
 
 /** Views are read at the newest block, unless `block` is given. */
-export function createViewCaller(reader: Reader, block?: number): CallView {
+export function createViewCaller(reader: Pick<Reader, 'read'>, block?: number): CallView {
   return async (to, calls, name, ...values) => {
     const answer = await reader.read({ to, data: calls.encodeFunctionData(name, values) }, block)
     try {

@@ -14,11 +14,11 @@ import { type Clock, delay, realClock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { isPrivateNetwork, knownChain } from '../deployment/known-chains.ts'
-import { type Source, sources } from '../names/event-signatures.ts'
-import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
+import { followedContracts, sources } from '../names/event-signatures.ts'
+import { type Changes, createRegistry, type Registry } from '../names/registry.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
 import { createEndpointQuorum, type EndpointQuorum } from '../sync/endpoint-quorum.ts'
-import { createSync, type Snapshots, type Sync, type SyncProgress } from '../sync/sync-registry.ts'
+import { RegistrySync, type Snapshots, type SyncProgress } from '../sync/sync-registry.ts'
 import type { EndpointStatus } from '../sync/vote-on-answer.ts'
 import { createChain } from './chain-endpoint.ts'
 import type { Rpc } from './json-rpc.ts'
@@ -127,22 +127,10 @@ async function checkHistory(chain: EndpointQuorum, { chainId, format, contracts 
   })
 }
 
-function registryOptionsOf({ addresses, depthMax, meter }: Settled): RegistryOptions {
-  const entries = sources.map(source => [source, addresses.contracts[source].address])
-  return {
-    chainId: addresses.chainId,
-    suffixNode: addresses.suffixNode,
-    contracts: Object.fromEntries(entries) as Record<Source, string>,
-    seed: randomBytes(4).readInt32LE(),
-    depthMax,
-    ...(meter && { meter }),
-  }
-}
-
 function quorumOf(options: Settled): EndpointQuorum {
   const { rpc, addresses, clock } = options
   return createEndpointQuorum({
-    endpoints: (Array.isArray(rpc) ? (rpc as readonly Rpc[]) : [rpc as Rpc]).map(createChain),
+    endpoints: [rpc].flat().map(createChain),
     need: options.quorum,
     blockMs: knownChain(addresses.chainId).blockMs,
     now: clock.now,
@@ -160,7 +148,9 @@ function quorumOf(options: Settled): EndpointQuorum {
 export async function followChain(given: FollowOptions): Promise<Follower> {
   const options = { ...defaults, clock: realClock, onFault: () => {}, ...given }
   const chain = quorumOf(options)
-  const registry = createRegistry(registryOptionsOf(options))
+  const { addresses, depthMax, meter } = options
+  const seed = randomBytes(4).readInt32LE()
+  const registry = createRegistry({ ...followedContracts(addresses), seed, depthMax, meter })
   const saved = await openSavedRegistry({ ...options, file: options.checkpointFile }, registry)
   return new Follower(options, chain, registry, saved)
 }
@@ -170,7 +160,7 @@ type Settled = Required<Pick<FollowOptions, 'clock' | 'onFault'>> & FollowOption
 /** The contracts of the first deployment have other views, and few names. */
 function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapshots | undefined {
   if (edges.length === 0 || addresses.format === 1) return undefined
-  const endpoints = Array.isArray(rpc) ? (rpc as readonly Rpc[]) : [rpc as Rpc]
+  const endpoints = [rpc].flat()
   // Loaded for a first start only, because it needs the interfaces of the contracts.
   let opened: Promise<Snapshots> | undefined
   const open = (): Promise<Snapshots> =>
@@ -189,7 +179,7 @@ export class Follower {
   readonly #options: Settled
   readonly #chain: EndpointQuorum
   readonly #saved: SavedRegistry
-  readonly #sync: Sync
+  readonly #sync: RegistrySync
   readonly #blockTimes = createBlockTimes()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
@@ -305,19 +295,13 @@ export class Follower {
     }
   }
 
-  #createSync(): Sync {
+  #createSync(): RegistrySync {
     const [options, chain] = [this.#options, this.#chain]
     const { addresses, clock } = options
-    return createSync({
+    return new RegistrySync({
       ...options,
-      chain: {
-        ...chain,
-        block: async number => {
-          const found = await chain.block(number)
-          if (number === 'latest' && found !== undefined) this.#blockTimes.note(found)
-          return found
-        },
-      },
+      chain,
+      onLatest: this.#blockTimes.note,
       registry: this.registry,
       blockMs: knownChain(addresses.chainId).blockMs,
       ...(isOwnChain(addresses) && { behindMax: 0 }),

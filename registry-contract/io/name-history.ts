@@ -21,9 +21,14 @@ const changesMax = 200_000
 /** A command should not take more than about a minute. */
 const requestsMax = 1000
 
-/** All logs of a filter in these blocks, oldest first. Faults: `chain/unreachable`, `bytes/malformed`. */
-export function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
+function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
   return createLogReader(rpc).read({ filter, from, to, logsMax: changesMax, requestsMax })
+}
+
+/** Returns all logs of a filter from this block on, oldest first. Faults: `chain/unreachable`, `bytes/malformed`. */
+export async function logsSince(rpc: Rpc, filter: object, from: number): Promise<MinedLog[]> {
+  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
+  return logsOf(rpc, filter, Math.min(from, height), height)
 }
 
 /** The newest blocks with events of a name. Called if the endpoint cannot list all events: `why`. */
@@ -39,11 +44,7 @@ export async function nameHistory(
 ): Promise<NameChange[]> {
   const { address } = addresses.contracts.NameRegistry
   const filter = { address, topics: [null, node] }
-  const readAll = async (): Promise<MinedLog[]> => {
-    const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-    return logsOf(rpc, filter, Math.min(addresses.deployedAtBlock, height), height)
-  }
-  const logs = await readAll().catch(async error => {
+  const logs = await logsSince(rpc, filter, addresses.deployedAtBlock).catch(async error => {
     if (!isFault(error, 'chain/unreachable') || blocksOf === undefined) throw error
     const blocks = [...(await blocksOf(error))].sort((a, b) => a - b)
     return (await Promise.all(blocks.map(block => logsOf(rpc, filter, block, block)))).flat()

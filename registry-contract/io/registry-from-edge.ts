@@ -6,6 +6,7 @@
 // of the edges report that were queried. A registry that fails is dropped, then the next edge is queried, and in the
 // end the history is read. That also happens if no endpoint offers proofs.
 
+import { Interface } from 'ethers/abi'
 import * as v from 'valibot'
 import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -15,7 +16,7 @@ import { parseJson } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { claimCalls, edgeCalls } from '../deployment/contract-functions.ts'
 import { hashFlaw } from '../names/contenthash.ts'
-import { ipv4Text, ipv6Text } from '../names/edge-address.ts'
+import { ipText } from '../names/edge-address.ts'
 import { childNode } from '../names/label.ts'
 import type { NameEntry } from '../names/name-entry.ts'
 import type { Draft, Registry } from '../names/registry.ts'
@@ -25,7 +26,9 @@ import { firstAnswer } from '../sync/first-answer.ts'
 import { requestHeader, type TrustedHeader } from '../sync/header-sources.ts'
 import type { Header } from '../sync/parse-answers.ts'
 import type { Snapshots } from '../sync/sync-registry.ts'
+import { Voting } from '../sync/vote-on-answer.ts'
 import { quantity } from './chain-endpoint.ts'
+import { createViewCaller } from './contract-call.ts'
 import type { Rpc } from './json-rpc.ts'
 import { nodesFrom } from './request-proof.ts'
 
@@ -177,20 +180,25 @@ async function checkNames(
 }
 
 async function checkEntries(options: SnapshotOptions, draft: Registry, latest: Header): Promise<void> {
-  // An edge needs it at its first start only.
-  const { Interface } = await import('ethers/abi')
   const [edgeViews, claimViews] = [new Interface(edgeCalls), new Interface(claimCalls)]
   const { EdgeRegistry, DomainClaims } = options.addresses.contracts
-  const read = (to: string, data: string): Promise<string> => readAgreed(options.endpoints, to, data, latest)
+  const voting = new Voting({ endpoints: options.endpoints, now: realClock.now })
+  const callView = createViewCaller({
+    read: call =>
+      voting.vote(
+        `an answer of ${call.to}`,
+        async rpc => `${await rpc.call('eth_call', [call, quantity(latest.number)])}`,
+      ),
+  })
   const checkEdge = async (edge: EdgeEntry): Promise<void> => {
-    const words = edgeViews.encodeFunctionData('edge', [edge.peerKey, edge.owner])
-    const [found] = edgeViews.decodeFunctionResult('edge', await read(EdgeRegistry.address, words))
+    const [found] = await callView(EdgeRegistry.address, edgeViews, 'edge', edge.peerKey, edge.owner)
     const { endpoint } = found
     const isSame =
       found.operatorKey.toLowerCase() === edge.operatorKey &&
       found.stake === edge.stakeWei &&
-      ipv4Text(endpoint.ipv4) === edge.address &&
-      ipv6Text(endpoint.ipv6) === edge.ipv6 &&
+      found.withdrawableAt === 0n &&
+      ipText(endpoint.ipv4) === edge.address &&
+      ipText(endpoint.ipv6) === edge.ipv6 &&
       (['dnsPort', 'httpPort', 'httpsPort', 'overlayPort'] as const).every(
         port => Number(endpoint[port]) === edge[port],
       )
@@ -199,24 +207,10 @@ async function checkEntries(options: SnapshotOptions, draft: Registry, latest: H
   const checks = [
     ...draft.edges().map(edge => () => checkEdge(edge)),
     ...draft.claims().map(({ domain, name, owner, site }) => async () => {
-      const words = claimViews.encodeFunctionData('siteOf', [domain, owner])
-      if ((await read(DomainClaims.address, words)) !== site) refuse(`${name} is not claimed by ${owner}`)
+      const [claimed] = await callView(DomainClaims.address, claimViews, 'siteOf', domain, owner)
+      if (claimed !== site) refuse(`${name} is not claimed by ${owner}`)
     }),
   ]
   for (let at = 0; at < checks.length; at += together)
     await Promise.all(checks.slice(at, at + together).map(check => check()))
-}
-
-/** The answer of a contract that most endpoints return. */
-async function readAgreed(endpoints: readonly Rpc[], to: string, data: string, at: Header): Promise<string> {
-  const ask = (rpc: Rpc): Promise<unknown> =>
-    rpc.call('eth_call', [{ to, data }, quantity(at.number)]).catch(() => undefined)
-  const answers = await Promise.all(endpoints.map(ask))
-  const given = answers.filter(answer => answer !== undefined)
-  // As in the quorum, one of two endpoints decides alone while the other is silent.
-  const voters = endpoints.length === 2 ? given.length : endpoints.length
-  const groups = [...Map.groupBy(given, answer => answer)]
-  const [agreed] = groups.find(([, group]) => group.length > voters / 2) ?? []
-  if (typeof agreed === 'string') return agreed
-  throw new Fault('chain/unreachable', `The endpoints do not agree on an answer of ${to}.`)
 }

@@ -12,7 +12,7 @@
 import { hashFlaw } from './contenthash.ts'
 import type { ClaimEvent, EdgeEvent, LabelEvent, NameEvent, PartialEvent } from './decode-events.ts'
 import { Claim, claimKey, domainHash, tokenOf } from './domain-claims.ts'
-import { ipv4Text, ipv6Text } from './edge-address.ts'
+import { ipText } from './edge-address.ts'
 import { isOwnerSigned } from './edge-owner.ts'
 import { isLabel } from './label.ts'
 import { numberMax, type RowChange } from './name-table.ts'
@@ -210,7 +210,7 @@ function changeEndpoint(
   ownerSignedAt: number,
 ): Outcome {
   const { peerKey, owner, operatorKey, dnsPort, httpPort, httpsPort, overlayPort } = event
-  const [address, ipv6] = [ipv4Text(event.ipv4), ipv6Text(event.ipv6)]
+  const [address, ipv6] = [ipText(event.ipv4), ipText(event.ipv6)]
   if (address === '' && ipv6 === '') return { refused: 'endpoint', why: 'the edge has no address' }
   if (dnsPort === 0 || httpPort === 0 || overlayPort === 0) {
     return { refused: 'endpoint', why: 'a port of the edge is 0' }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { isIPv4, isIPv6 } from 'node:net'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { ipv4Text, ipv6Hex, ipv6Text } from './edge-address.ts'
+import { ipText, ipv6Hex } from './edge-address.ts'
 import { hexBytes } from './testing-events.ts'
 
 test('addresses are converted to text', () => {
@@ -15,7 +15,7 @@ test('addresses are converted to text', () => {
     ['0x20010db8000000010001000000010001', '2001:db8:0:1:1:0:1:1'],
     ['0x00000000000000000000000000000000', ''],
   ]
-  for (const [hex, text] of rows) assert.equal(hex.length === 10 ? ipv4Text(hex) : ipv6Text(hex), text)
+  for (const [hex, text] of rows) assert.equal(ipText(hex), text)
 })
 
 test('IPv6 addresses are parsed', () => {
@@ -34,9 +34,9 @@ test('IPv6 addresses are parsed', () => {
 test('every 16 bytes are a valid IPv6 address', () => {
   fc.assert(
     fc.property(hexBytes(4), hexBytes(16), (four, sixteen) => {
-      assert.ok(ipv4Text(four) === '' || isIPv4(ipv4Text(four)))
-      assert.ok(ipv6Text(sixteen) === '' || isIPv6(ipv6Text(sixteen)))
-      assert.equal(ipv6Hex(ipv6Text(sixteen) || '::'), sixteen)
+      assert.ok(ipText(four) === '' || isIPv4(ipText(four)))
+      assert.ok(ipText(sixteen) === '' || isIPv6(ipText(sixteen)))
+      assert.equal(ipv6Hex(ipText(sixteen) || '::'), sixteen)
     }),
     { numRuns: 300, seed: 13 },
   )

@@ -5,6 +5,7 @@
 // which event a log is. Events that change none of names, edges and claims (ERC-721 and ERC-20 transfers, rent, powers)
 // are neither requested nor decoded. The functions that a wallet calls are in deployment/contract-functions.ts.
 
+import type { Addresses } from '../deployment/contract-addresses.ts'
 import { type Signature, signature } from './abi.ts'
 
 const term = 'uint64 expiresAt, uint64 sequence'
@@ -67,6 +68,12 @@ export const firstEventTexts = {
 export type Source = keyof typeof eventTexts
 
 export const sources = Object.keys(eventTexts) as readonly Source[]
+
+/** Returns what a registry must know of a deployment. */
+export function followedContracts({ chainId, suffixNode, contracts }: Addresses) {
+  const entries = sources.map(source => [source, contracts[source].address])
+  return { chainId, suffixNode, contracts: Object.fromEntries(entries) as Record<Source, string> }
+}
 
 /** The inner keys are topics. */
 export const eventsOf: Readonly<Record<Source, ReadonlyMap<string, Signature>>> = {

@@ -377,3 +377,11 @@ describe('edges and claims', () => {
     )
   })
 })
+
+test('the invalid events of a history that was read into a draft are listed', () => {
+  const registry = createRegistry(contracts)
+  const draft = registry.draft()
+  push(draft, [{ address: nobody, topics: [], data: '0x' }])
+  draft.install()
+  assert.equal(registry.rejectedEvents()[0]?.refusal, 'foreign')
+})

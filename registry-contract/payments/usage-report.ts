@@ -2,11 +2,11 @@
 //
 // The lists are filled only while a network pays through the contract of release 42b76520 (reported-earnings.ts).
 
-import { isSignedByEdge } from '../names/edge-owner.ts'
 import * as v from 'valibot'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { hex, type Infer, parse, recordOf, wholeNumber } from '../../base/schema.ts'
+import { isSignedByEdge } from '../names/edge-owner.ts'
 import { priceNames } from './prices.ts'
 
 export const [nearMax, verifiedMax, usesMax] = [8, 64, 10_000]

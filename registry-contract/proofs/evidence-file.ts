@@ -1,8 +1,8 @@
 // A file with the evidence against an edge: the statement that it signed, and the bytes that it served.
 
 import * as v from 'valibot'
-import { hex, wholeNumber } from '../../base/schema.ts'
 import { Fault } from '../../base/fault.ts'
+import { hex, wholeNumber } from '../../base/schema.ts'
 import { type Statement, servedRoot, statementSigner } from './served-block-statement.ts'
 
 export interface Evidence {

@@ -7,12 +7,12 @@
 //
 // `eth_call` would need a thousand lines less, but its answer is only as trustworthy as the endpoint.
 
-import type { ProofAnswer } from './proof-answers.ts'
 import { RLP } from '@ethereumjs/rlp'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import { type BlockHeader, readHeader } from './block-header.ts'
 import { requireExact, type TrieWalk, walkTrie } from './merkle-trie.ts'
+import type { ProofAnswer } from './proof-answers.ts'
 import { accountNodesMax, type NameProof, storageNodesMax } from './proof-codec.ts'
 import { commonSlotsOf, type NameRecord, recordOf, slotsOf, type Words } from './storage-layout.ts'
 

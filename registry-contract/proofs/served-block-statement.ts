@@ -5,11 +5,11 @@
 // and the hash of the part. Edge and reader both compute the root from the bytes, so a reader accepts no root over
 // other bytes. The last state is the hash of the bytes: if it is not the requested one, the last part is the evidence.
 
-import { signerOfHash } from '../signed/signed-text.ts'
 import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { _SHA256 } from '@noble/hashes/sha2.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
+import { signerOfHash } from '../signed/signed-text.ts'
 
 export interface Statement {
   /** The edge's key is 0x and 64 hexadecimal digits, like all words here. */

@@ -401,3 +401,20 @@ describe('a chain with four blocks a second', () => {
     assert.deepEqual(healthy.warnings, [])
   })
 })
+
+test('an endpoint that has just named the last block of a range is not asked for it again', async () => {
+  const asked: unknown[] = []
+  let now = minedAt
+  const block: Chain['block'] = async number => {
+    asked.push(number)
+    return headerOf(9)
+  }
+  const quorum = createEndpointQuorum({ endpoints: [endpoint('a', 9, { block })], now: () => now })
+  const latest = (await quorum.block('latest'))!
+  assert.deepEqual(await quorum.logsUpTo(5, latest, []), logsAt(5))
+  assert.deepEqual(asked, ['latest'])
+  assert.equal(await quorum.logsUpTo(5, headerOf(9, 1), []), undefined)
+  now += 5000
+  await quorum.logsUpTo(5, latest, [])
+  assert.deepEqual(asked, ['latest', 9, 9])
+})

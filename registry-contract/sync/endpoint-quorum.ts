@@ -11,7 +11,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import type { BlockRef } from '../names/undo-log.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
-import { createVoting, type EndpointStatus, type Vote } from './vote-on-answer.ts'
+import { type EndpointStatus, type Vote, Voting, type VotingOptions } from './vote-on-answer.ts'
 
 /** The requests for following a chain; every method may throw a Fault. */
 export interface Chain {
@@ -33,19 +33,11 @@ export interface FollowedChain extends Chain {
   logsUpTo(from: number, last: BlockRef, addresses: readonly string[]): Promise<MinedLog[] | undefined>
 }
 
-export interface QuorumOptions {
-  readonly endpoints: readonly Chain[]
-  /** This many endpoints must agree. The default is a majority. */
-  readonly need?: number | undefined
+export interface QuorumOptions extends VotingOptions<Chain> {
   /** The chain has a block at this interval. The default is that of Ethereum. */
   readonly blockMs?: number
-  /** This clock times pauses. Timestamps of blocks are compared with `date`, the wall clock, if it is given. */
-  readonly now: () => number
+  /** Timestamps of blocks are compared with this wall clock. The default is `now`, which times pauses. */
   readonly date?: (() => number) | undefined
-  /** It is called when an endpoint starts to lie, lag or be silent, and once a minute while that lasts. */
-  readonly onWarning?: ((host: string, what: string) => void) | undefined
-  /** An endpoint that does not answer is paused for at most this long. */
-  readonly pauseMsMax?: number | undefined
   /** A block's timestamp may be this far in the future. */
   readonly futureMsMax?: number | undefined
 }
@@ -56,27 +48,16 @@ export interface EndpointQuorum extends FollowedChain {
 
 /** 15 minutes: more than clocks usually differ. */
 const futureMsMaxDefault = 15 * 60_000
-const pauseMsMaxDefault = 30_000
 /** An honest endpoint may be this far behind or ahead of the others. */
 const apartMsMax = 36_000
 /** A common ancestor of forks is searched in this many steps. */
 const forkSteps = 3
 /** Ten slots of Ethereum: an endpoint whose newest block is this much older than that of another one has stopped. */
 const staleMs = 120_000
+/** An endpoint that has just named a block as its newest one need not show it again for this long. */
+const shownMs = 1000
 
 const apartMaxOf = ({ blockMs = 12_000 }: QuorumOptions): number => Math.ceil(apartMsMax / blockMs)
-
-type Voting = ReturnType<typeof createVoting<Chain>>
-
-function votingOf(options: QuorumOptions, need: number): Voting {
-  const { endpoints, now, onWarning = () => {}, pauseMsMax = pauseMsMaxDefault } = options
-  if (endpoints.length === 0) throw new Fault('config/invalid', 'No Ethereum endpoint is configured.')
-  if (!Number.isInteger(need) || need < 1 || need > endpoints.length) {
-    throw new Fault('config/invalid', `${need} of ${endpoints.length} Ethereum endpoints cannot agree.`)
-  }
-  const isOneEnough = endpoints.length === 2 && options.need === undefined
-  return createVoting({ endpoints, need, isOneEnough, now, onWarning, pauseMsMax })
-}
 
 const keyOfHeader = (header: Header | undefined): string =>
   header ? `${header.number} ${header.hash} ${header.parentHash} ${header.minedAt}` : ''
@@ -104,8 +85,9 @@ export async function logsUpTo(
   from: number,
   last: BlockRef,
   addresses: readonly string[],
+  isShown = false,
 ): Promise<MinedLog[] | undefined> {
-  if ((await chain.block(last.number))?.hash !== last.hash) return undefined
+  if (!isShown && (await chain.block(last.number))?.hash !== last.hash) return undefined
   const logs = await chain.logsBetween(from, last.number, addresses)
   if (logs.every(({ blockNumber }) => blockNumber >= from && blockNumber <= last.number)) return logs
   throw new Fault('bytes/malformed', `${chain.host} answered with logs of other blocks.`)
@@ -119,15 +101,19 @@ interface Reached {
   readonly agreeing: number
 }
 
-function createHead(options: QuorumOptions, { poll, mark }: Voting) {
+interface Shown {
+  readonly hash: string
+  readonly at: number
+}
+
+function createHead(options: QuorumOptions, voting: Voting<Chain>, shown: Map<Chain, Shown>) {
   const { now, date = now, futureMsMax = futureMsMaxDefault } = options
-  const isPair = options.endpoints.length === 2 && options.need === undefined
   const apartMax = apartMaxOf(options)
   let reachedHeight = -1
 
   /** If one of two endpoints has stopped, it does not delay the other. */
   const withoutStale = (heads: readonly Header[]): readonly Header[] => {
-    if (!isPair) return heads
+    if (!voting.isOneEnough) return heads
     const newestAt = Math.max(...heads.map(({ minedAt }) => minedAt))
     const isFresh = date() - newestAt <= staleMs
     return heads.filter(({ minedAt }) => !isFresh || newestAt - minedAt <= staleMs)
@@ -138,14 +124,15 @@ function createHead(options: QuorumOptions, { poll, mark }: Voting) {
     if ('fault' in vote) return
     const { member, answer } = vote
     const ahead = answer.number - height
+    shown.set(member.endpoint, { hash: answer.hash, at: now() })
     member.height = answer.number
     member.isStale = ahead < -apartMax && date() - answer.minedAt > staleMs
-    if (ahead < -apartMax) mark(member, 'lagging', `it is ${-ahead} blocks behind the others`)
-    else if (ahead > apartMax) mark(member, 'lying', `it is ${ahead} blocks ahead of the others`)
-    else mark(member, 'good')
+    if (ahead < -apartMax) voting.mark(member, 'lagging', `it is ${-ahead} blocks behind the others`)
+    else if (ahead > apartMax) voting.mark(member, 'lying', `it is ${ahead} blocks ahead of the others`)
+    else voting.mark(member, 'good')
   }
   return () =>
-    poll<Header, Reached>(chain => latestOf(chain, date(), futureMsMax), keyOfHeader, {
+    voting.poll<Header, Reached>(chain => latestOf(chain, date(), futureMsMax), keyOfHeader, {
       what: 'the newest block',
       enough(votes, open, needed) {
         const answers = votes.flatMap(vote => ('key' in vote ? [vote.answer] : []))
@@ -165,9 +152,15 @@ function createHead(options: QuorumOptions, { poll, mark }: Voting) {
 
 export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
   const { endpoints } = options
-  const need = options.need ?? Math.floor(endpoints.length / 2) + 1
-  const voting = votingOf(options, need)
-  const reached = createHead(options, voting)
+  const voting = new Voting(options)
+  const { need } = voting
+  if (endpoints.length === 0) throw new Fault('config/invalid', 'No Ethereum endpoint is configured.')
+  if (!Number.isInteger(need) || need < 1 || need > endpoints.length)
+    throw new Fault('config/invalid', `${need} of ${endpoints.length} Ethereum endpoints cannot agree.`)
+  const shown = new Map<Chain, Shown>()
+  const hasShown = (chain: Chain, { hash }: BlockRef): boolean =>
+    shown.get(chain)?.hash === hash && options.now() - shown.get(chain)!.at < shownMs
+  const reached = createHead(options, voting, shown)
   // An endpoint that does not have a block yet may just be behind; `latest` shows how far.
   const block = (number: number): Promise<Header | undefined> =>
     voting.vote(
@@ -195,8 +188,8 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
 
   return {
     host: endpoints.map(({ host }) => host).join(', '),
-    chainId: () => voting.vote('the chain id', chain => chain.chainId(), String),
-    codeHash: address => voting.vote(`the code at ${address}`, chain => chain.codeHash(address), String),
+    chainId: () => voting.vote('the chain id', chain => chain.chainId()),
+    codeHash: address => voting.vote(`the code at ${address}`, chain => chain.codeHash(address)),
     block: number => (number === 'latest' ? latest() : block(number)),
     logsOf: (hash, addresses) =>
       voting.vote(`the logs of block ${hash}`, chain => chain.logsOf(hash, addresses), JSON.stringify),
@@ -207,12 +200,12 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
     logsUpTo: (from, last, addresses) =>
       voting.vote(
         `the logs of blocks ${from} to ${last.number}`,
-        chain => logsUpTo(chain, from, last, addresses),
+        chain => logsUpTo(chain, from, last, addresses, hasShown(chain, last)),
         logs => JSON.stringify(logs ?? null),
         logs => logs === undefined,
       ),
     hasLogs: (number, address) =>
-      voting.vote(`the logs of block ${number}`, chain => chain.hasLogs(number, address), String),
+      voting.vote(`the logs of block ${number}`, chain => chain.hasLogs(number, address)),
     endpoints: () =>
       voting.members.map(({ endpoint, state, what, height, answeredAt }) => ({
         host: endpoint.host,

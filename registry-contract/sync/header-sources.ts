@@ -98,95 +98,77 @@ interface Answer {
   readonly header: TrustedHeader | undefined
 }
 
-/** Answers of all endpoints that answer; warns of the others. */
-async function requestAll(options: QuorumOptions, by: number | BlockTag): Promise<Answer[]> {
-  const send = async (endpoint: HeaderEndpoint): Promise<Answer | undefined> => {
-    try {
-      return { host: endpoint.host, header: await requestHeader(endpoint, by) }
-    } catch (error) {
-      if (!isFault(error)) throw error
-      options.onWarning?.(endpoint.host, error.message)
-      return undefined
-    }
+const groupsOf = (answers: readonly Answer[]): Answer[][] => [
+  ...Map.groupBy(answers, ({ header }) => header?.hash).values(),
+]
+
+/** Each request goes to every endpoint at once. */
+export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
+  const { endpoints, depth = depthDefault, tag = 'latest', onWarning: warn = () => {} } = options
+  const { quorum = Math.floor(endpoints.length / 2) + 1 } = options
+  const kept = new Map<number, TrustedHeader>()
+  let finalNumber = -1
+
+  /** Leaves out the endpoints that fail, and warns of them. */
+  const requestAll = async (by: number | BlockTag): Promise<Answer[]> => {
+    const answers = endpoints.map(async endpoint => {
+      try {
+        return { host: endpoint.host, header: await requestHeader(endpoint, by) }
+      } catch (error) {
+        if (!isFault(error)) throw error
+        warn(endpoint.host, error.message)
+        return undefined
+      }
+    })
+    return (await Promise.all(answers)).filter(answer => answer !== undefined)
   }
-  const answers = await Promise.all(options.endpoints.map(send))
-  return answers.filter(answer => answer !== undefined)
-}
 
-function createPoll(options: QuorumOptions, quorum: number, depth: number) {
-  const { onWarning: warn = () => {}, tag = 'latest' } = options
-
-  /**
-   * Returns the highest block that a quorum has reached, which a minority cannot raise, and its header if they agree.
-   */
-  const reached = async (now: number): Promise<{ height: number; header: TrustedHeader | undefined }> => {
-    const answers = await requestAll(options, tag)
-    const heads = answers.filter(({ host, header }) => {
-      if (header && header.minedAt <= now + aheadMsMax) return true
+  /** Finds the highest block that a quorum has reached, which a minority cannot raise. */
+  const refresh = async (now: number): Promise<void> => {
+    const heads = (await requestAll(tag)).flatMap(({ host, header }) => {
+      if (header && header.minedAt <= now + aheadMsMax) return { host, header }
       warn(
         host,
         header ? `The ${tag} block ${header.number} is from the future.` : `There is no ${tag} block.`,
       )
-      return false
+      return []
     })
-    const heights = heads.map(({ header }) => header!.number).sort((a, b) => b - a)
-    const height = heights[quorum - 1]
-    if (height !== undefined) {
-      for (const { host, header } of heads)
-        if (header!.number < height - depth)
-          warn(host, `It lags: its ${tag} block is ${header!.number}, not ${height}.`)
-      const byHash = Map.groupBy(heads, ({ header }) => header!.hash)
-      const agreed = [...byHash.values()].find(group => group.length >= quorum)
-      return { height, header: agreed?.[0]?.header }
+    const height = heads.map(({ header }) => header.number).sort((a, b) => b - a)[quorum - 1]
+    if (height === undefined) {
+      const what = `Only ${heads.length} of ${endpoints.length} endpoints have a ${tag} block; ${quorum} are needed.`
+      throw new Fault('chain/unreachable', what)
     }
-    const count = options.endpoints.length
-    const what = `Only ${heights.length} of ${count} endpoints have a ${tag} block; ${quorum} are needed.`
-    throw new Fault('chain/unreachable', what)
-  }
-
-  /** Returns the header on which a quorum agrees. */
-  const agreed = async (number: number): Promise<TrustedHeader> => {
-    const answers = await requestAll(options, number)
-    const byHash = Map.groupBy(answers, answer => answer.header?.hash)
-    const winners = [...byHash.values()].find(group => group[0]!.header && group.length >= quorum)
-    for (const answer of answers) {
-      const outvoted = winners && !winners.includes(answer)
-      if (outvoted) warn(answer.host, `It returns another block ${number} than ${winners.length} others.`)
-    }
-    if (winners) return winners[0]!.header!
-    const most = Math.max(0, ...[...byHash.values()].map(group => group.length))
-    const what = `${quorum} endpoints must agree on block ${number}, but only ${most} do`
-    throw new Fault('chain/unreachable', `${what}.`)
-  }
-  return { reached, agreed }
-}
-
-/** Concurrent calls are handled one after the other; each sends a request to every endpoint at once. */
-export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
-  const quorum = options.quorum ?? Math.floor(options.endpoints.length / 2) + 1
-  const depth = options.depth ?? depthDefault
-  const { reached, agreed } = createPoll(options, quorum, depth)
-  const kept = new Map<number, TrustedHeader>()
-  let finalNumber = -1
-
-  const at = async (number: number): Promise<TrustedHeader> => {
-    const known = kept.get(number)
-    if (known) return known
-    const header = await agreed(number)
-    keepLast(kept, number, header, keptMax)
-    return header
-  }
-
-  const refresh = async (now: number): Promise<void> => {
-    const { height, header } = await reached(now)
     const number = height - depth
-    if (header?.number === number) keepLast(kept, number, header, keptMax)
+    for (const { host, header } of heads)
+      if (header.number < number) warn(host, `It lags: its ${tag} block is ${header.number}, not ${height}.`)
+    const agreed = groupsOf(heads).find(group => group.length >= quorum)?.[0]?.header
+    if (agreed?.number === number) keepLast(kept, number, agreed, keptMax)
     if (number < 0)
       throw new Fault(
         'chain/unreachable',
         `The chain is younger than the ${depth} blocks that make one final.`,
       )
     finalNumber = Math.max(finalNumber, number)
+  }
+
+  const at = async (number: number): Promise<TrustedHeader> => {
+    const known = kept.get(number)
+    if (known) return known
+    const answers = await requestAll(number)
+    const groups = groupsOf(answers)
+    const winners = groups.find(group => group[0]!.header && group.length >= quorum)
+    if (winners === undefined) {
+      const most = Math.max(0, ...groups.map(group => group.length))
+      throw new Fault(
+        'chain/unreachable',
+        `${quorum} endpoints must agree on block ${number}, but only ${most} do.`,
+      )
+    }
+    for (const { host } of answers.filter(answer => !winners.includes(answer)))
+      warn(host, `It returns another block ${number} than ${winners.length} others.`)
+    const header = winners[0]!.header!
+    keepLast(kept, number, header, keptMax)
+    return header
   }
 
   return {

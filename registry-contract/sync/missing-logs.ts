@@ -8,8 +8,6 @@
 
 import { Fault } from '../../base/fault.ts'
 
-export type RepairAction = 'reread' | 'rebuild' | 'none'
-
 const rebuildEveryMs = 24 * 3_600_000
 
 interface RepairOptions {
@@ -17,42 +15,39 @@ interface RepairOptions {
   readonly blockMs?: number
 }
 
-export interface Repair {
-  note(gaps: number): void
-  /** Decides what to do about the gaps since the last call. */
-  nextAction(height: number): RepairAction
-  /** Call it when the registry has the newest block. The next gap then counts as a new problem. */
-  level(): void
-}
+export class Repair {
+  readonly #options: RepairOptions
+  #gaps = 0
+  #tried: 'nothing' | 'reread' | 'rebuild' = 'nothing'
+  #rebuiltAtBlock = Number.NEGATIVE_INFINITY
 
-export function createRepair({ onGap, blockMs = 12_000 }: RepairOptions): Repair {
-  let gaps = 0
-  let tried: 'nothing' | 'reread' | 'rebuild' = 'nothing'
-  let rebuiltAtBlock = Number.NEGATIVE_INFINITY
-  return {
-    note(count) {
-      gaps += count
-    },
-    nextAction(height) {
-      if (gaps === 0) return 'none'
-      const missing = gaps
-      gaps = 0
-      if (tried === 'nothing') {
-        tried = 'reread'
-        return 'reread'
-      }
-      if (tried === 'reread' && (height - rebuiltAtBlock) * blockMs >= rebuildEveryMs) {
-        tried = 'rebuild'
-        rebuiltAtBlock = height
-        return 'rebuild'
-      }
-      const what = `Logs are missing in ${missing} places, also after reading them again.`
-      const hint = 'Set other endpoints with --chain.rpc: the present ones omit logs.'
-      onGap?.(new Fault('bytes/malformed', what, { hint }))
-      return 'none'
-    },
-    level() {
-      tried = 'nothing'
-    },
+  constructor(options: RepairOptions) {
+    this.#options = options
+  }
+
+  note(gaps: number): void {
+    this.#gaps += gaps
+  }
+
+  /** Decides what to do about the gaps since the last call. */
+  nextAction(height: number): 'reread' | 'rebuild' | 'none' {
+    const { onGap, blockMs = 12_000 } = this.#options
+    const missing = this.#gaps
+    this.#gaps = 0
+    if (missing === 0) return 'none'
+    if (this.#tried === 'nothing') return (this.#tried = 'reread')
+    if (this.#tried === 'reread' && (height - this.#rebuiltAtBlock) * blockMs >= rebuildEveryMs) {
+      this.#rebuiltAtBlock = height
+      return (this.#tried = 'rebuild')
+    }
+    const what = `Logs are missing in ${missing} places, also after reading them again.`
+    const hint = 'Set other endpoints with --chain.rpc: the present ones omit logs.'
+    onGap?.(new Fault('bytes/malformed', what, { hint }))
+    return 'none'
+  }
+
+  /** Call it when the registry has the newest block. The next gap then counts as a new problem. */
+  level(): void {
+    this.#tried = 'nothing'
   }
 }

@@ -9,7 +9,7 @@ import { createRegistry, type Registry } from '../names/registry.ts'
 import { blockHash, contracts, logOf, registration, registryEvent } from '../names/testing-events.ts'
 import { type Chain, logsUpTo } from './endpoint-quorum.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
-import { createSync, type SyncOptions } from './sync-registry.ts'
+import { RegistrySync, type SyncOptions } from './sync-registry.ts'
 
 /** A chain in memory whose last blocks can be replaced; `before` runs before every answer. */
 function createFakeChain(before: () => void = () => {}) {
@@ -76,7 +76,7 @@ type More = Partial<Pick<SyncOptions, 'confirm' | 'onGap' | 'onRange' | 'registr
 function createSynced(view: Chain, more: More = {}) {
   const { registry = createRegistry(contracts) } = more
   const changed: string[] = []
-  const sync = createSync({
+  const sync = new RegistrySync({
     chain: { ...view, logsUpTo: (...range) => logsUpTo(view, ...range) },
     registry,
     confirm: async () => {},

@@ -12,8 +12,8 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Changes, Draft, Registry } from '../names/registry.ts'
 import type { Chain, FollowedChain } from './endpoint-quorum.ts'
-import { createRepair } from './missing-logs.ts'
-import type { Header, MinedLog } from './parse-answers.ts'
+import { Repair } from './missing-logs.ts'
+import type { Header } from './parse-answers.ts'
 import { applyRange, holds, RecentBlocks } from './recent-blocks.ts'
 
 export interface SyncOptions {
@@ -42,6 +42,7 @@ export interface SyncOptions {
   readonly now?: () => number
   /** It is awaited after each range of old blocks. */
   readonly onRange?: (progress: SyncProgress) => Promise<void>
+  readonly onLatest?: (latest: Header) => void
   readonly onChanges?: (changes: Changes) => void
   /** It is called for each block, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
@@ -65,20 +66,13 @@ export interface SyncProgress {
   readonly latest: number
 }
 
-export interface Sync {
-  /** Returns the registry that is being filled and serves nobody yet. */
-  draft(): Draft | undefined
-  /** Returns `level` if the registry has the newest block, and `moved` if the chain changed meanwhile. */
-  round(): Promise<'level' | 'moved'>
-}
-
 const defaults = { depthMax: 64, rangeMax: 50_000, now: () => 0, onRange: async () => {}, behindMax: 30 }
 /** Width of the first range. Those that follow are wider or narrower, depending on how long each took. */
 const firstRange = 2_000
 const rangeMsMin = 1_000
 const rangeMsMax = 5_000
 
-/** The newest common block; undefined if there is none within the journal. */
+/** Returns the newest common block, or undefined if the journal has none. */
 async function commonAncestor(chain: Chain, registry: Registry, latest: Header): Promise<number | undefined> {
   const head = registry.head()
   if (head && latest.number === head.number + 1 && latest.parentHash === head.hash) return head.number
@@ -90,222 +84,165 @@ async function commonAncestor(chain: Chain, registry: Registry, latest: Header):
   return undefined
 }
 
-/** Returns undefined if there are too many logs for one answer, and fewer blocks would have fewer. */
-async function logsBetween(options: SyncOptions, from: number, to: number): Promise<MinedLog[] | undefined> {
-  const logs = await options.chain.logsBetween(from, to, options.addresses).catch(error => {
-    if (isFault(error, 'bytes/too-large') && from < to) return undefined
-    throw error
-  })
-  if (logs === undefined) return undefined
-  if (logs.every(log => log.blockNumber >= from && log.blockNumber <= to)) return logs
-  throw new Fault('bytes/malformed', 'The endpoint answered with logs of other blocks.')
-}
-
-/**
- * Applies old blocks: those with logs, and the last one, which the next blocks must follow. The logs are accepted if
- * both ends of the range are the same before and after reading them; otherwise nothing is applied. Undefined if the
- * range has too many.
- */
-async function readRange(
-  options: SyncOptions,
-  target: Registry,
-  from: number,
-  to: number,
-): Promise<Changes[] | undefined> {
-  const { chain } = options
-  const before = target.head()
-  const last = await chain.block(to)
-  if (last?.number !== to) return []
-  const logs = await logsBetween(options, from, to)
-  if (logs === undefined) return undefined
-  const [isLast, isBefore] = await Promise.all([holds(chain, last), !before || holds(chain, before)])
-  return isLast && isBefore ? applyRange(target, last, logs) : []
-}
-
-interface RangeWidth {
-  width(): number
-  took(ms: number): void
-  /** Reports that `count` blocks have more logs than an answer may have. */
-  hadTooMany(count: number): void
-}
-
-/** Number of blocks in a range, so that each takes some seconds. */
-function createRangeWidth(widthMax: number): RangeWidth {
-  let width = Math.min(firstRange, widthMax)
-  return {
-    width: () => width,
-    hadTooMany(count) {
-      width = Math.ceil(count / 2)
-    },
-    took(ms) {
-      if (ms < rangeMsMin) width = Math.min(2 * width, widthMax)
-      else if (ms > rangeMsMax) width = Math.ceil(width / 2)
-    },
-  }
-}
-
-/**
- * Whether an endpoint only knows fewer blocks of the same chain, as one of many nodes behind a URL may: then nothing
- * happened to the others.
- */
-function createBehindCheck({
-  registry,
-  behindMax,
-}: Required<Pick<SyncOptions, 'registry' | 'behindMax'>>): (latest: Header) => boolean {
-  let rounds = 0
-  return latest => {
-    const isLower = latest.number < (registry.head()?.number ?? 0)
-    // Of a range, the registry knows only the blocks with logs and the last one.
-    const nearest = isLower ? registry.known().find(({ number }) => number <= latest.number) : undefined
-    const mayFit = nearest !== undefined && (nearest.number < latest.number || nearest.hash === latest.hash)
-    rounds = mayFit ? rounds + 1 : 0
-    return rounds > 0 && rounds <= behindMax
-  }
-}
-
-/** The registry that is being filled and serves nobody yet. One of another edge is checked before it does. */
-function createDrafts({ registry, confirm, confirmHistory, snapshots, draft }: SyncOptions) {
-  let current = draft
-  let unchecked: Draft | undefined
-  /** Returns undefined if no edge offers a registry. */
-  const takeOver = async (): Promise<Draft | undefined> => {
-    const offered = await snapshots?.next(registry.draft())
-    if (offered !== undefined) [current, unchecked] = [offered, offered]
-    return offered
-  }
-  return {
-    current: () => current,
-    /** Only a checked draft may be saved. */
-    checked: () => (current === unchecked ? undefined : current),
-    async begin(): Promise<Draft> {
-      await confirm()
-      const offered = registry.head() === undefined ? await takeOver() : undefined
-      if (offered !== undefined) return offered
-      await confirmHistory?.()
-      return (current = registry.draft())
-    },
-    takeOver,
-    /** Puts the draft in use. Returns undefined if it came from another edge and is false. */
-    async install(latest: Header): Promise<Changes | undefined> {
-      const draft = current!
-      // The contracts never forget a name.
-      const isTrue =
-        draft !== unchecked ||
-        (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest)))
-      current = undefined
-      unchecked = undefined
-      return isTrue ? draft.install() : undefined
-    },
-  }
-}
-
 /** geth and reth refuse with "pruned history unavailable" (EIP-4444). A quorum gives that Fault as its cause. */
 function isPruned(error: unknown): boolean {
   return isFault(error) && (/\bpruned\b/i.test(error.message) || isPruned(error.cause))
 }
 
-async function latestOf(chain: Chain): Promise<Header> {
-  const latest = await chain.block('latest')
-  if (latest) return latest
-  throw new Fault('chain/unreachable', 'The endpoint has no latest block.')
-}
+export class RegistrySync {
+  readonly #options: SyncOptions & Required<Pick<SyncOptions, keyof typeof defaults>>
+  readonly #repair: Repair
+  readonly #recent: RecentBlocks
+  /** A range has this many blocks, so that it takes some seconds. */
+  #rangeWidth: number
+  #behindRounds = 0
+  #draft: Draft | undefined
+  /** This draft came from another edge, and is checked before it is used. */
+  #unchecked: Draft | undefined
 
-/**
- * Reads from the block after the target's head up to `latest`. Returns false if the chain changed meanwhile. `notify`
- * is called with the changes.
- */
-async function readUpTo(
-  options: SyncOptions & Required<Pick<SyncOptions, keyof typeof defaults>>,
-  { range, recent }: { range: RangeWidth; recent: RecentBlocks },
-  target: Registry,
-  latest: Header,
-  notify: (changes: readonly Changes[]) => void,
-): Promise<boolean> {
-  const recentFrom = latest.number - options.depthMax + 1
-  const next = (): number => (target.head()?.number ?? options.deployedAtBlock - 1) + 1
-  while (next() < recentFrom) {
-    const [from, startedAt] = [next(), options.now()]
-    const to = Math.min(from + range.width() - 1, recentFrom - 1)
-    const changes = await readRange(options, target, from, to)
-    if (changes === undefined) {
-      range.hadTooMany(to - from + 1)
-      continue
-    }
-    notify(changes)
-    if (target.head()?.number !== to) return false
-    range.took(options.now() - startedAt)
-    await options.onRange({ block: to, latest: latest.number })
+  constructor(options: SyncOptions) {
+    this.#options = { ...defaults, ...options }
+    this.#repair = new Repair(options)
+    this.#recent = new RecentBlocks(this.#options)
+    this.#rangeWidth = Math.min(firstRange, this.#options.rangeMax)
+    this.#draft = options.draft
   }
-  await recent.read(target, latest, next(), notify)
-  return target.head()?.hash === latest.hash
-}
 
-export function createSync(given: SyncOptions): Sync {
-  const options = { ...defaults, ...given }
-  const { chain, registry } = options
-  const repair = createRepair(options)
-  const drafts = createDrafts(options)
-  const readers = { range: createRangeWidth(options.rangeMax), recent: new RecentBlocks(options) }
-  const isBehind = createBehindCheck(options)
-  const notify = (target: Registry, changes: readonly Changes[]): void => {
-    for (const one of changes) repair.note(one.gaps)
-    if (options.onBlock !== undefined) changes.forEach(options.onBlock)
-    if (target !== registry) return // readers do not use an incomplete table
-    for (const one of changes) if (one.labels.length > 0 || one.edges || one.claims) options.onChanges?.(one)
+  /** Returns the registry that is being filled and serves nobody yet, unless it still has to be checked. */
+  draft(): Draft | undefined {
+    return this.#draft === this.#unchecked ? undefined : this.#draft
+  }
+
+  /** Returns `level` if the registry has the newest block, and `moved` if the chain changed meanwhile. */
+  async round(): Promise<'level' | 'moved'> {
+    const { chain, registry, deployedAtBlock } = this.#options
+    const latest = await chain.block('latest')
+    if (!latest) throw new Fault('chain/unreachable', 'The endpoint has no latest block.')
+    this.#options.onLatest?.(latest)
+    if (!this.#draft && (registry.head()?.hash === latest.hash || this.#isBehind(latest))) return 'level'
+    if (latest.number < deployedAtBlock)
+      throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
+    const target = await this.#prepare(latest)
+    const isLevel = await this.#readUpTo(target, latest).catch(async error => {
+      if (isPruned(error) && (await this.#takeOver())) return false
+      throw error
+    })
+    if ((await this.#readMissingLogs(target, latest)) || !isLevel) return 'moved'
+    if (this.#draft && !(await this.#install(this.#draft, latest))) return 'moved'
+    this.#repair.level()
+    return 'level'
+  }
+
+  /** One of many nodes behind a URL may only know fewer blocks of the same chain. Then nothing is undone. */
+  #isBehind(latest: Header): boolean {
+    const { registry, behindMax } = this.#options
+    const isLower = latest.number < (registry.head()?.number ?? 0)
+    // Of a range, the registry knows only the blocks with logs and the last one.
+    const nearest = isLower ? registry.known().find(({ number }) => number <= latest.number) : undefined
+    const mayFit = nearest !== undefined && (nearest.number < latest.number || nearest.hash === latest.hash)
+    this.#behindRounds = mayFit ? this.#behindRounds + 1 : 0
+    return mayFit && this.#behindRounds <= behindMax
   }
 
   /** Returns the registry to fill, rewound to the common ancestor. */
-  const prepare = async (latest: Header): Promise<Registry> => {
-    const target = drafts.current() ?? registry
-    if (target.head()) {
-      const ancestor = await commonAncestor(chain, target, latest)
-      const undone = ancestor === undefined ? undefined : target.rewindTo(ancestor)
-      if (undone) {
-        notify(target, [undone])
-        return target
-      }
-    }
-    const begun = await drafts.begin()
-    return begun.head() === undefined ? begun : prepare(latest)
+  async #prepare(latest: Header): Promise<Registry> {
+    const target = this.#draft ?? this.#options.registry
+    const ancestor = await commonAncestor(this.#options.chain, target, latest)
+    if (ancestor !== undefined && this.#rewind(target, ancestor)) return target
+    const begun = await this.#beginDraft()
+    return begun.head() === undefined ? begun : this.#prepare(latest)
   }
 
-  /** Reads missing logs again, as far back as necessary; false if nothing more can be done. */
-  const readMissingLogs = async (target: Registry, latest: Header): Promise<boolean> => {
-    const action = repair.nextAction(latest.number)
+  /** Reads the blocks after the target's head. Returns false if the chain changed meanwhile. */
+  async #readUpTo(target: Registry, latest: Header): Promise<boolean> {
+    const { depthMax, deployedAtBlock, rangeMax, now, onRange } = this.#options
+    const recentFrom = latest.number - depthMax + 1
+    const next = (): number => (target.head()?.number ?? deployedAtBlock - 1) + 1
+    while (next() < recentFrom) {
+      const [from, startedAt] = [next(), now()]
+      const to = Math.min(from + this.#rangeWidth - 1, recentFrom - 1)
+      try {
+        await this.#readRange(target, from, to)
+      } catch (error) {
+        if (!isFault(error, 'bytes/too-large') || from === to) throw error
+        this.#rangeWidth = Math.ceil((to - from + 1) / 2)
+        continue
+      }
+      if (target.head()?.number !== to) return false
+      const tookMs = now() - startedAt
+      if (tookMs < rangeMsMin) this.#rangeWidth = Math.min(2 * this.#rangeWidth, rangeMax)
+      else if (tookMs > rangeMsMax) this.#rangeWidth = Math.ceil(this.#rangeWidth / 2)
+      await onRange({ block: to, latest: latest.number })
+    }
+    await this.#recent.read(target, latest, next(), changes => this.#notify(target, changes))
+    return target.head()?.hash === latest.hash
+  }
+
+  /** Applies old blocks, if both ends of the range are the same before and after reading their logs. */
+  async #readRange(target: Registry, from: number, to: number): Promise<void> {
+    const { chain, addresses } = this.#options
+    const before = target.head()
+    const last = await chain.block(to)
+    if (last?.number !== to) return
+    const logs = await chain.logsBetween(from, to, addresses)
+    if (logs.some(({ blockNumber }) => blockNumber < from || blockNumber > to))
+      throw new Fault('bytes/malformed', 'The endpoint answered with logs of other blocks.')
+    const [isLast, isBefore] = await Promise.all([holds(chain, last), !before || holds(chain, before)])
+    if (isLast && isBefore) this.#notify(target, applyRange(target, last, logs))
+  }
+
+  /** Prepares to read missing logs again, as far back as necessary. Returns false if nothing more can be done. */
+  async #readMissingLogs(target: Registry, latest: Header): Promise<boolean> {
+    const action = this.#repair.nextAction(latest.number)
     if (action === 'none') return false
     const floor = target.known().at(-1)
-    const undone = action === 'reread' && floor ? target.rewindTo(floor.number) : undefined
-    if (undone) notify(target, [undone])
-    else {
-      await drafts.begin()
-    }
+    if (!(action === 'reread' && floor && this.#rewind(target, floor.number))) await this.#beginDraft()
     return true
   }
 
-  return {
-    draft: drafts.checked,
-    async round() {
-      const latest = await latestOf(chain)
-      if (!drafts.current() && (registry.head()?.hash === latest.hash || isBehind(latest))) return 'level'
-      if (latest.number < options.deployedAtBlock) {
-        throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
-      }
-      const target = await prepare(latest)
-      const isLevel = await readUpTo(options, readers, target, latest, changes =>
-        notify(target, changes),
-      ).catch(async error => {
-        if (isPruned(error) && (await drafts.takeOver())) return false
-        throw error
-      })
-      if (await readMissingLogs(target, latest)) return 'moved'
-      if (!isLevel) return 'moved'
-      if (drafts.current()) {
-        const changes = await drafts.install(latest)
-        if (changes === undefined) return 'moved'
-        notify(registry, [changes])
-      }
-      repair.level()
-      return 'level'
-    },
+  /** Returns false if the journal is too short. */
+  #rewind(target: Registry, number: number): boolean {
+    const undone = target.rewindTo(number)
+    if (undone) this.#notify(target, [undone])
+    return undone !== undefined
+  }
+
+  async #beginDraft(): Promise<Draft> {
+    const { registry, confirm, confirmHistory } = this.#options
+    await confirm()
+    const offered = registry.head() === undefined ? await this.#takeOver() : undefined
+    if (offered !== undefined) return offered
+    await confirmHistory?.()
+    return (this.#draft = registry.draft())
+  }
+
+  /** Returns undefined if no edge offers a registry. */
+  async #takeOver(): Promise<Draft | undefined> {
+    const offered = await this.#options.snapshots?.next(this.#options.registry.draft())
+    if (offered !== undefined) this.#draft = this.#unchecked = offered
+    return offered
+  }
+
+  /** Puts the draft in use. Returns false if it came from another edge and is false. */
+  async #install(draft: Draft, latest: Header): Promise<boolean> {
+    const { registry, snapshots } = this.#options
+    // The contracts never forget a name.
+    const isTrue =
+      draft !== this.#unchecked ||
+      (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest)))
+    this.#draft = this.#unchecked = undefined
+    if (isTrue) this.#notify(registry, [draft.install()])
+    return isTrue
+  }
+
+  #notify(target: Registry, changes: readonly Changes[]): void {
+    const { registry, onBlock, onChanges } = this.#options
+    for (const one of changes) {
+      this.#repair.note(one.gaps)
+      onBlock?.(one)
+    }
+    // Readers do not use an incomplete table.
+    if (target !== registry) return
+    for (const one of changes) if (one.labels.length > 0 || one.edges || one.claims) onChanges?.(one)
   }
 }

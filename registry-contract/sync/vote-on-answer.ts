@@ -25,37 +25,46 @@ export interface EndpointStatus {
 
 export interface VotingOptions<Endpoint> {
   readonly endpoints: readonly Endpoint[]
-  /** This many endpoints must agree. */
-  readonly need: number
-  /** One of two endpoints decides alone while the other is silent or far behind. */
-  readonly isOneEnough?: boolean
+  /** This many endpoints must agree. The default is a majority, with the special case of two. */
+  readonly need?: number | undefined
   readonly now: () => number
   /** It is called when an endpoint starts to lie, lag or be silent, and once a minute while that lasts. */
-  readonly onWarning: (host: string, what: string) => void
+  readonly onWarning?: ((host: string, what: string) => void) | undefined
   /** An endpoint that does not answer is paused for at most this long. */
-  readonly pauseMsMax: number
+  readonly pauseMsMax?: number | undefined
 }
 
+const pauseMsMaxDefault = 30_000
 const pauseMsMin = 500
 const badNameMs = 60_000
 /** Pending requests of an endpoint; with more, it counts as silent. */
 const pendingMax = 32
 
-export interface Member<Endpoint> {
+class Member<Endpoint> {
   readonly endpoint: Endpoint
-  state: EndpointState
+  state: EndpointState = 'unknown'
   what: string | undefined
-  height: number
-  answeredAt: number
-  pending: number
-  failures: number
-  pausedUntil: number
+  height = -1
+  answeredAt = Number.NEGATIVE_INFINITY
+  pending = 0
+  failures = 0
+  pausedUntil = Number.NEGATIVE_INFINITY
   /** The endpoint answers with an old state of the chain. */
-  isStale: boolean
-  markedAt: number
+  isStale = false
+  markedAt = Number.NEGATIVE_INFINITY
   /** The last warning was about this state. */
   warned: EndpointState | undefined
-  warnedAt: number
+  warnedAt = Number.NEGATIVE_INFINITY
+
+  constructor(endpoint: Endpoint) {
+    this.endpoint = endpoint
+  }
+
+  answered(now: number): void {
+    this.answeredAt = now
+    this.failures = 0
+    this.pausedUntil = Number.NEGATIVE_INFINITY
+  }
 }
 
 /** One vote: an answer or a Fault. */
@@ -72,25 +81,6 @@ export interface Count<Endpoint, Answer, Result> {
   readonly what: string
 }
 
-function createMember<Endpoint>(endpoint: Endpoint): Member<Endpoint> {
-  const never = Number.NEGATIVE_INFINITY
-  return {
-    endpoint,
-    state: 'unknown',
-    what: undefined,
-    height: -1,
-    answeredAt: never,
-    pending: 0,
-    failures: 0,
-    pausedUntil: never,
-    isStale: false,
-    markedAt: never,
-    warned: undefined,
-    warnedAt: never,
-  }
-}
-
-/** The Fault for a request without a quorum. */
 function disagreement<E, A>(what: string, need: number, votes: readonly Vote<E, A>[]): Fault {
   const faults = votes.flatMap(vote => ('fault' in vote ? [vote.fault] : []))
   const tooLarge = faults.find(fault => fault.code === 'bytes/too-large')
@@ -104,137 +94,125 @@ function disagreement<E, A>(what: string, need: number, votes: readonly Vote<E, 
   })
 }
 
-/** The state of each endpoint. */
-function createMembers<Endpoint extends { readonly host: string }>(options: VotingOptions<Endpoint>) {
-  const { now, onWarning, isOneEnough = false } = options
-  const members = options.endpoints.map(endpoint => createMember(endpoint))
-  const mark = (member: Member<Endpoint>, state: EndpointState, what?: string): void => {
-    const hasBadName = member.state === 'lying' && now() - member.markedAt < badNameMs
-    if (state === 'good' && (hasBadName || member.isStale)) return
-    member.state = state
-    member.what = what
-    member.markedAt = now()
-    if (what === undefined || (member.warned === state && now() - member.warnedAt < badNameMs)) return
-    member.warned = state
-    member.warnedAt = now()
-    onWarning(member.endpoint.host, what)
+export class Voting<Endpoint extends { readonly host: string }> {
+  readonly members: readonly Member<Endpoint>[]
+  readonly need: number
+  /** One of two endpoints decides alone while the other is silent or far behind. */
+  readonly isOneEnough: boolean
+  readonly #options: VotingOptions<Endpoint>
+
+  constructor(options: VotingOptions<Endpoint>) {
+    const { endpoints, need } = options
+    this.members = endpoints.map(endpoint => new Member(endpoint))
+    this.need = need ?? Math.floor(endpoints.length / 2) + 1
+    this.isOneEnough = endpoints.length === 2 && need === undefined
+    this.#options = options
   }
-  return {
-    members,
-    mark,
-    /** Returns the endpoints that are not paused, or all if those are too few. */
-    awake(): readonly Member<Endpoint>[] {
-      const awake = members.filter(one => one.pausedUntil <= now() && one.pending < pendingMax)
-      return awake.length >= (isOneEnough ? 1 : options.need) ? awake : members
-    },
-    answered(member: Member<Endpoint>): void {
-      member.answeredAt = now()
-      member.failures = 0
-      member.pausedUntil = Number.NEGATIVE_INFINITY
-    },
-    failed(member: Member<Endpoint>, fault: Fault): void {
-      mark(member, fault.code === 'bytes/malformed' ? 'lying' : 'silent', fault.message)
-      const pauseMs = Math.min(pauseMsMin * 2 ** Math.min(member.failures++, 10), options.pauseMsMax)
-      member.pausedUntil = now() + pauseMs
-    },
-  }
-}
-
-/** The votes that count, how many are still to come, and how many must agree. */
-function countedVotes<Endpoint, A>(
-  { need, isOneEnough }: VotingOptions<Endpoint>,
-  votes: readonly Vote<Endpoint, A>[],
-  queried: readonly Member<Endpoint>[],
-  trusted: readonly Member<Endpoint>[],
-): { valid: readonly Vote<Endpoint, A>[]; open: number; needed: number } {
-  const open = queried.length - votes.length
-  if (!isOneEnough) return { valid: votes, open, needed: need }
-  const answers = votes.filter(vote => 'key' in vote)
-  const alone = answers.find(({ member }) => trusted.length === 1 && member === trusted[0])
-  if (alone !== undefined) return { valid: [alone], open: 0, needed: 1 }
-  const isOtherSilent = !votes.some(vote => 'fault' in vote && vote.fault.code === 'bytes/too-large')
-  return { valid: votes, open, needed: open === 0 && answers.length === 1 && isOtherSilent ? 1 : need }
-}
-
-export function createVoting<Endpoint extends { readonly host: string }>(options: VotingOptions<Endpoint>) {
-  const { need } = options
-  const memberStates = createMembers(options)
-  type Request<Answer> = (endpoint: Endpoint) => Promise<Answer>
-
-  const cast = async <A>(
-    member: Member<Endpoint>,
-    send: Request<A>,
-    keyOf: (answer: A) => string,
-  ): Promise<Vote<Endpoint, A>> => {
-    member.pending++
-    try {
-      const answer = await send(member.endpoint)
-      memberStates.answered(member)
-      // A single endpoint needs no comparison.
-      return { member, key: options.endpoints.length === 1 ? '' : keyOf(answer), answer }
-    } catch (error) {
-      if (!isFault(error)) throw error
-      // An endpoint that finds an answer too large is healthy; the caller will request less.
-      if (error.code === 'bytes/too-large') memberStates.answered(member)
-      else memberStates.failed(member, error)
-      return { member, fault: error }
-    } finally {
-      member.pending--
-    }
-  }
-
-  /** Sends a request to all active endpoints; rejects with a Fault if their votes are not sufficient. */
-  const poll = <A, R>(
-    request: Request<A>,
-    keyOf: (answer: A) => string,
-    count: Count<Endpoint, A, R>,
-  ): Promise<R> =>
-    new Promise((resolve, reject) => {
-      const votes: Vote<Endpoint, A>[] = []
-      const queried = memberStates.awake()
-      const trusted = queried.filter(({ failures, isStale }) => failures === 0 && !isStale)
-      let result: R | undefined
-      const take = (vote: Vote<Endpoint, A>): void => {
-        if (result !== undefined) {
-          count.late(vote, result)
-          return
-        }
-        votes.push(vote)
-        const { valid, open, needed } = countedVotes(options, votes, queried, trusted)
-        result = count.enough(valid, open, needed)
-        if (result !== undefined) resolve(result)
-        else if (votes.length === queried.length) reject(disagreement(count.what, need, votes))
-      }
-      for (const member of queried) cast(member, request, keyOf).then(take).catch(reject)
-    })
 
   /**
    * Returns the answer that `need` endpoints agree on. `what` completes "must agree on …". An endpoint whose other
    * answer `isExcused` accepts is outvoted, but not marked as lying.
    */
-  const vote = async <A>(
+  async vote<A>(
     what: string,
-    request: Request<A>,
-    keyOf: (answer: A) => string,
+    request: (endpoint: Endpoint) => Promise<A>,
+    keyOf: (answer: A) => string = String,
     isExcused: (answer: A) => boolean = () => false,
-  ): Promise<A> => {
+  ): Promise<A> {
     type Answered = { readonly key: string; readonly answer: A }
     const compare = (vote: Vote<Endpoint, A>, { key }: Answered): void => {
       if ('fault' in vote) return
-      const { member } = vote
-      if (vote.key === key) memberStates.mark(member, 'good')
-      else if (!isExcused(vote.answer)) {
-        memberStates.mark(member, 'lying', `it disagrees with the others about ${what}`)
-      }
+      if (vote.key === key) this.mark(vote.member, 'good')
+      else if (!isExcused(vote.answer))
+        this.mark(vote.member, 'lying', `it disagrees with the others about ${what}`)
     }
     const enough = (votes: readonly Vote<Endpoint, A>[], _: number, needed: number): Answered | undefined => {
-      const answered = votes.flatMap(vote => ('key' in vote ? [vote] : []))
+      const answered = votes.filter(vote => 'key' in vote)
       const found = answered.find(one => answered.filter(other => other.key === one.key).length >= needed)
       if (found) for (const vote of votes) compare(vote, found)
       return found
     }
-    return (await poll(request, keyOf, { enough, late: compare, what })).answer
+    return (await this.poll(request, keyOf, { enough, late: compare, what })).answer
   }
 
-  return { ...memberStates, poll, vote }
+  /** Sends a request to all active endpoints. It rejects with a Fault if their votes are not sufficient. */
+  poll<A, R>(
+    request: (endpoint: Endpoint) => Promise<A>,
+    keyOf: (answer: A) => string,
+    count: Count<Endpoint, A, R>,
+  ): Promise<R> {
+    const { promise, resolve, reject } = Promise.withResolvers<R>()
+    const votes: Vote<Endpoint, A>[] = []
+    const queried = this.#awake()
+    const trusted = queried.filter(({ failures, isStale }) => failures === 0 && !isStale)
+    const decide = (): R | undefined => {
+      const open = queried.length - votes.length
+      if (!this.isOneEnough) return count.enough(votes, open, this.need)
+      const answers = votes.filter(vote => 'key' in vote)
+      const alone = answers.find(({ member }) => trusted.length === 1 && member === trusted[0])
+      if (alone !== undefined) return count.enough([alone], 0, 1)
+      const isOtherSilent = !votes.some(vote => 'fault' in vote && vote.fault.code === 'bytes/too-large')
+      return count.enough(votes, open, open === 0 && answers.length === 1 && isOtherSilent ? 1 : this.need)
+    }
+    let result: R | undefined
+    const take = (vote: Vote<Endpoint, A>): void => {
+      if (result !== undefined) {
+        count.late(vote, result)
+        return
+      }
+      votes.push(vote)
+      result = decide()
+      if (result !== undefined) resolve(result)
+      else if (votes.length === queried.length) reject(disagreement(count.what, this.need, votes))
+    }
+    for (const member of queried) this.#cast(member, request, keyOf).then(take).catch(reject)
+    return promise
+  }
+
+  mark(member: Member<Endpoint>, state: EndpointState, what?: string): void {
+    const now = this.#options.now()
+    const hasBadName = member.state === 'lying' && now - member.markedAt < badNameMs
+    if (state === 'good' && (hasBadName || member.isStale)) return
+    member.state = state
+    member.what = what
+    member.markedAt = now
+    if (what === undefined || (member.warned === state && now - member.warnedAt < badNameMs)) return
+    member.warned = state
+    member.warnedAt = now
+    this.#options.onWarning?.(member.endpoint.host, what)
+  }
+
+  /** Returns the endpoints that are not paused, or all if those are too few. */
+  #awake(): readonly Member<Endpoint>[] {
+    const awake = this.members.filter(
+      one => one.pausedUntil <= this.#options.now() && one.pending < pendingMax,
+    )
+    return awake.length >= (this.isOneEnough ? 1 : this.need) ? awake : this.members
+  }
+
+  async #cast<A>(
+    member: Member<Endpoint>,
+    request: (endpoint: Endpoint) => Promise<A>,
+    keyOf: (answer: A) => string,
+  ): Promise<Vote<Endpoint, A>> {
+    const { now, pauseMsMax = pauseMsMaxDefault } = this.#options
+    member.pending++
+    try {
+      const answer = await request(member.endpoint)
+      member.answered(now())
+      // A single endpoint needs no comparison.
+      return { member, key: this.members.length === 1 ? '' : keyOf(answer), answer }
+    } catch (fault) {
+      if (!isFault(fault)) throw fault
+      // An endpoint that finds an answer too large is healthy; the caller will request less.
+      if (fault.code === 'bytes/too-large') member.answered(now())
+      else {
+        this.mark(member, fault.code === 'bytes/malformed' ? 'lying' : 'silent', fault.message)
+        member.pausedUntil = now() + Math.min(pauseMsMin * 2 ** Math.min(member.failures++, 10), pauseMsMax)
+      }
+      return { member, fault }
+    } finally {
+      member.pending--
+    }
+  }
 }

@@ -1,8 +1,8 @@
 // Statements that edges sign, and the evidence in them, against the contract on a local chain.
 
-import { secp256k1 } from '@noble/curves/secp256k1.js'
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { SigningKey, sha256 } from 'ethers/crypto'
 import { fromHex } from '../../base/bytes.ts'
 import { deploymentPresets } from '../deployment/parameters.ts'

@@ -1,6 +1,5 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
-import { type SendingOptions, type Step, sendSteps } from '../wallet/send-steps.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
@@ -21,8 +20,11 @@ import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, durationText, printJson, quiet, type Terminal } from '../../terminal.ts'
 import { confirmAccessChange } from '../confirm-access-change.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
+import { type SendingOptions, type Step, sendSteps } from '../wallet/send-steps.ts'
 import { warnOfSource } from '../warn-of-source.ts'
 import { hashOf } from './parse-contenthash.ts'
+
+export type NameOptions = SendingOptions
 
 interface NameSession {
   readonly chain: OpenChain
@@ -37,7 +39,7 @@ interface NameSession {
 type Outcome = Receipt | undefined
 
 /** With --print alone, a command acts for the owner of the name, if there is one. */
-async function ownerToPrintFor(options: SendingOptions, label: string): Promise<string | undefined> {
+async function ownerToPrintFor(options: NameOptions, label: string): Promise<string | undefined> {
   if (!options.print || options.account !== undefined) return options.account
   await using chain = await openChainFor(options)
   const { owner, expiresAt } = await readName(chain.reader, chain.addresses, label)
@@ -47,7 +49,7 @@ async function ownerToPrintFor(options: SendingOptions, label: string): Promise<
 /** Opens what every command needs, and closes it. The label is validated before the passphrase is requested. */
 async function withSession(
   typed: string,
-  options: SendingOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
+  options: NameOptions & { readonly changesAccess?: boolean; readonly isNew?: boolean },
   action: (session: NameSession) => Promise<Outcome>,
 ): Promise<void> {
   const name = await normalizeLabel(typed)
@@ -90,7 +92,7 @@ function yearsText(years: number): string {
 
 export async function nameRegister(
   typed: string,
-  options: SendingOptions & { years: number; content?: string; force: boolean },
+  options: NameOptions & { years: number; content?: string; force: boolean },
 ): Promise<void> {
   const { years } = options
   const contenthash = options.content === undefined ? '0x' : hashOf(options.content, '--content')
@@ -128,13 +130,17 @@ export async function nameRegister(
   })
 }
 
-async function carryOut({ wallet, registrar }: NameSession, steps: readonly Step[], options: SendingOptions): Promise<Outcome> {
+async function carryOut(
+  { wallet, registrar }: NameSession,
+  steps: readonly Step[],
+  options: NameOptions,
+): Promise<Outcome> {
   return (await sendSteps(wallet, steps, options, await registrar.payment.balance())).at(-1)
 }
 
 export async function nameRenew(
   typed: string,
-  options: SendingOptions & { years: number; within?: number },
+  options: NameOptions & { years: number; within?: number },
 ): Promise<void> {
   const { years, within } = options
   await withSession(typed, options, async session => {
@@ -174,7 +180,7 @@ function termOr(error: unknown, label: string): unknown {
   })
 }
 
-export async function nameTransfer(typed: string, toTyped: string, options: SendingOptions): Promise<void> {
+export async function nameTransfer(typed: string, toTyped: string, options: NameOptions): Promise<void> {
   const to = requireAddress(toTyped, 'an address')
   await withSession(typed, { ...options, changesAccess: true }, async session => {
     const { label } = session.name
@@ -222,7 +228,7 @@ async function warnIfUnserved(chain: OpenChain, contenthash: string): Promise<vo
   }
 }
 
-interface SetOptions extends SendingOptions {
+interface SetOptions extends NameOptions {
   force: boolean
   makePublic?: boolean
   content?: string

@@ -1,6 +1,5 @@
 // `inxt wallet send`: sends INXT or ETH to another account.
 
-import { type SendingOptions, sendSteps } from './send-steps.ts'
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import { amountText, parseAmount } from '../../../base/text/token-amount.ts'
@@ -10,6 +9,7 @@ import type { Call } from '../../../registry-contract/io/wallet/contract-reader.
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { requireAddress } from './parse-address.ts'
+import { type SendingOptions, sendSteps } from './send-steps.ts'
 
 const calls = new Interface(tokenCalls)
 
@@ -30,7 +30,11 @@ export function requireAmount(text: string): bigint {
   })
 }
 
-export async function walletSend(recipient: string, amount: string, options: SendingOptions & { currency: 'inxt' | 'eth' }): Promise<void> {
+export async function walletSend(
+  recipient: string,
+  amount: string,
+  options: SendingOptions & { currency: 'inxt' | 'eth' },
+): Promise<void> {
   const { currency } = options
   const to = requireAddress(recipient, 'an address')
   const wei = requireAmount(amount)

@@ -118,15 +118,6 @@ function createStateWriter(rpc: Rpc, file: string): () => Promise<void> {
   }
 }
 
-/** Wraps `keep` so that it reports Faults instead of throwing them. */
-function withFaultsReported(keep: () => Promise<void>, report: (fault: Fault) => void): () => Promise<void> {
-  return () =>
-    keep().catch(error => {
-      if (!isFault(error)) throw error
-      report(error)
-    })
-}
-
 async function keepUntil(signal: AbortSignal, intervalMs: number, keep: () => Promise<void>): Promise<void> {
   let pauseMs = intervalMs
   while (!signal.aborted) {
@@ -179,7 +170,11 @@ export async function startAnvil(given: AnvilOptions): Promise<Anvil> {
     throw error
   }
 
-  const writeState = withFaultsReported(keep, options.onFault ?? (() => {}))
+  const writeState = (): Promise<void> =>
+    keep().catch(error => {
+      if (!isFault(error)) throw error
+      options.onFault?.(error)
+    })
   const keeping = keepUntil(over.signal, options.stateIntervalMs, writeState)
   exited.then(() => over.abort())
   let stopped: Promise<void> | undefined

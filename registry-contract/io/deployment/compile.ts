@@ -13,7 +13,7 @@ import { createRequire } from 'node:module'
 import { join, posix } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { contractNames } from '../../deployment/contract-addresses.ts'
 
@@ -148,10 +148,6 @@ export async function compileContracts(cacheFolder = artifactsCache): Promise<Ar
 
   const artifacts = artifactsOf(await Promise.all(inputs.map(runCompiler)))
   // If the folder cannot be written, the next start compiles again.
-  await writeWhole(file, JSON.stringify(artifacts)).catch(onlyFault)
+  await writeWhole(file, JSON.stringify(artifacts)).catch(withoutFault)
   return artifacts
-}
-
-function onlyFault(error: unknown): void {
-  if (!isFault(error)) throw error
 }

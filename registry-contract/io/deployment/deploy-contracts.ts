@@ -28,10 +28,10 @@ import {
 } from '../../deployment/parameters.ts'
 import { type Created, planSteps, type Step } from '../../deployment/plan-deployment.ts'
 import { nodeOf } from '../../names/label.ts'
-import { parseQuantity } from '../../sync/parse-answers.ts'
 import { createChain } from '../chain-endpoint.ts'
 import { createViewCaller } from '../contract-call.ts'
 import type { Rpc } from '../json-rpc.ts'
+import { nonceOf } from '../wallet/contract-reader.ts'
 import type { GasPrice, Wallet } from '../wallet/wallet.ts'
 import type { Artifacts } from './compile.ts'
 import { readAddresses } from './read-contract-addresses.ts'
@@ -137,12 +137,7 @@ const pendingPauseMs = 1000
 /** Waits for transactions of the deployer that are not in a block yet. Fault `chain/unreachable` after five minutes. */
 async function awaitPending(rpc: Rpc, wallet: Wallet): Promise<void> {
   const endsAt = realClock.now() + pendingMs
-  for (;;) {
-    const mined = parseQuantity(
-      await rpc.call('eth_getTransactionCount', [wallet.address, 'latest']),
-      'nonce',
-    )
-    if (mined >= (await wallet.nonce())) return
+  while ((await nonceOf(rpc, wallet.address, 'latest')) < (await wallet.nonce())) {
     if (realClock.now() > endsAt)
       throw new Fault(
         'chain/unreachable',

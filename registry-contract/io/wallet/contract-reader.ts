@@ -53,6 +53,15 @@ export function revertOf(error: unknown): Revert | undefined {
   return isFault(error, 'chain/reverted') ? (error.cause as Revert | undefined) : undefined
 }
 
+/** Returns the number of transactions of an account, which is the nonce of its next one. */
+export async function nonceOf(
+  rpc: Rpc,
+  address: string,
+  at: 'latest' | 'pending' = 'pending',
+): Promise<number> {
+  return parseQuantity(await rpc.call('eth_getTransactionCount', [address, at]), 'nonce')
+}
+
 export function createReader({ rpc, chainId, address = zeroAddress }: ReaderOptions): Reader {
   const from = address
   return {

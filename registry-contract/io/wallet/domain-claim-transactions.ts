@@ -13,12 +13,12 @@ import { claimCalls } from '../../deployment/contract-functions.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
 import type { ClaimEntry } from '../../names/domain-claims.ts'
 import { domainHash, tokenOf } from '../../names/domain-claims.ts'
-import type { Source } from '../../names/event-signatures.ts'
+import { followedContracts, type Source } from '../../names/event-signatures.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
-import { type MinedLog, parseQuantity } from '../../sync/parse-answers.ts'
+import type { MinedLog } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { logsOf } from '../name-history.ts'
+import { logsSince } from '../name-history.ts'
 import type { Call, Reader } from './contract-reader.ts'
 
 const claims = new Interface(claimCalls)
@@ -111,18 +111,8 @@ export async function edgesOn(rpc: Rpc, addresses: Addresses): Promise<Registere
 }
 
 /** Applies logs of any blocks as if they were in one. */
-function registryOf({ chainId, suffixNode, contracts }: Addresses, logs: MinedLog[]): Registry {
-  const { NameRegistry, NameRegistrar, EdgeRegistry, DomainClaims } = contracts
-  const registry = createRegistry({
-    chainId,
-    suffixNode,
-    contracts: {
-      NameRegistry: NameRegistry.address,
-      NameRegistrar: NameRegistrar.address,
-      EdgeRegistry: EdgeRegistry.address,
-      DomainClaims: DomainClaims.address,
-    },
-  })
+function registryOf(addresses: Addresses, logs: MinedLog[]): Registry {
+  const registry = createRegistry(followedContracts(addresses))
   logs.sort((a, b) => a.blockNumber - b.blockNumber || a.blockIndex - b.blockIndex)
   registry.apply({ number: 1, hash: '', parentHash: '', logs })
   return registry
@@ -135,7 +125,6 @@ export async function logsFrom(
   topics: readonly (string | null)[],
 ): Promise<MinedLog[]> {
   const { address } = contracts[source]
-  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-  const logs = await logsOf(rpc, { address, topics }, Math.min(deployedAtBlock, height), height)
+  const logs = await logsSince(rpc, { address, topics }, deployedAtBlock)
   return logs.filter(log => log.address === address)
 }

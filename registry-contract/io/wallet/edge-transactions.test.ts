@@ -4,7 +4,10 @@ import { Interface } from 'ethers/abi'
 import { fromHex } from '../../../base/bytes.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createEdgeKey } from '../../names/testing-edge-keys.ts'
+import { createChain } from '../chain-endpoint.ts'
 import { type Devchain, startDevchain } from '../deployment/testing-chain.ts'
+import { followChain } from '../follow-chain.ts'
+import { EdgeSnapshots } from '../registry-from-edge.ts'
 import { createEdgeTransactions, type EdgeTransactions, signOwner } from './edge-transactions.ts'
 import { expectFault } from './testing-faults.ts'
 import type { Wallet } from './wallet.ts'
@@ -83,6 +86,22 @@ describe('operator', () => {
     )
     const poor = await chain.operator(9)
     await expectFault(poor.registerEdge(place, sign), 'wallet/empty', /has 0 INXT; this costs 100 INXT/)
+  })
+
+  test('the registry of another edge cannot bring back an edge that has left', async () => {
+    const { rpc, addresses } = chain
+    const left = createEdgeKey(0xe3)
+    await operator.registerEdge({ ...place, peerKey: left.peerKey }, bytes => fromHex(left.sign(bytes))!)
+    const follower = await followChain({ rpc, addresses })
+    await follower.caughtUp(30_000)
+    await follower.stop()
+    const draft = follower.registry.draft()
+    draft.restore(Buffer.concat([...follower.registry.checkpoint()]))
+    const snapshots = new EdgeSnapshots({ endpoints: [rpc], addresses, edges: [] })
+    const isTrue = async () => snapshots.isTrue(draft, (await createChain(rpc).block('latest'))!)
+    assert.equal(await isTrue(), true)
+    await wallet.send(operator.calls.unbond(left.peerKey))
+    assert.equal(await isTrue(), false)
   })
 
   test('a stake that was taken is not paid again', async () => {

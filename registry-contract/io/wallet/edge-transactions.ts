@@ -9,6 +9,7 @@ import { Interface } from 'ethers/abi'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { parseIpv4 } from '../../../base/ip-address.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { edgeCalls, firstEdgeCalls, memberCalls } from '../../deployment/contract-functions.ts'
 import { ipv6Hex } from '../../names/edge-address.ts'
@@ -59,36 +60,16 @@ export interface EdgeState {
   readonly withdrawableAt: number
 }
 
-/** Faults: `chain/reverted`, `chain/unreachable`, `chain/mismatch`, `input/invalid`. */
-export interface EdgeTransactions {
-  readonly address: string
-  edgeState(peerKey: string): Promise<EdgeState>
-  /** Returns INXT wei. */
-  stakeMin(): Promise<bigint>
-  /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
-  registerEdge(place: EdgePlace, sign: SignByEdge, stake?: bigint): Promise<Receipt>
-  /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
-  registerFor(place: EdgePlace, operatorKey: string, proof: OwnerProof, stake?: bigint): Promise<Receipt>
-  readonly calls: EdgeCalls
-}
-
-/** Changes of the wallet's own entry that are one transaction each. */
-export interface EdgeCalls {
-  /** Removes the edge from the list; the stake can be withdrawn after the unbonding term. */
-  unbond(peerKey: string): Call
-  /** Puts the edge back on the list. The first deployment lacks this. */
-  rebond(peerKey: string): Call
-  withdraw(peerKey: string): Call
-}
+export type EdgeTransactions = ReturnType<typeof createEdgeTransactions>
 
 const present = new Interface(edgeCalls)
 const first = new Interface(firstEdgeCalls)
 
 function ipv4Bytes(address: string): string {
-  const parts = address.split('.').map(Number)
-  const fits = parts.length === 4 && parts.every(part => Number.isInteger(part) && part >= 0 && part <= 255)
-  if (!fits) throw new Fault('input/invalid', `${JSON.stringify(address)} is not an IPv4 address.`)
-  return `0x${parts.map(part => part.toString(16).padStart(2, '0')).join('')}`
+  const bytes = parseIpv4(address)
+  if (bytes === undefined)
+    throw new Fault('input/invalid', `${JSON.stringify(address)} is not an IPv4 address.`)
+  return `0x${toHex(bytes)}`
 }
 
 function requirePort(port: number): number {
@@ -130,23 +111,6 @@ export function memberEdgeCall(members: string, place: EdgePlace, proof: OwnerPr
   return { to: members, data: new Interface(memberCalls).encodeFunctionData('registerEdge', values) }
 }
 
-function createEdgeCalls({ format, contracts }: Addresses): EdgeCalls {
-  const to = contracts.EdgeRegistry.address
-  const call = (name: string, peerKey: string): Call => {
-    return { to, data: (format === 1 ? first : present).encodeFunctionData(name, [requireKey(peerKey)]) }
-  }
-  return {
-    unbond: peerKey => call('unbond', peerKey),
-    withdraw: peerKey => call('withdraw', peerKey),
-    rebond(peerKey) {
-      if (format !== 1) return call('rebond', peerKey)
-      throw new Fault('input/invalid', 'In these contracts leaving cannot be undone.', {
-        hint: 'Withdraw the stake when it is due, and register the edge again.',
-      })
-    },
-  }
-}
-
 /**
  * Replaces the key on the server, for an entry of the wallet; undefined if it is this key already. Not in the first
  * deployment.
@@ -176,11 +140,12 @@ function requireStake({ stake }: EdgeState): void {
   })
 }
 
+/** Its functions throw `chain/reverted`, `chain/unreachable`, `chain/mismatch` and `input/invalid`. */
 export function createEdgeTransactions({
   wallet,
   addresses,
   owner = addresses.builtIn?.members ?? wallet.address,
-}: EdgeTransactionsOptions): EdgeTransactions {
+}: EdgeTransactionsOptions) {
   const isFirst = addresses.format === 1
   const registry = isFirst ? first : present
   const to = addresses.contracts.EdgeRegistry.address
@@ -188,6 +153,7 @@ export function createEdgeTransactions({
   const payment = createPayment({ wallet, token: addresses.contracts.InxtToken.address })
   const spender = { address: to, calls: registry }
   const encode = (name: string, ...values: unknown[]): string => registry.encodeFunctionData(name, values)
+  const callFor = (name: string, peerKey: string): Call => ({ to, data: encode(name, requireKey(peerKey)) })
 
   const edgeState = async (peerKey: string): Promise<EdgeState> => {
     const key = requireKey(peerKey)
@@ -199,6 +165,7 @@ export function createEdgeTransactions({
       withdrawableAt: Number(edge.withdrawableAt) * 1000,
     }
   }
+  /** Returns INXT wei. */
   const stakeMin = async (): Promise<bigint> => {
     const [least] = await callView(to, registry, 'stakeMin')
     return BigInt(least)
@@ -214,15 +181,11 @@ export function createEdgeTransactions({
       : encode('setEndpoint', key, owner, endpoint)
     return wallet.send({ to, data })
   }
-  const registerFor: EdgeTransactions['registerFor'] = async (
-    place,
-    operatorKey,
-    { signedAt, signature },
-    stake = 0n,
-  ) => {
+  /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
+  const registerFor = async (place: EdgePlace, operatorKey: string, proof: OwnerProof, stake = 0n) => {
     const wanted = await wantedStake(stake)
     const words = [requireKey(place.peerKey), operatorKey, wallet.address, endpointOf(place)]
-    const call = encode('register', ...words, wanted, [signedAt, signature])
+    const call = encode('register', ...words, wanted, [proof.signedAt, proof.signature])
     return payment.pay(spender, [call], async () => wanted, `register ${JSON.stringify(place)} for ${owner}`)
   }
 
@@ -231,7 +194,8 @@ export function createEdgeTransactions({
     edgeState,
     stakeMin,
     registerFor,
-    async registerEdge(place, sign, stake = 0n) {
+    /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
+    async registerEdge(place: EdgePlace, sign: SignByEdge, stake = 0n): Promise<Receipt> {
       const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(place.peerKey)])
       if (owner !== wallet.address) {
         if (state.owner !== undefined) return update(place)
@@ -258,6 +222,17 @@ export function createEdgeTransactions({
       if (missing > 0n) await payment.pay(spender, [more], async () => missing)
       return update(place)
     },
-    calls: createEdgeCalls(addresses),
+    calls: {
+      /** Removes the edge from the list; the stake can be withdrawn after the unbonding term. */
+      unbond: (peerKey: string) => callFor('unbond', peerKey),
+      withdraw: (peerKey: string) => callFor('withdraw', peerKey),
+      /** Puts the edge back on the list. */
+      rebond(peerKey: string): Call {
+        if (!isFirst) return callFor('rebond', peerKey)
+        throw new Fault('input/invalid', 'In these contracts leaving cannot be undone.', {
+          hint: 'Withdraw the stake when it is due, and register the edge again.',
+        })
+      },
+    },
   }
 }

@@ -10,22 +10,7 @@ import type { Call } from './contract-reader.ts'
 import { approvalCall, type Payment, type Spender } from './pay-with-permit.ts'
 import type { Attempt, Wallet } from './wallet.ts'
 
-/** Ready to be estimated and sent. Faults: name/invalid, input/invalid. */
-export interface NameCalls {
-  /** The wallet pays, and the name may belong to somebody else. Also throws `wallet/empty`. */
-  renew(label: string, years: number): Promise<Call>
-  /** Returns an approval of the rent and the renewal, for an account that cannot sign a permit. */
-  approveAndRenew(label: string, years: number): Promise<Call[]>
-  /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. */
-  transfer(label: string, to: string): Promise<Call>
-  /** The hash follows EIP-1577 and has at most 128 bytes in hexadecimal. `0x` removes the content. */
-  setContenthash(label: string, contenthash: string): Promise<Call>
-  setZonehash(label: string, zonehash: string): Promise<Call>
-  /** The delegate may set the content, and in the first deployment also the zone. The zero address removes it. */
-  setDelegate(label: string, delegate: string): Promise<Call>
-  /** The delegate may set the zone. The first deployment has one delegate for both, so it throws `input/invalid`. */
-  setZoneDelegate(label: string, delegate: string): Promise<Call>
-}
+export type NameCalls = ReturnType<typeof createNameCalls>
 
 /** TERM_MAX of NameRegistry.sol, in years, and HASH_LENGTH_MAX of NameRecords.sol. */
 const yearsMax = 10
@@ -52,12 +37,8 @@ export function renewalAttempt({ to }: Call, label: string, years: number): Atte
   return { purpose: `${to} renew ${label} for ${years} years`, isPayment: true }
 }
 
-export function createNameCalls(
-  wallet: Wallet,
-  addresses: Addresses,
-  payment: Payment,
-  registrar: Spender,
-): NameCalls {
+/** The calls are ready to be estimated and sent. Faults: name/invalid, input/invalid. */
+export function createNameCalls(wallet: Wallet, addresses: Addresses, payment: Payment, registrar: Spender) {
   const callView = createViewCaller(wallet)
   const node = (label: string): string => childNode(addresses.suffixNode, requireLabel(label))
   const isFirst = addresses.format === 1
@@ -72,32 +53,37 @@ export function createNameCalls(
     return { data: registrar.calls.encodeFunctionData('renew', words), rent }
   }
   return {
-    async renew(label, years) {
+    /** The wallet pays, and the name may belong to somebody else. Also throws `wallet/empty`. */
+    async renew(label: string, years: number): Promise<Call> {
       const { data, rent } = await renewal(label, years)
       return { to: registrar.address, data: await payment.paying(registrar, [data], rent) }
     },
-    async approveAndRenew(label, years) {
+    /** Returns an approval of the rent and the renewal, for an account that cannot sign a permit. */
+    async approveAndRenew(label: string, years: number): Promise<Call[]> {
       const { data, rent } = await renewal(label, years)
       return [
         approvalCall(addresses.contracts.InxtToken.address, registrar.address, rent),
         { to: registrar.address, data },
       ]
     },
-    async transfer(label, to) {
+    /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. */
+    async transfer(label: string, to: string): Promise<Call> {
       const words = [wallet.address, requireHex(to, 'an address', 20, 20), node(label)]
       // In the first deployment the registrar is the ERC-721 contract.
       if (!isFirst) return toRegistry('safeTransferFrom', ...words)
       return { to: registrar.address, data: registrar.calls.encodeFunctionData('safeTransferFrom', words) }
     },
-    setContenthash: async (label, hash) =>
+    /** The hash follows EIP-1577 and has at most 128 bytes in hexadecimal. `0x` removes the content. */
+    setContenthash: async (label: string, hash: string) =>
       toRegistry('setContenthash', node(label), requireHash(hash, 'a content hash')),
-    setZonehash: async (label, hash) =>
+    setZonehash: async (label: string, hash: string) =>
       toRegistry('setZonehash', node(label), requireHash(hash, 'a zone hash')),
-    setDelegate: async (label, delegate) => {
+    /** The delegate may set the content, and in the first deployment also the zone. The zero address removes it. */
+    async setDelegate(label: string, delegate: string): Promise<Call> {
       const name = isFirst ? 'setDelegate' : 'setContentDelegate'
       return toRegistry(name, node(label), requireHex(delegate, 'an address', 20, 20))
     },
-    async setZoneDelegate(label, delegate) {
+    async setZoneDelegate(label: string, delegate: string): Promise<Call> {
       if (isFirst) throw new Fault('input/invalid', 'These contracts have one delegate for content and zone.')
       return toRegistry('setZoneDelegate', node(label), requireHex(delegate, 'an address', 20, 20))
     },

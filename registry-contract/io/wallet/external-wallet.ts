@@ -11,7 +11,7 @@ import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { quantity } from '../chain-endpoint.ts'
 import { viewsAt } from '../contract-signatures.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { type Call, createReader } from './contract-reader.ts'
+import { type Call, createReader, nonceOf } from './contract-reader.ts'
 import { estimateGas, readGasPrice } from './fees.ts'
 import { type Receipt, succeededReceipt, waitDefaults, waitForReceipt } from './transaction-receipt.ts'
 import type { TypedText, Wallet } from './wallet.ts'
@@ -78,13 +78,10 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     })
   }
 
-  const nextNonce = async (): Promise<number> =>
-    parseQuantity(await rpc.call('eth_getTransactionCount', [address, 'pending']), 'nonce')
-
   const send = async (call: Call): Promise<Receipt> => {
     const gas = await estimateGas(rpc, address, call)
     await selectChain()
-    const nonce = await nextNonce()
+    const nonce = await nonceOf(rpc, address)
     // As for a key in a file: a transaction in between may raise the gas of this one.
     const transaction = { from: address, ...call, gas: quantity(Math.ceil(gas * 1.2)) }
     const hash = parseData(await request('eth_sendTransaction', [transaction]), 'hash', { bytes: 32 })
@@ -117,7 +114,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     limitGasCost() {},
     estimate: call => estimateGas(rpc, address, call),
     gasPrice: () => readGasPrice(rpc, chainId),
-    nonce: nextNonce,
+    nonce: () => nonceOf(rpc, address),
     async sign(text) {
       const answer = await request('personal_sign', [`0x${toHex(utf8(text))}`, address])
       if (await isSignedBy(reader.address, text, `${answer}`, viewsAt(rpc))) return `${answer}`

@@ -10,6 +10,7 @@ import type { Rpc } from '../json-rpc.ts'
 import { nameHistory } from '../name-history.ts'
 import { readName } from '../read-name.ts'
 import { createReader, zeroAddress } from './contract-reader.ts'
+import { namesHeldBy } from './held-names.ts'
 import { NameTransactions, registrationGas } from './name-transactions.ts'
 import { expectFault } from './testing-faults.ts'
 import { createWallet, type Wallet, type WalletOptions } from './wallet.ts'
@@ -55,6 +56,16 @@ describe('registrar', () => {
     assert.deepEqual([owner, delegate, sequence], [alice.address, zeroAddress, 2])
     assert.deepEqual([contenthash, zonehash], [root, '0x'])
     assert.equal(expiresAt, (await nowMs()) + 730 * dayMs)
+  })
+
+  test('the list of the names of an account is complete on request', async () => {
+    const registrar = await chain.registrar(8)
+    for (const label of ['held-a', 'held-b']) await registrar.register(label)
+    const source = { ...chain, reader: await chain.wallet(8) }
+    const labels = async (countMax: number) =>
+      (await namesHeldBy(source, registrar.address, countMax)).map(({ label }) => label)
+    assert.deepEqual(await labels(1), ['held-b'])
+    assert.deepEqual(await labels(Number.POSITIVE_INFINITY), ['held-a', 'held-b'])
   })
 
   test('an interrupted registration continues with its commitment', async () => {

@@ -27,7 +27,7 @@ import {
   requireYears,
 } from './encode-name-calls.ts'
 import { estimateCommit, guessGas, usualCommitGas } from './fees.ts'
-import { createPayment, type Payment, type Spender } from './pay-with-permit.ts'
+import { createPayment, type Payment, retryOnRevert, type Spender } from './pay-with-permit.ts'
 import type { Receipt, Wallet } from './wallet.ts'
 
 export interface NameTransactionsOptions {
@@ -54,9 +54,7 @@ export interface Price {
 export type Progress = (step: 'committing' | 'waiting' | 'registering', waitMs: number) => void
 
 /** Clocks of chain and machine may differ, and a chain makes a block every 12 s. */
-const patienceMs = 120_000
-const retryMs = 250
-const retryMsMax = 2000
+const retries = { patienceMs: 120_000, pauseMs: 250 }
 
 /** GRACE of NameRegistry.sol. */
 const graceMs = 90 * 86_400_000
@@ -84,7 +82,7 @@ export async function readPrice(
   addresses: Addresses,
   label: string,
   years: number,
-): Promise<{ rent: bigint; premium: bigint }> {
+): Promise<Price> {
   const { address, calls } = registrarOf(addresses)
   const values = [requireLabel(label), requireYears(years)]
   const [rent, premium] = await createViewCaller(reader)(address, calls, 'price', ...values)
@@ -172,17 +170,11 @@ export class NameTransactions {
     // Wallets and markets can show the name only if its label is stored.
     if (this.#addresses.format !== 1)
       calls.push(this.#registrar.calls.encodeFunctionData('storeLabel', [label]))
-    const endsAt = realClock.now() + patienceMs
-    for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, retryMsMax)) {
-      try {
-        // The premium falls every second, so the present price is enough for the next block.
-        return await this.payment.pay(this.#registrar, calls, price)
-      } catch (error) {
-        if (revertOf(error)?.error !== 'CommitmentTooYoung' || realClock.now() > endsAt)
-          throw takenOr(error, label)
-        await delay(pauseMs)
-      }
-    }
+    // The premium falls every second, so the present price is enough for the next block.
+    const pay = () => this.payment.pay(this.#registrar, calls, price)
+    return retryOnRevert('CommitmentTooYoung', retries, pay).catch(error => {
+      throw takenOr(error, label)
+    })
   }
 
   async renew(label: string, years: number): Promise<Receipt> {

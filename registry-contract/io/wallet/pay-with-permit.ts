@@ -20,27 +20,7 @@ export interface PaymentOptions {
   readonly token: string
 }
 
-export interface Payment {
-  /** Returns the INXT wei of the wallet. */
-  balance(): Promise<bigint>
-  /** Throws `wallet/empty` with both amounts if the wallet has less. */
-  requireFunds(cost: bigint): Promise<void>
-  /**
-   * Returns call data that pays `cost` INXT wei to `spender` and makes the `calls`. Throws `wallet/empty` if the wallet
-   * has less.
-   */
-  paying(spender: Spender, calls: readonly string[], cost: bigint): Promise<string>
-  /**
-   * Sends the payment, and signs again if another payment of the wallet used the nonce of the permit first. `purpose`
-   * is that of `Attempt`, and the calls are its default.
-   */
-  pay(
-    spender: Spender,
-    calls: readonly string[],
-    cost: () => Promise<bigint>,
-    purpose?: string,
-  ): Promise<Receipt>
-}
+export type Payment = ReturnType<typeof createPayment>
 
 export interface Spender {
   readonly address: string
@@ -49,9 +29,8 @@ export interface Spender {
 }
 
 /** Concurrent payments of one wallet: each waits until the one before is in a block. */
-const patienceMs = 180_000
-const retryMs = 100
-const retryMsMax = 2000
+const retries = { patienceMs: 180_000, pauseMs: 100 }
+const pauseMsMax = 2000
 /** A permit is used within seconds, but a transaction may wait for its block. */
 const permitLifeS = 24 * 60 * 60
 
@@ -74,12 +53,13 @@ export function approvalCall(token: string, spender: string, value: bigint): Cal
   return { to: token, data: approve.encodeFunctionData('approve', [spender, value]) }
 }
 
-export function createPayment({ wallet, token }: PaymentOptions): Payment {
+export function createPayment({ wallet, token }: PaymentOptions) {
   const callView = createViewCaller(wallet)
   const read = async (name: string, ...values: unknown[]): Promise<bigint> => {
     const [value] = await callView(token, calls, name, ...values)
     return BigInt(value)
   }
+  /** Returns the INXT wei of the wallet. */
   const balance = (): Promise<bigint> => inxtOf(wallet, token, wallet.address)
 
   const permit = async (spender: string, value: bigint): Promise<unknown[]> => {
@@ -110,17 +90,17 @@ export function createPayment({ wallet, token }: PaymentOptions): Payment {
     return [value, deadline, v, r, s]
   }
 
+  /** Throws `wallet/empty` with both amounts if the wallet has less. */
   const requireFunds = async (cost: bigint): Promise<void> => {
     const has = await balance()
     if (has >= cost) return
     const what = `${wallet.address} has ${amountText(has, 'down')} INXT; this costs ${amountText(cost)} INXT.`
     const hint = `Send INXT to ${wallet.address} and run the same command again.`
-    throw new Fault('wallet/empty', what, {
-      hint,
-    })
+    throw new Fault('wallet/empty', what, { hint })
   }
 
-  const paying: Payment['paying'] = async (spender, calls, cost) => {
+  /** Returns call data that pays `cost` INXT wei to `spender` and makes the `calls`. Throws like `requireFunds`. */
+  const paying = async (spender: Spender, calls: readonly string[], cost: bigint): Promise<string> => {
     await requireFunds(cost)
     const encode = (name: string, values: unknown[]): string => spender.calls.encodeFunctionData(name, values)
     const isAllowed = cost === 0n || (await read('allowance', wallet.address, spender.address)) >= cost
@@ -135,18 +115,35 @@ export function createPayment({ wallet, token }: PaymentOptions): Payment {
     balance,
     requireFunds,
     paying,
-    async pay(spender, calls, cost, purpose = calls.join(' ')) {
-      const endsAt = realClock.now() + patienceMs
-      for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, retryMsMax)) {
-        try {
-          const call = { to: spender.address, data: await paying(spender, calls, await cost()) }
-          return await wallet.send(call, { purpose })
-        } catch (error) {
-          const isStale = revertOf(error)?.error === 'ERC20InsufficientAllowance'
-          if (!isStale || realClock.now() > endsAt) throw error
-          await delay(pauseMs)
-        }
-      }
-    },
+    /**
+     * Sends the payment, and signs again if another payment of the wallet used the nonce of the permit first. `purpose`
+     * is that of `Attempt`.
+     */
+    pay: (
+      spender: Spender,
+      calls: readonly string[],
+      cost: () => Promise<bigint>,
+      purpose = calls.join(' '),
+    ) =>
+      retryOnRevert('ERC20InsufficientAllowance', retries, async () =>
+        wallet.send({ to: spender.address, data: await paying(spender, calls, await cost()) }, { purpose }),
+      ),
+  }
+}
+
+/** Repeats `send` with growing pauses while the contract rejects it with this error. */
+export async function retryOnRevert(
+  errorName: string,
+  { patienceMs, pauseMs }: typeof retries,
+  send: () => Promise<Receipt>,
+): Promise<Receipt> {
+  const endsAt = realClock.now() + patienceMs
+  for (; ; pauseMs = Math.min(1.5 * pauseMs, pauseMsMax)) {
+    try {
+      return await send()
+    } catch (error) {
+      if (revertOf(error)?.error !== errorName || realClock.now() > endsAt) throw error
+      await delay(pauseMs)
+    }
   }
 }

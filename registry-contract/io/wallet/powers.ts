@@ -4,9 +4,8 @@ import { decodeBytes32String, encodeBytes32String, Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { powerCalls, treasuryCalls } from '../../deployment/contract-functions.ts'
-import { parseQuantity } from '../../sync/parse-answers.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { logsOf } from '../name-history.ts'
+import { logsSince } from '../name-history.ts'
 import type { Call } from './contract-reader.ts'
 
 const calls = new Interface([...powerCalls, ...treasuryCalls])
@@ -36,13 +35,12 @@ export interface Grant {
   readonly isLocked: boolean
 }
 
-/** Grants that are not over at `now`, in seconds. Faults of `logsOf`. */
+/** Grants that are not over at `now`, in seconds. Faults of `logsSince`. */
 export async function grantsOn(
   rpc: Rpc,
   { contracts, deployedAtBlock }: Addresses,
   now: number,
 ): Promise<Grant[]> {
-  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
   const names = new Map(
     (Object.keys(powersOf) as (keyof typeof powersOf)[]).flatMap(name =>
       contracts[name] === undefined ? [] : [[contracts[name].address, name] as const],
@@ -52,7 +50,7 @@ export async function grantsOn(
   const filter = { address: [...names.keys()], topics }
   const grants = new Map<string, Grant>()
   const locked = new Set<string>()
-  for (const log of await logsOf(rpc, filter, Math.min(deployedAtBlock, height), height)) {
+  for (const log of await logsSince(rpc, filter, deployedAtBlock)) {
     const { name, args } = events.parseLog({ topics: [...log.topics], data: log.data })!
     const contract = names.get(log.address)!
     const power = decodeBytes32String(args.power)

@@ -6,10 +6,9 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { isSignedBy } from '../../signed/contract-signature.ts'
 import { hashOfText } from '../../signed/signed-text.ts'
 import { isGrantText } from '../../signed/upload-grant.ts'
-import { parseQuantity } from '../../sync/parse-answers.ts'
 import { viewsAt } from '../contract-signatures.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { type Call, createReader } from './contract-reader.ts'
+import { type Call, createReader, nonceOf } from './contract-reader.ts'
 import { estimateGas, readGasPrice } from './fees.ts'
 import { UnsentTransactions } from './unsent-transactions.ts'
 import type { Wallet } from './wallet.ts'
@@ -41,8 +40,7 @@ export function createPrintingWallet(options: PrintingWalletOptions): Wallet {
     limitGasCost() {},
     estimate: call => estimateGas(rpc, address, call),
     gasPrice: () => readGasPrice(rpc, chainId),
-    nonce: async () =>
-      parseQuantity(await rpc.call('eth_getTransactionCount', [address, 'pending']), 'nonce'),
+    nonce: () => nonceOf(rpc, address),
     sign: text => signFor(options, reader.address, text),
     signTyped: () => Promise.reject(new Fault('wallet/refused', 'Typed data is not signed with --print.')),
   }

@@ -6,81 +6,60 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isFault } from '../../../base/fault.ts'
+import * as v from 'valibot'
+import { withoutFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
+import type { Infer } from '../../../base/schema.ts'
 
-export interface SentTransaction {
-  readonly version: 1
-  readonly chainId: number
-  readonly from: string
-  readonly nonce: number
-  readonly hash: string
+const sentTransaction = v.object({
+  version: v.literal(1),
+  chainId: v.number(),
+  from: v.string(),
+  nonce: v.number(),
+  hash: v.string(),
   /** These are the signed bytes as they were sent. Sending them again makes no second transaction. */
-  readonly signed: string
+  signed: v.string(),
   /** Every attempt at one thing has the same purpose. */
-  readonly purpose: string
-  readonly sentAt: number
-}
+  purpose: v.string(),
+  sentAt: v.number(),
+})
 
-export interface SentTransactions {
-  find(purpose: string): Promise<SentTransaction | undefined>
-  add(transaction: SentTransaction): Promise<void>
-  remove(transaction: SentTransaction): Promise<void>
-}
+export type SentTransaction = Infer<typeof sentTransaction>
 
-const form = {
-  version: 'number',
-  chainId: 'number',
-  from: 'string',
-  nonce: 'number',
-  hash: 'string',
-  signed: 'string',
-  purpose: 'string',
-  sentAt: 'number',
-} as const
+/** It serves one account on one chain. A folder that cannot be written is no error: the transaction matters more. */
+export class SentTransactions {
+  readonly #folder: string
+  readonly #prefix: string
+  readonly #own = new Set<string>()
 
-function isTransaction(value: unknown): value is SentTransaction {
-  const fields = (value ?? {}) as Record<string, unknown>
-  return fields['version'] === 1 && Object.entries(form).every(([name, type]) => typeof fields[name] === type)
-}
-
-/**
- * The transactions of one account on one chain. If the folder cannot be written, that is no error: the transaction
- * matters more.
- */
-export function openSentTransactions(folder: string, chainId: number, from: string): SentTransactions {
-  const prefix = `${chainId}-${from.toLowerCase()}-`
-  // By hash: of two processes that try the same nonce, each has a file of its own.
-  const fileOf = ({ hash }: SentTransaction): string => join(folder, `${prefix}${hash}.json`)
-  const own = new Set<string>()
-  return {
-    async find(purpose) {
-      const files = (await readdir(folder).catch(() => [])).filter(file => file.startsWith(prefix))
-      for (const file of files) {
-        const value = await readJson(join(folder, file)).catch(() => undefined)
-        // A second payment of the same amount in the same process is a second payment.
-        if (isTransaction(value) && value.purpose === purpose && !own.has(value.hash)) return value
-      }
-      return undefined
-    },
-    async add(transaction) {
-      own.add(transaction.hash)
-      await writeWhole(fileOf(transaction), `${JSON.stringify(transaction)}\n`, {
-        file: 0o600,
-        folder: 0o700,
-      }).catch(error => {
-        if (!isFault(error)) throw error
-      })
-    },
-    async remove(transaction) {
-      await rm(fileOf(transaction), { force: true }).catch(() => {})
-    },
+  constructor(folder: string, chainId: number, from: string) {
+    this.#folder = folder
+    this.#prefix = `${chainId}-${from.toLowerCase()}-`
   }
-}
 
-/** Wallets that keep no transactions use this. */
-export const noSentTransactions: SentTransactions = {
-  find: async () => undefined,
-  add: async () => {},
-  remove: async () => {},
+  async find(purpose: string): Promise<SentTransaction | undefined> {
+    const files = (await readdir(this.#folder).catch(() => [])).filter(file => file.startsWith(this.#prefix))
+    for (const file of files) {
+      const value = await readJson(join(this.#folder, file)).catch(() => undefined)
+      // A second payment of the same amount in the same process is a second payment.
+      if (v.is(sentTransaction, value) && value.purpose === purpose && !this.#own.has(value.hash))
+        return value
+    }
+    return undefined
+  }
+
+  async add(transaction: SentTransaction): Promise<void> {
+    this.#own.add(transaction.hash)
+    const text = `${JSON.stringify(transaction)}\n`
+    await writeWhole(this.#fileOf(transaction), text, { file: 0o600, folder: 0o700 }).catch(withoutFault)
+  }
+
+  async remove(transaction: SentTransaction): Promise<void> {
+    await rm(this.#fileOf(transaction), { force: true }).catch(() => {})
+  }
+
+  /** Two processes may try the same nonce, so the name has the hash. */
+  #fileOf({ hash }: SentTransaction): string {
+    return join(this.#folder, `${this.#prefix}${hash}.json`)
+  }
 }

@@ -30,6 +30,7 @@ export interface Result {
 
 export interface WaitOptions {
   readonly rpc: Rpc
+  /** The time counts from sending. */
   readonly receiptDeadlineMs: number
   /** The pause between two requests starts at this, and grows to a second. */
   readonly pollMs: number
@@ -37,8 +38,6 @@ export interface WaitOptions {
   readonly checkMs: number
   /** A later run finds the transaction in this folder. */
   readonly sentFolder?: string | undefined
-  /** It is called about every second while the transaction is not mined. */
-  readonly onWait?: ((transaction: string, waitedMs: number) => void) | undefined
 }
 
 /** Half an hour: Ethereum is sometimes too expensive for a while. */
@@ -127,7 +126,7 @@ export async function waitForReceipt(
   options: WaitOptions,
   sent: SentTransaction,
 ): Promise<Result | Exclude<Replacement, { kind: 'same' }>> {
-  const { rpc, receiptDeadlineMs, checkMs, sentFolder, onWait } = options
+  const { rpc, receiptDeadlineMs, checkMs, sentFolder } = options
   const startedAt = realClock.now()
   let pauseMs = options.pollMs
   let checkedAt = startedAt
@@ -154,7 +153,6 @@ export async function waitForReceipt(
     if (now - checkedAt >= checkMs) {
       checkedAt = now
       replaced = (await unlessAway(isReplaced(options, sent))) ? replaced + 1 : 0
-      onWait?.(sent.hash, now - startedAt)
     }
     await delay(pauseMs)
     pauseMs = Math.min(pauseMs * 1.3, pollMsMax)

@@ -10,39 +10,32 @@
 // signed that could cost more.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
+import type { BaseWallet } from 'ethers/wallet'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { parseQuantity } from '../../sync/parse-answers.ts'
-import type { Rpc, RpcRefusal } from '../json-rpc.ts'
-import { type Call, createReader, faultOf, type Reader } from './contract-reader.ts'
+import type { Rpc } from '../json-rpc.ts'
+import { type Call, createReader, faultOf, nonceOf, type Reader } from './contract-reader.ts'
 import { estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
 import { devnetAccount, type WalletKey } from './private-key.ts'
+import { type SentTransaction, SentTransactions } from './sent-transactions.ts'
 import {
-  noSentTransactions,
-  openSentTransactions,
-  type SentTransaction,
-  type SentTransactions,
-} from './sent-transactions.ts'
-import { type Receipt, succeededReceipt, waitDefaults, waitForReceipt } from './transaction-receipt.ts'
+  type Receipt,
+  succeededReceipt,
+  type WaitOptions,
+  waitDefaults,
+  waitForReceipt,
+} from './transaction-receipt.ts'
 
 export type { GasPrice, Receipt, WalletKey }
 
-export interface WalletOptions {
+export interface WalletOptions extends Partial<WaitOptions> {
   readonly rpc: Rpc
   readonly chainId: number
   readonly key: WalletKey
-  /** The time counts from sending. */
-  readonly receiptDeadlineMs?: number
-  readonly pollMs?: number
-  /** `WaitOptions` explains it. */
-  readonly checkMs?: number
-  /** Transactions whose result is not known yet are kept here, so that a later run finds them. */
-  readonly sentFolder?: string | undefined
   /** It is called if `send` waits for a transaction of an earlier run instead of sending another one. */
   readonly onEarlier?: ((earlier: SentTransaction) => void) | undefined
-  /** It is called about every second while a transaction is not mined. */
-  readonly onWait?: ((transaction: string, waitedMs: number) => void) | undefined
 }
 
 /** Structured data to sign (EIP-712). */
@@ -96,168 +89,171 @@ const rememberedMs = 12 * 3_600_000
 const attemptsMax = 10
 const retryMs = 20
 
-interface Signer {
-  readonly address: string
-  signTransaction(transaction: object): Promise<string>
-  signMessage(text: string): Promise<string>
-  signTypedData(domain: object, types: object, message: object): Promise<string>
-}
-
-async function signerOf(key: WalletKey): Promise<Signer> {
+async function signerOf(key: WalletKey): Promise<BaseWallet> {
   if ('mnemonic' in key) return devnetAccount(key)
   const { Wallet: KeyWallet } = await import('ethers/wallet')
   return new KeyWallet(key.privateKey)
 }
 
-/** A wallet may still spend this many wei on gas. Undefined means no limit. */
-interface Budget {
-  left: bigint | undefined
-  priceMax: bigint
+/** What a wallet may still spend on gas, in wei. */
+class GasBudget {
+  #left: bigint
+  readonly #priceMax: bigint
   /** Each transaction without a receipt reserves the most that it can cost, under its hash. */
-  readonly reserved: Map<string, bigint>
-}
+  readonly #reserved = new Map<string, bigint>()
 
-/** A transaction mostly costs less than it may: what it left over is there for the next one. */
-function settle({ left, reserved }: Budget, hash: string, costWei: bigint | undefined): bigint | undefined {
-  const most = reserved.get(hash)
-  reserved.delete(hash)
-  return left === undefined || most === undefined || costWei === undefined ? left : left + most - costWei
-}
-
-/** The fee to offer within the budget. Fault `wallet/refused` if the present price is too high for it. */
-function offeredFee(fees: Fees, gasLimit: number, { left, priceMax }: Budget): number {
-  const affordable =
-    left === undefined ? fees.maxFeePerGas : Math.max(Number(left / BigInt(gasLimit)), Number(priceMax))
-  if (affordable >= fees.base + fees.maxPriorityFeePerGas) return Math.min(fees.maxFeePerGas, affordable)
-  throw new Fault('wallet/refused', 'Gas costs more now than the amount that was shown. Nothing was sent.', {
-    hint: 'Run the same command again to see the present cost.',
-  })
-}
-
-interface Sender extends WalletOptions {
-  readonly signer: Signer
-  readonly budget: Budget
-  readonly sent: SentTransactions
-}
-
-/** One attempt to send; an error of the endpoint, such as a used nonce, is returned as a value. */
-async function sendOnce(
-  { rpc, chainId, signer, budget, sent }: Sender,
-  call: Call,
-  purpose: string,
-  nonceMin: number,
-): Promise<{ refusal: RpcRefusal | undefined; transaction: SentTransaction }> {
-  const from = signer.address
-  const gas = await estimateGas(rpc, from, call)
-  const [fees, count] = await Promise.all([
-    readFees(rpc),
-    rpc.call('eth_getTransactionCount', [from, 'pending']),
-  ])
-  const nonce = Math.max(parseQuantity(count, 'nonce'), nonceMin)
-  // A transaction in between may raise the gas of this one.
-  const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
-  const maxFeePerGas = offeredFee(fees, gasLimit, budget)
-  const { maxPriorityFeePerGas } = fees
-  const fields = { ...call, maxFeePerGas, maxPriorityFeePerGas, type: 2, chainId, nonce, gasLimit }
-  const signed = await signer.signTransaction(fields)
-  const hash = `0x${toHex(keccak_256(fromHex(signed)!))}`
-  const transaction = { version: 1, chainId, from, nonce, hash, signed, purpose, sentAt: Date.now() } as const
-  await sent.add(transaction)
-  const answer = await rpc.request('eth_sendRawTransaction', [signed])
-  // Some endpoints say so of a transaction that they have just accepted (MetaMask/metamask-extension#3669).
-  const isAccepted =
-    'result' in answer || /already (known|imported)|known transaction/i.test(answer.refusal.message)
-  if (isAccepted && budget.left !== undefined) {
-    const most = BigInt(gasLimit) * BigInt(maxFeePerGas)
-    budget.reserved.set(hash, most)
-    budget.left -= most
+  constructor(wei: bigint, priceMax: bigint) {
+    this.#left = wei
+    this.#priceMax = priceMax
   }
-  if (!isAccepted) await sent.remove(transaction)
-  return { refusal: isAccepted ? undefined : answer.refusal, transaction }
-}
 
-async function sendWithRetry(sender: Sender, call: Call, purpose: string): Promise<SentTransaction> {
-  let nonceMin = 0
-  for (let attempt = 1; ; attempt++) {
-    const { refusal, transaction } = await sendOnce(sender, call, purpose, nonceMin)
-    if (refusal === undefined) return transaction
-    const isTaken = /nonce|underpriced/i.test(refusal.message)
-    if (!isTaken || attempt === attemptsMax) throw faultOf(refusal, sender.rpc.host, sender.signer.address)
-    // Another transaction waits with this nonce, and the endpoint does not count it yet.
-    if (/replacement/i.test(refusal.message)) nonceMin = transaction.nonce + 1
-    await delay(retryMs * attempt)
+  /** Throws Fault `wallet/refused` if the present price is too high. */
+  feeToOffer(fees: Fees, gasLimit: number): number {
+    const affordable = Math.max(Number(this.#left / BigInt(gasLimit)), Number(this.#priceMax))
+    if (affordable >= fees.base + fees.maxPriorityFeePerGas) return Math.min(fees.maxFeePerGas, affordable)
+    throw new Fault(
+      'wallet/refused',
+      'Gas costs more now than the amount that was shown. Nothing was sent.',
+      {
+        hint: 'Run the same command again to see the present cost.',
+      },
+    )
+  }
+
+  reserve(hash: string, wei: bigint): void {
+    this.#reserved.set(hash, wei)
+    this.#left -= wei
+  }
+
+  /** A transaction mostly costs less than it may, and leaves the rest to the next one. */
+  settle(hash: string, costWei: bigint | undefined): void {
+    const most = this.#reserved.get(hash)
+    this.#reserved.delete(hash)
+    if (most !== undefined && costWei !== undefined) this.#left += most - costWei
   }
 }
 
-export async function createWallet(given: WalletOptions): Promise<Wallet> {
-  const options = { ...waitDefaults, ...given }
-  const { rpc } = options
-  const signer = await signerOf(options.key)
-  const from = signer.address
-  let queue: Promise<unknown> = Promise.resolve()
-  const budget: Budget = { left: undefined, priceMax: 0n, reserved: new Map() }
+class Sender {
+  readonly reader: Reader
+  /** Without a budget there is no limit. */
+  budget: GasBudget | undefined
+  readonly #options: WalletOptions & WaitOptions
+  readonly #signer: BaseWallet
+  readonly #sent: SentTransactions | undefined
+  readonly #inTurn = createKeyedMutex()
 
-  const reader = createReader({ rpc, chainId: options.chainId, address: from })
+  constructor(options: WalletOptions, signer: BaseWallet) {
+    const { rpc, chainId, sentFolder } = options
+    this.reader = createReader({ rpc, chainId, address: signer.address })
+    this.#options = { ...waitDefaults, ...options }
+    this.#signer = signer
+    if (sentFolder !== undefined) this.#sent = new SentTransactions(sentFolder, chainId, signer.address)
+  }
 
-  const sent =
-    options.sentFolder === undefined
-      ? noSentTransactions
-      : openSentTransactions(options.sentFolder, options.chainId, from)
-  const sender: Sender = { ...options, signer, budget, sent }
-
-  const nonce = async (): Promise<number> =>
-    parseQuantity(await rpc.call('eth_getTransactionCount', [from, 'pending']), 'nonce')
+  readonly send = async (call: Call, attempt: Attempt = {}): Promise<Receipt> => {
+    const {
+      purpose = `${call.to} ${call.value ?? ''} ${toHex(keccak_256(utf8(call.data)))}`,
+      isPayment = call.value !== undefined,
+    } = attempt
+    const transaction = await this.#inTurn(
+      '',
+      async () => (await this.#earlier(purpose, isPayment)) ?? this.#sendWithRetry(call, purpose),
+    )
+    const result = await waitForReceipt(this.#options, transaction)
+    await this.#sent?.remove(transaction)
+    this.budget?.settle(transaction.hash, 'kind' in result ? 0n : result.costWei)
+    if (!('kind' in result))
+      return succeededReceipt({ rpc: this.#options.rpc, reader: this.reader }, call, result)
+    if (result.kind === 'other' || (result.kind === 'unknown' && !isPayment)) return this.send(call, attempt)
+    const what = result.kind === 'cancelled' ? 'cancelled' : 'replaced'
+    throw new Fault(
+      'wallet/replaced',
+      `Transaction ${transaction.hash} of ${this.#signer.address} was ${what}.`,
+    )
+  }
 
   /**
    * Returns the transaction of an earlier run for the same purpose. Unless it is a payment, it counts only if it is the
    * last one, because later ones may have changed the same thing.
    */
-  const earlier = async (purpose: string, isPayment: boolean): Promise<SentTransaction | undefined> => {
-    const found = await sent.find(purpose)
+  async #earlier(purpose: string, isPayment: boolean): Promise<SentTransaction | undefined> {
+    const { rpc, onEarlier } = this.#options
+    const found = await this.#sent?.find(purpose)
     if (found === undefined) return undefined
-    const [next, receipt] = await Promise.all([nonce(), rpc.call('eth_getTransactionReceipt', [found.hash])])
+    const [next, receipt] = await Promise.all([
+      nonceOf(rpc, this.#signer.address),
+      rpc.call('eth_getTransactionReceipt', [found.hash]),
+    ])
     const isOld = receipt !== null && Date.now() - found.sentAt > rememberedMs
     if (!isOld && (isPayment || next <= found.nonce + 1)) {
-      options.onEarlier?.(found)
+      onEarlier?.(found)
       return found
     }
-    await sent.remove(found)
+    await this.#sent?.remove(found)
     return undefined
   }
 
-  const send = async (call: Call, attempt: Attempt = {}): Promise<Receipt> => {
-    const {
-      purpose = `${call.to} ${call.value ?? ''} ${toHex(keccak_256(utf8(call.data)))}`,
-      isPayment = call.value !== undefined,
-    } = attempt
-    const queued = queue.then(
-      async () => (await earlier(purpose, isPayment)) ?? sendWithRetry(sender, call, purpose),
-    )
-    queue = queued.catch(() => {})
-    const transaction = await queued
-    const result = await waitForReceipt(options, transaction)
-    await sent.remove(transaction)
-    if ('kind' in result) {
-      budget.left = settle(budget, transaction.hash, 0n)
-      if (result.kind === 'other' || (result.kind === 'unknown' && !isPayment)) return send(call, attempt)
-      const what = result.kind === 'cancelled' ? 'cancelled' : 'replaced'
-      throw new Fault('wallet/replaced', `Transaction ${transaction.hash} of ${from} was ${what}.`)
+  async #sendWithRetry(call: Call, purpose: string): Promise<SentTransaction> {
+    const { rpc } = this.#options
+    let nonceMin = 0
+    for (let attempt = 1; ; attempt++) {
+      const { transaction, costMax } = await this.#sign(call, purpose, nonceMin)
+      await this.#sent?.add(transaction)
+      const answer = await rpc.request('eth_sendRawTransaction', [transaction.signed])
+      // Some endpoints say so of a transaction that they have just accepted (MetaMask/metamask-extension#3669).
+      if ('result' in answer || /already (known|imported)|known transaction/i.test(answer.refusal.message)) {
+        this.budget?.reserve(transaction.hash, costMax)
+        return transaction
+      }
+      await this.#sent?.remove(transaction)
+      const isTaken = /nonce|underpriced/i.test(answer.refusal.message)
+      if (!isTaken || attempt === attemptsMax) throw faultOf(answer.refusal, rpc.host, transaction.from)
+      // Another transaction waits with this nonce, and the endpoint does not count it yet.
+      if (/replacement/i.test(answer.refusal.message)) nonceMin = transaction.nonce + 1
+      await delay(retryMs * attempt)
     }
-    budget.left = settle(budget, transaction.hash, result.costWei)
-    return succeededReceipt({ rpc, reader }, call, result)
   }
 
+  async #sign(call: Call, purpose: string, nonceMin: number) {
+    const { rpc, chainId } = this.#options
+    const from = this.#signer.address
+    const gas = await estimateGas(rpc, from, call)
+    const [fees, count] = await Promise.all([readFees(rpc), nonceOf(rpc, from)])
+    const nonce = Math.max(count, nonceMin)
+    // A transaction in between may raise the gas of this one.
+    const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
+    const maxFeePerGas = this.budget?.feeToOffer(fees, gasLimit) ?? fees.maxFeePerGas
+    const { maxPriorityFeePerGas } = fees
+    const fields = { ...call, maxFeePerGas, maxPriorityFeePerGas, type: 2, chainId, nonce, gasLimit }
+    const signed = await this.#signer.signTransaction(fields)
+    const hash = `0x${toHex(keccak_256(fromHex(signed)!))}`
+    const transaction = {
+      version: 1,
+      chainId,
+      from,
+      nonce,
+      hash,
+      signed,
+      purpose,
+      sentAt: Date.now(),
+    } as const
+    return { transaction, costMax: BigInt(gasLimit) * BigInt(maxFeePerGas) }
+  }
+}
+
+export async function createWallet(options: WalletOptions): Promise<Wallet> {
+  const { rpc, chainId, key } = options
+  const signer = await signerOf(key)
+  const sender = new Sender(options, signer)
   return {
-    ...reader,
-    send,
+    ...sender.reader,
+    send: sender.send,
     limitGasCost(wei, priceMax = 0n) {
-      budget.left = wei
-      budget.priceMax = priceMax
-      budget.reserved.clear()
+      sender.budget = new GasBudget(wei, priceMax)
     },
-    estimate: call => estimateGas(rpc, from, call),
-    gasPrice: () => readGasPrice(rpc, options.chainId),
-    nonce,
+    estimate: call => estimateGas(rpc, signer.address, call),
+    gasPrice: () => readGasPrice(rpc, chainId),
+    nonce: () => nonceOf(rpc, signer.address),
     sign: text => signer.signMessage(text),
     signTyped: ({ domain, types, message }) => signer.signTypedData(domain, types, message),
   }

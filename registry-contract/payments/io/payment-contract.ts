@@ -6,9 +6,8 @@ import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { accountCalls, edgePaymentCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../../io/contract-call.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
-import { logsOf } from '../../io/name-history.ts'
+import { logsSince } from '../../io/name-history.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
-import { parseQuantity } from '../../sync/parse-answers.ts'
 import { type Prices, priceNames } from '../prices.ts'
 import { billIn, type PaymentContracts, type SentBill, voucherEvent } from './read-payments.ts'
 
@@ -84,12 +83,10 @@ export function termsCall({ from, pricesMax, caps, dropped = [] }: Terms): strin
 
 type Source = { readonly rpc: Rpc; readonly addresses: Addresses }
 
-async function paymentLogs({ rpc, addresses }: Source, filter: object) {
-  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-  return logsOf(rpc, filter, Math.min(addresses.contracts.PaymentAccounts!.blockNumber, height), height)
-}
+const paymentLogs = ({ rpc, addresses }: Source, filter: object) =>
+  logsSince(rpc, filter, addresses.contracts.PaymentAccounts!.blockNumber)
 
-/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of `logsOf`. */
+/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of `logsSince`. */
 export async function billsOn(source: Source, filter: object): Promise<SentBill[]> {
   return (await paymentLogs(source, filter)).map(billIn)
 }
@@ -98,7 +95,7 @@ const chargedEvent = new Interface([
   'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
 ])
 
-/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of `logsOf`. */
+/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of `logsSince`. */
 export async function vouchersOn(source: Source, { accounts, voucherContract }: PaymentContracts) {
   const topics = [[chargedEvent.getEvent('Charged')!.topicHash, voucherEvent]]
   const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
