@@ -6,7 +6,6 @@
 // eighth of all connections, unfinished handshakes included.
 
 import { createServer } from 'node:net'
-import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
@@ -17,6 +16,7 @@ import { listenTcp } from '../../base/io/listen.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import type { Address } from '../peer-address.ts'
 import type { Identity } from './identity.ts'
+import { tunedNoise } from './tuned-noise.ts'
 
 export type Host = { readonly node: Libp2p; readonly address: Address; close(): Promise<void> }
 
@@ -37,7 +37,7 @@ const streamWindowBytes = 2 * 1024 * 1024
 const transportOptions = (connectionsMax: number) =>
   ({
     transports: [tcp({ maxConnections: connectionsMax })],
-    connectionEncrypters: [components => inOnePiece(noise()(components))],
+    connectionEncrypters: [tunedNoise],
     streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
   }) satisfies Libp2pOptions
 
@@ -112,26 +112,4 @@ function limitByNetwork(countMax: number): NonNullable<Libp2pOptions['connection
       return false
     },
   }
-}
-
-type Encrypter = ReturnType<ReturnType<typeof noise>>
-type Plain = Parameters<Encrypter['secureOutbound']>[0]
-
-/**
- * Sends each Noise message as one packet. Noise passes on the length and the ciphertext separately, and without
- * Nagle's algorithm TCP sends two packets, which wake the receiver twice. The cost is a copy of data that is
- * usually short.
- */
-function inOnePiece(encrypter: Encrypter): Encrypter {
-  const joined = (connection: Plain): Plain => {
-    const send = connection.send.bind(connection)
-    connection.send = data => send(data.subarray())
-    return connection
-  }
-  const { secureInbound, secureOutbound } = encrypter
-  encrypter.secureInbound = (connection, options) =>
-    secureInbound.call(encrypter, joined(connection), options)
-  encrypter.secureOutbound = (connection, options) =>
-    secureOutbound.call(encrypter, joined(connection), options)
-  return encrypter
 }
