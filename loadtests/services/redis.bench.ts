@@ -144,6 +144,15 @@ console.log(
     .map(text => text.padStart(12))
     .join(''),
 )
+// A GET of a missing key would have a shorter reply.
+for (const url of [bare, atLeader!])
+  await sendCommand(
+    url,
+    'EVAL',
+    `for i = 0, ${keys - 1} do redis.call('SET', 'key:' .. i, ARGV[1]) end`,
+    '0',
+    value,
+  )
 // Node.js compiles code after some thousand calls, and the edges replicate a few hundred times a second.
 for (const url of [bare, bare, atOther!, atLeader!, atLeader!, atLeader!, atLeader!])
   await measure(url, [set])

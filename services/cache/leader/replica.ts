@@ -30,6 +30,8 @@ interface Progress {
   probeAt: number
   sentAt: number
   isVoter: boolean
+  /** It belonged to the majority of the last commit. */
+  isNeeded: boolean
 }
 
 const unansweredMax = 4
@@ -142,6 +144,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
     if (commit >= this.#start.index && commit > this.#commit) {
       this.#progressAt = now
       this.#commitUpTo(commit)
+      for (const progress of this.#followers.values()) progress.isNeeded = progress.match >= commit
     }
     this.#sendAt = Number.POSITIVE_INFINITY
     return [...wanted].flatMap(to =>
@@ -170,7 +173,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
       progress.next = log.last.index + 1
       return [appendOf(progress.next, [])]
     }
-    if (progress.match < this.#commit && now < progress.sentAt + laggingMs) {
+    if (!progress.isNeeded && now < progress.sentAt + laggingMs) {
       if (progress.next <= log.last.index) this.#sendAt = Math.min(this.#sendAt, progress.sentAt + laggingMs)
       return []
     }
@@ -271,6 +274,7 @@ function newProgress(): Progress {
     probeAt: 0,
     sentAt: 0,
     isVoter: false,
+    isNeeded: true,
   }
 }
 

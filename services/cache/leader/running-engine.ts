@@ -4,6 +4,7 @@
 
 import { Duplex } from 'node:stream'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { RedisScanner } from '../redis-scanner.ts'
 import type { Engine } from './engine.ts'
 import type { StoreContext } from './store-context.ts'
 import { type Entry, inPieces, jsonBytes, type StoreLog } from './store-log.ts'
@@ -29,10 +30,22 @@ const uncommittedBytesMax = 8 * 1024 * 1024
 const repliesBytesMax = 1024 * 1024
 /** An entry costs far more than a command, so the next one waits for the commit of the last, but at most this long. */
 const gatherMs = 10
-/** A busy store also gathers replies for this many turns of the event loop. An idle one does not wait. */
-const gatherTurnsMax = 8
+/**
+ * Clients that have just got their replies often send again at once. The next entry waits for as many replies, for as
+ * long as the last commit took, but at most this long. A single client never waits for it.
+ */
+const returnMsMax = 5
 /** Changes of clients are sent between the parts of a snapshot, after this many. */
 const partsAtOnce = 2
+
+/** These replies wait for the same entry. */
+interface Group {
+  readonly index: number
+  readonly bytes: number
+  readonly appendedAt: number
+  readonly count: number
+  readonly actions: readonly (() => void)[]
+}
 
 export class RunningEngine {
   readonly #context: StoreContext
@@ -42,7 +55,8 @@ export class RunningEngine {
   readonly #onEnd: (why: string) => void
   /** These replies came after the last request for changes. */
   #waiting: (() => void)[] = []
-  readonly #held: { readonly index: number; readonly bytes: number; readonly replies: (() => void)[] }[] = []
+  #waitingCount = 0
+  readonly #held: Group[] = []
   /** Each function ends a connection or a request. */
   readonly #users = new Set<() => void>()
   readonly #requests = new Set<Promise<unknown>>()
@@ -50,8 +64,8 @@ export class RunningEngine {
   #uncommittedBytes = 0
   #isFlushing = false
   #isDraining = false
-  /** Bytes have passed in this turn of the event loop, so more replies are likely in the next one. */
-  #isBusy = false
+  /** The next entry waits until this time, or for this number of replies. */
+  #expected = { untilAt: 0, count: 0 }
   #cancelGathering: (() => void) | undefined
   #snapshot: 'none' | 'due' | 'running' = 'none'
   #hasEnded = false
@@ -84,7 +98,7 @@ export class RunningEngine {
         this.#users.delete(fail)
         this.#requests.delete(promise)
         settle()
-      })
+      }, 1)
     this.#users.add(fail)
     this.#requests.add(promise)
     this.#engine.run(request).then(
@@ -104,6 +118,7 @@ export class RunningEngine {
   connect(): Duplex | undefined {
     if (this.#hasEnded) return undefined
     const engine = this.#engine.connect()
+    const replies = new RedisScanner('replies')
     let heldBytes = 0
     let isRead = true
     const regulate = (): void =>
@@ -111,7 +126,6 @@ export class RunningEngine {
     const close = (): void => void client.destroy()
     const client: Duplex = new Duplex({
       write: (chunk, _, done) => {
-        this.#isBusy = true
         if (!engine.write(chunk)) engine.once('drain', done)
         else if (this.#uncommittedBytes > uncommittedBytesMax) this.afterCommit(done)
         else done()
@@ -135,30 +149,31 @@ export class RunningEngine {
         heldBytes -= chunk.length
         isRead = client.push(chunk)
         regulate()
-      })
+      }, replies.count(chunk))
     })
     engine.on('error', () => {}).once('close', () => this.afterCommit(() => client.push(null)))
     return client.once('end', close)
   }
 
-  /** Runs the action when everything that the engine has done so far is confirmed. */
-  afterCommit(action: () => void): void {
+  /** Runs the action, which sends `count` replies, when everything that the engine has done so far is confirmed. */
+  afterCommit(action: () => void, count = 0): void {
     this.#waiting.push(action)
-    if (this.#isFlushing || this.#hasEnded) return
-    this.#isFlushing = true
-    if (this.#held.length === 0) this.#flushSoon()
-    else this.#cancelGathering = this.#context.clock.after(gatherMs, () => this.#flushSoon())
+    this.#waitingCount += count
+    this.#gather()
   }
 
   /** Call it when the commit or the lease has advanced. */
   release(): void {
     while (!this.#hasEnded && this.#held.length > 0 && this.#leading.isConfirmed(this.#held[0]!.index)) {
-      const { bytes, replies } = this.#held.shift()!
+      const { bytes, appendedAt, count, actions } = this.#held.shift()!
+      const now = this.#context.clock.now()
+      const waitMs = bytes > 0 ? Math.min(now - appendedAt, returnMsMax) : 0
+      this.#expected = { untilAt: now + waitMs, count: this.#waitingCount + count }
       this.#uncommittedBytes -= bytes
-      this.#isBusy = true
-      for (const reply of replies) reply()
+      this.#stopGathering()
+      for (const action of actions) action()
     }
-    if (this.#held.length === 0 && this.#cancelGathering !== undefined) this.#flushSoon()
+    this.#gather()
   }
 
   /** Starts a snapshot if that shortens the log of an unused store. Returns whether it did. */
@@ -171,25 +186,37 @@ export class RunningEngine {
 
   close(): void {
     this.#hasEnded = true
+    this.#stopGathering()
     this.#engine.close()
     for (const end of this.#users) end()
   }
 
-  #flushSoon(turns = 0): void {
+  /** Decides when the waiting replies get their entry. */
+  #gather(): void {
+    if (this.#isFlushing || this.#hasEnded || this.#waiting.length === 0) return
+    const { clock } = this.#context
+    const { untilAt, count } = this.#expected
+    const waitMs = this.#held.length > 0 ? gatherMs : this.#waitingCount < count ? untilAt - clock.now() : 0
+    if (waitMs > 0) this.#cancelGathering ??= clock.after(waitMs, () => this.#flushSoon())
+    else this.#flushSoon()
+  }
+
+  #stopGathering(): void {
     this.#cancelGathering?.()
     this.#cancelGathering = undefined
-    this.#context.soon(() => {
-      const goesOn = this.#isBusy && turns < gatherTurnsMax
-      this.#isBusy = false
-      if (goesOn) this.#flushSoon(turns + 1)
-      else this.#flush().catch(error => this.#fail(error))
-    })
+  }
+
+  #flushSoon(): void {
+    this.#stopGathering()
+    this.#isFlushing = true
+    this.#context.soon(() => this.#flush().catch(error => this.#fail(error)))
   }
 
   async #flush(): Promise<void> {
     const { log, append } = this.#leading
-    const replies = this.#waiting
+    const group = { actions: this.#waiting, count: this.#waitingCount, appendedAt: this.#context.clock.now() }
     this.#waiting = []
+    this.#waitingCount = 0
     const isDue =
       this.#snapshot === 'due' || (this.#snapshot === 'none' && this.#isLogLonger(changesBytesMax))
     if (isDue) this.#snapshot = 'running'
@@ -203,10 +230,9 @@ export class RunningEngine {
     }
     if (snapshot !== undefined) this.#store(log.last.index, snapshot.parts).catch(error => this.#fail(error))
     this.#uncommittedBytes += changes.length
-    this.#held.push({ index: this.#changeIndex, bytes: changes.length, replies })
-    this.release()
+    this.#held.push({ index: this.#changeIndex, bytes: changes.length, ...group })
     this.#isFlushing = false
-    if (this.#waiting.length > 0) this.afterCommit(() => {})
+    this.release()
   }
 
   async #store(at: number, parts: Promise<Uint8Array[]>): Promise<void> {
