@@ -30,7 +30,6 @@ const commandStart = /^\*([1-9]\d*)\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(\w+)\r\n)?
 const commandStartBytes = 64
 /** The embedded store closes a connection at 10,000 words. */
 const sharedWordsMax = 1000
-const nameBytesMax = 20
 const [lineFeed, carriageReturn, dollar, asterisk, minus, zero] = [0x0a, 0x0d, 0x24, 0x2a, 0x2d, 0x30]
 
 export class ClientState {
@@ -92,34 +91,52 @@ export class ClientState {
  * Returns the number of commands in a chunk if all are whole and shareable, and otherwise 0. The check is strict,
  * because an engine closes the connection after a malformed command.
  */
-export function countShareable(chunk: Buffer): number {
-  let at = 0
-  const endsLine = (): boolean => chunk[at++] === carriageReturn && chunk[at++] === lineFeed
-  /** Reads a line such as `$12`. Returns -1 for any other line. */
-  const readNumber = (first: number): number => {
-    if (chunk[at++] !== first) return -1
+export function countShareable(chunk: Uint8Array): number {
+  let count = 0
+  // `words` are still to come in the present command.
+  for (let at = 0, words = 0, isName = false; at < chunk.length || words > 0; ) {
+    if (chunk[at++] !== (words === 0 ? asterisk : dollar)) return 0
     const start = at
     let number = 0
     for (; chunk[at]! >= zero && chunk[at]! <= zero + 9; at++) number = 10 * number + chunk[at]! - zero
-    const isPlain = at > start && (at === start + 1 || chunk[start] !== zero)
-    return isPlain && endsLine() ? number : -1
-  }
-  let count = 0
-  for (; at < chunk.length; count++) {
-    const words = readNumber(asterisk)
-    if (words < 1 || words > sharedWordsMax) return 0
-    for (let i = 0; i < words; i++) {
-      const length = readNumber(dollar)
-      if (length < 0 || at + length > chunk.length) return 0
-      const end = at + length
-      if (
-        i === 0 &&
-        !(length <= nameBytesMax && shareable.has(chunk.toString('latin1', at, end).toLowerCase()))
-      )
-        return 0
-      at = end
-      if (!endsLine()) return 0
+    if (at === start || (at > start + 1 && chunk[start] === zero) || !isLineEnd(chunk, at)) return 0
+    at += 2
+    if (words === 0) {
+      if (number < 1 || number > sharedWordsMax) return 0
+      words = number
+      isName = true
+      count++
+    } else {
+      if (!isLineEnd(chunk, at + number) || (isName && !isShareable(chunk, at, at + number))) return 0
+      at += number + 2
+      words--
+      isName = false
     }
   }
   return count
+}
+
+const isLineEnd = (chunk: Uint8Array, at: number): boolean =>
+  chunk[at] === carriageReturn && chunk[at + 1] === lineFeed
+
+/** This trie has the shareable names in both cases, because making a string of each name takes longer than the rest. */
+interface Letter {
+  isEnd: boolean
+  readonly next: Map<number, Letter>
+}
+const firstLetter: Letter = { isEnd: false, next: new Map() }
+for (const name of shareable) {
+  let letter = firstLetter
+  for (const character of name) {
+    const next = letter.next.get(character.charCodeAt(0)) ?? { isEnd: false, next: new Map() }
+    letter.next.set(character.charCodeAt(0), next).set(character.toUpperCase().charCodeAt(0), next)
+    letter = next
+  }
+  letter.isEnd = true
+}
+
+function isShareable(chunk: Uint8Array, start: number, end: number): boolean {
+  let letter: Letter | undefined = firstLetter
+  for (let at = start; at < end && letter !== undefined; at++) letter = letter.next.get(chunk[at]!)
+  return letter?.isEnd === true
 }

@@ -14,11 +14,16 @@ export type AcceptClient = (socket: Socket, site: string | undefined) => void
 export async function openRedis(host: Host, attach: ConnectionOptions['attach']): Promise<AcceptClient> {
   const { settings, log, stack, usage, certificates } = host
   const port = settings['redis.port']
+  const counts = new Map<string, number>()
+  usage.onCollect(() => {
+    for (const [site, amount] of counts) usage.add({ service: 'cache', site, unit: 'requests', amount })
+    counts.clear()
+  })
   const options: RedisServerOptions = {
     attach,
     spaceOf: site => host.tenures.keyOf(site),
     certificateFor: async name => certificates?.find(name),
-    onCommands: (site, amount) => usage.add({ service: 'cache', site, unit: 'requests', amount }),
+    onCommands: (site, amount) => counts.set(site, (counts.get(site) ?? 0) + amount),
     authenticate: (site, password) => authenticate(host, site, password),
     onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
   }
