@@ -2,9 +2,10 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { delay } from '../base/io/clock.ts'
 
 export const inxtPath = join(import.meta.dirname, '..', 'cli', 'inxt.mjs')
 
@@ -33,6 +34,28 @@ export async function onDevnet(
     await ended
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** Ends an edge that the devnet has started. */
+export async function endEdge(pid: number): Promise<void> {
+  process.kill(pid)
+  while (existsSync(`/proc/${pid}`)) await delay(50)
+}
+
+/** Starts the edge of a data folder as an operator does. `node` is the command for Node.js. */
+export async function startInternetEdge(
+  data: string,
+  settings: readonly string[],
+  [program, ...flags]: readonly string[] = [process.execPath],
+): Promise<ChildProcess> {
+  const words = ['edge', '--preset=internet', `--data=${data}`, `--config=${join(data, 'edge.json')}`]
+  const log = openSync(join(data, 'edge.log'), 'a')
+  const edge = spawn(program!, [...flags, inxtPath, ...words, ...settings.map(one => `--set=${one}`)], {
+    stdio: ['ignore', log, log, 'ipc'],
+  })
+  const [message] = await Promise.race([once(edge, 'message'), once(edge, 'exit')])
+  if (message?.ready !== true) throw new Error(`The edge did not start: ${JSON.stringify(message)}`)
+  return edge
 }
 
 function whenUp(child: ChildProcess): Promise<void> {

@@ -1,13 +1,10 @@
 // A network of three edges, of which the first one runs as an operator starts it: the installed program with the
 // `internet` preset, default cache sizes and no flags for Node.js. It has core 0, and everything else has core 1.
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, openSync } from 'node:fs'
+import { type ChildProcess, execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { delay } from '../../base/io/clock.ts'
-import { type Devnet, inxtPath } from '../devnet.ts'
+import { type Devnet, endEdge, inxtPath, startInternetEdge } from '../devnet.ts'
 import { type NewName, registerNames } from '../register-names.ts'
 import { stop } from '../server-process.ts'
 
@@ -59,22 +56,10 @@ export class MeasuredNetwork implements AsyncDisposable {
     else {
       const [first, ...others] = this.#devnet.edges
       for (const { pid } of others) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
-      process.kill(first!.pid)
-      while (existsSync(`/proc/${first!.pid}`)) await delay(50)
+      await endEdge(first!.pid)
     }
-    const data = join(this.folder, 'edge-1')
-    const words = ['edge', '--preset=internet', `--data=${data}`, `--config=${join(data, 'edge.json')}`]
-    const program = [
-      process.execPath,
-      ...nodeFlags,
-      inxtPath,
-      ...words,
-      ...settings.map(one => `--set=${one}`),
-    ]
-    const log = openSync(join(data, 'edge.log'), 'a')
-    this.#edge = spawn('taskset', ['-c', '0', ...program], { stdio: ['ignore', log, log, 'ipc'] })
-    const [message] = await Promise.race([once(this.#edge, 'message'), once(this.#edge, 'exit')])
-    if (message?.ready !== true) throw new Error(`The edge did not start: ${JSON.stringify(message)}`)
+    const node = ['taskset', '-c', '0', process.execPath, ...nodeFlags]
+    this.#edge = await startInternetEdge(join(this.folder, 'edge-1'), settings, node)
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */

@@ -1,4 +1,4 @@
-// The store of a site on a devnet of three edges, beside a bare server with two replicas.
+// The store of a site on three edges with the `internet` preset, beside a bare server with two replicas.
 //
 //   npm run bench -- redis
 //
@@ -18,6 +18,8 @@ import { findEngine } from '../../services/cache/io/engine-process.ts'
 import { bytesOf } from '../../services/cache/redis-protocol.ts'
 import { sendCommand } from '../../test/e2e/cache-load.ts'
 import { inxt, reservePlace, startDevnet, until } from '../../test/e2e/devnet.ts'
+import { endEdge, startInternetEdge } from '../devnet.ts'
+import { stop } from '../server-process.ts'
 
 const connections = 50
 const runMs = 1000
@@ -117,6 +119,14 @@ for (const i of [0, 1, 2]) {
 }
 const devnet = await startDevnet(place)
 stack.defer(async () => void (await devnet.stop()))
+const edges: { readonly pid: number; readonly address: string }[] = []
+for (const [i, { pid, address }] of (await devnet.network()).edges.entries()) {
+  await endEdge(pid)
+  const settings = ['redis.port=6379', 'edge.shutdownDelayMs=0']
+  const edge = await startInternetEdge(join(place.folder, '.inxt', `edge-${i + 1}`), settings)
+  stack.defer(() => stop(edge))
+  edges.push({ pid: edge.pid!, address })
+}
 const bare = `redis://127.0.0.1:${firstPort}`
 const { urls } = JSON.parse(
   (await inxt(['redis', 'welcome', '--data', join(place.folder, '.inxt'), '--json'])).stdout,
@@ -129,7 +139,6 @@ await until(
 )
 
 // The engine is the only child of an edge.
-const { edges } = await devnet.network()
 const children = await Promise.all(
   edges.map(({ pid }) => readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')),
 )
