@@ -23,6 +23,8 @@ export interface RequestContext {
   readonly site?: Site
   /** Set by `rulesAndSecurityHeaders`. */
   readonly rules?: SiteRules
+  /** Set by `accessRules`: the value of the Authorization field, which it has checked and removed. */
+  readonly password?: string | undefined
   /** Set by `fileOrRedirect`. */
   readonly file?: SiteFile
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { SiteFunctions } from '../dependencies.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
+import { chunksOf } from '../semantics/body.ts'
+import { fieldValue } from '../semantics/message.ts'
 import { request } from '../transcripts/testing-sites.ts'
 
 const basic = (text: string) => ({
@@ -34,6 +37,29 @@ test('a password protects every spelling of a path, also when the response is ca
   const statuses = new Set()
   for (let i = 0; i < 40; i++) statuses.add((await send('/admin/a', basic(`ann:${i}`))).status)
   assert.deepEqual([...statuses], [401, 429])
+})
+
+test('a function does not get the password, but an edge that runs it in place of this one does', async t => {
+  const seen: (string | undefined)[] = []
+  const functions: SiteFunctions = {
+    connect() {},
+    secretsOf: () => ({ values: { USERS: 'shared' } }),
+    find: () => ({ match: () => ({ route: '{}' }), answersRest: false }),
+    async request(_site, _route, { fields, password }) {
+      seen.push(fieldValue(fields, 'authorization'), password)
+      return {
+        status: 204,
+        fields: [],
+        body: chunksOf(new Uint8Array()),
+        trailers: () => [],
+        ended: Promise.resolve(),
+      }
+    },
+  }
+  const access = [{ path: '/*', passwordSecret: 'USERS' }]
+  const { send } = await startEdge(t, { files: {}, access, ingress: { functions } })
+  assert.equal((await send('/api', basic('ann:shared'))).status, 204)
+  assert.deepEqual(seen, [undefined, basic('ann:shared').headers.authorization])
 })
 
 test('no cache in front of the edge may share a protected response', async t => {

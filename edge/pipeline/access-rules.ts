@@ -61,7 +61,11 @@ export function accessRules(sources: AccessSources): IngressStep {
         return next(context)
       if (rules.every(rule => rule.passwordSecret === undefined)) return andThen(next(context), asPrivate)
       const fields = context.request.fields.filter(([name]) => !isNamed(name, 'authorization'))
-      return andThen(next({ ...context, request: withChanges(context.request, { fields }) }), asPrivate)
+      const password = fieldValue(context.request.fields, 'authorization')
+      return andThen(
+        next({ ...context, password, request: withChanges(context.request, { fields }) }),
+        asPrivate,
+      )
     })
   }
 }

@@ -12,7 +12,7 @@ import { withoutEdgeFields } from '../proxy/edge-fields.ts'
 import { loops, type OriginAnswer } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
-import type { Answer, Field, IngressResponse } from '../semantics/message.ts'
+import { type Answer, type Field, type IngressResponse, withChanges } from '../semantics/message.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
 
@@ -58,7 +58,7 @@ export function answerByFunction(
   suffixes: readonly string[],
 ): (context: RequestContext, route: string) => Answer {
   return (context, route) => {
-    const { request } = context
+    const { request, password } = context
     if (loops(request.fields, proxyName)) return loopDetected()
     const site = required(context, 'site')
     const { host } = required(context, 'authority')
@@ -67,7 +67,9 @@ export function answerByFunction(
       source,
     })
     return Promise.resolve(
-      andThen(originRequest(context, sentAs), sent => service.request(site, route, sent)),
+      andThen(originRequest(context, sentAs), sent =>
+        service.request(site, route, password === undefined ? sent : withChanges(sent, { password })),
+      ),
     ).then(
       answer => compressAnswer(request, responseOf(answer)),
       error => {

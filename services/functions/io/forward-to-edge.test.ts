@@ -12,7 +12,8 @@ test('the nearest edge that runs functions answers, and is told not to pass the 
   const asked: string[] = []
   const edge = async (name: string, hasFunctions: boolean): Promise<OtherEdge> => {
     const server = createServer((request, response) => {
-      asked.push(`${name} ${request.headers.host} ${request.headers['inxt-functions']}`)
+      const { host, authorization, 'inxt-functions': mark } = request.headers
+      asked.push(`${name} ${host} ${mark} ${authorization}`)
       if (!hasFunctions) response.setHeader('Inxt-Functions', 'none').writeHead(503)
       response.end(name)
     }).listen(0, '127.0.0.1')
@@ -36,13 +37,17 @@ test('the nearest edge that runs functions answers, and is told not to pass the 
     body: undefined,
     upgrade: undefined,
     client: '',
+    password: 'Basic x',
     signal: new AbortController().signal,
   }
   for (let i = 0; i < 2; i++) {
     const answer = await others.request('a', request)
     assert.equal(Buffer.from(await collect(chunksOf(answer!.body), 100)).toString(), 'far')
   }
-  assert.deepEqual(asked, ['near a.inxt passed', 'far a.inxt passed', 'far a.inxt passed'])
+  assert.deepEqual(
+    asked,
+    ['near', 'far', 'far'].map(name => `${name} a.inxt passed Basic x`),
+  )
   const passed = { ...request, fields: [...request.fields, ['Inxt-Functions', 'passed'] as const] }
   assert.equal(await others.request('a', passed), undefined)
   await stack.disposeAsync()

@@ -51,6 +51,8 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
       origins.get(poolOf(edge)) ?? createOrigin({ ...client, url: urlOf(edge), ...(connect && { connect }) })
     origins.set(poolOf(edge), origin)
     const fields: Field[] = [...request.fields, [passedField, 'passed']]
+    // The other edge applies the access rules again.
+    if (request.password !== undefined) fields.push(['Authorization', request.password])
     const outcome = await origin.request(withChanges(request, { fields }))
     if ('failure' in outcome) return undefined
     if (fieldValue(outcome.fields, passedField) === undefined) return outcome
