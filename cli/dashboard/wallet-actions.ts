@@ -29,6 +29,7 @@ import { printWarning } from '../terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { runCommand } from './page-commands.ts'
 import { PaymentActions } from './payment-actions.ts'
+import { siteKeyName } from './site-key-name.ts'
 
 type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
 
@@ -157,9 +158,17 @@ async function withFolder(
       ...(note !== '' && { source: { message: note } }),
     }
     if (isEncrypted !== true) return run(request, undefined)
-    const key = await readSiteKey(`${name}.${context.network.suffix}`, undefined)
+    const key = await siteKeyOf(context, name)
     return withEncryptedFolder(request, key, encrypted => run(encrypted, key))
   })
+}
+
+/** Whoever has the wallet file of this machine shares the keys of its commands. */
+async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey> {
+  const { network, options, visitor } = context
+  if (visitor.isLocal) return readSiteKey(`${name}.${network.suffix}`, undefined)
+  await using chain = await openChainFor(options, walletOf(context))
+  return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)
 }
 
 function sessionOf(context: ActionContext): SessionOptions {
