@@ -4,9 +4,9 @@
 // machine does not use, and limits for CPU, memory and processes. Their capabilities hold within that range only.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readdir, rm, statfs, writeFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -45,15 +45,17 @@ export interface ContainerUsage {
 const commandMs = 120_000
 const outputBytesMax = 4 * 1024 * 1024
 const processesMax = 1024
+/** Podman reads files of variables with Go's bufio.Scanner, which refuses lines of 64 KiB. */
+const lineBytesMax = 60_000
 /** An edge that shuts down waits for its containers. */
 const stopMsMax = 25_000
 /** A command that an owner runs in a container may take this long. */
 const executeMs = 60_000
 const executeBytesMax = 1024 * 1024
 /**
- * Without pods nobody needs Podman's state beside the store ($0), nor the mount that Podman leaves in the store now and
- * then ($1). Podman cleans up after each container in a process of its own, which would make both again, so this waits
- * for these processes.
+ * Without pods nobody needs Podman's state beside the store ($0), nor its secrets and the mount that it leaves in the
+ * store now and then ($1). Podman cleans up after each container in a process of its own, which would make them again,
+ * so this waits for these processes.
  */
 const tidying = `
 store=$1; shift
@@ -63,7 +65,7 @@ while test $tries -lt 100 && LC_ALL=C grep -qsa "$0.*container.cleanup" /proc/[0
 done
 test -z "$(podman "$@" pod ls --quiet)" || exit 0
 umount "$store/overlay" 2> /dev/null
-rm -rf "$0"
+rm -rf "$0" "$store/secrets"
 `
 /**
  * $2 are the seconds that programs have to end, $3 is the pod or `--all`, and the rest are options. Removing a pod
@@ -127,6 +129,8 @@ export class Podman {
   readonly #env: NodeJS.ProcessEnv
   /** A command that outlives the edge would leave mounts behind. */
   readonly #commands = new Set<Promise<unknown>>()
+  /** Holds the names of Podman's secrets, by pod. */
+  readonly #secrets = new Map<string, string[]>()
   #guard: ChildProcess | undefined
   #isClosed = false
 
@@ -187,7 +191,11 @@ export class Podman {
     const infra = await this.#run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', name])
     const pid = Number(await this.#inspect('State.Pid', infra))
     await prepare(pid)
-    for (const service of services) await this.#run(createWords(pod, service))
+    for (const service of services) {
+      await using files = await mkdtempDisposable(join(runningFolder(this.#folder), 'variables-'))
+      const variables = await this.#variableOptions(name, service.environment, files.path)
+      await this.#run(createWords(pod, service, variables))
+    }
     return pid
   }
 
@@ -221,8 +229,12 @@ export class Podman {
   }
 
   /** Succeeds also if the pod does not exist. */
-  remove(pod: string): Promise<void> {
-    return this.#track(() => this.#runScript(podRemoval, ['2', pod]))
+  async remove(pod: string): Promise<void> {
+    await this.#track(() => this.#runScript(podRemoval, ['2', pod]))
+    const secrets = this.#secrets.get(pod)
+    this.#secrets.delete(pod)
+    // They are gone already if no pod was left in between.
+    if (secrets !== undefined) await this.#run(['secret', 'rm', ...secrets]).catch(withoutFault)
   }
 
   /** The figures count from the start of each container. */
@@ -276,6 +288,33 @@ export class Podman {
     await Promise.allSettled(this.#commands)
     if (existsSync(this.#store)) await this.#runScript(removal, ['0', '--all'])
     this.#guard?.kill()
+  }
+
+  /**
+   * Returns options that pass the variables through files in the private `folder`. Every user of the machine can read a
+   * command line, and in Podman's own environment a variable such as LD_PRELOAD would act as root.
+   */
+  async #variableOptions(
+    pod: string,
+    variables: Readonly<Record<string, string>>,
+    folder: string,
+  ): Promise<string[]> {
+    const file = join(folder, 'variables')
+    const options = [`--env-file=${file}`]
+    const lines: string[] = []
+    for (const [key, value] of Object.entries(variables)) {
+      if (!/[\r\n]/.test(value) && Buffer.byteLength(value) <= lineBytesMax) {
+        lines.push(`${key}=${value}\n`)
+        continue
+      }
+      const secret = randomUUID()
+      await writeFile(join(folder, secret), value)
+      await this.#run(['secret', 'create', secret, join(folder, secret)])
+      this.#secrets.set(pod, [...(this.#secrets.get(pod) ?? []), secret])
+      options.push(`--secret=${secret},type=env,target=${key}`)
+    }
+    await writeFile(file, lines.join(''))
+    return options
   }
 
   /** Podman refuses a store that was made at another path. Images are imported again, but volumes must stay. */
@@ -357,7 +396,7 @@ async function execute(
 
 const switchOptions = { read_only: '--read-only', init: '--init', tty: '--tty', stdin_open: '--interactive' }
 
-function createWords(pod: Pod, service: Pod['services'][number]): string[] {
+function createWords(pod: Pod, service: Pod['services'][number], variables: readonly string[]): string[] {
   const { entrypoint, user, workingFolder, memoryBytes, stopSignal, volumes = [] } = service
   const mount = (source: string, path: string, isReadOnly = false): string =>
     `--volume=${source}:${path}:nodev,nosuid${isReadOnly ? ',ro' : ''}`
@@ -386,7 +425,7 @@ function createWords(pod: Pod, service: Pod['services'][number]): string[] {
     '--log-driver=k8s-file',
     '--log-opt=max-size=1mb',
     `--log-opt=path=${service.logFile}`,
-    ...Object.entries(service.environment).map(([key, value]) => `--env=${key}=${value}`),
+    ...variables,
     `--volume=${pod.hostsFile}:/etc/hosts:ro`,
     ...service.temporary.map(path => `--tmpfs=${path}`),
     ...volumes.map(({ name, path, isReadOnly }) => mount(pod.volumeFolders.get(name)!, path, isReadOnly)),
