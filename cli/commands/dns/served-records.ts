@@ -106,7 +106,8 @@ export async function keepFileInLog(
   author: Author,
   { root }: PublishedFile,
 ): Promise<void> {
-  if (zone.log.hasZone || zone.log.settings.published) return
+  // An earlier run may have reached only some edges, so the same file is named again.
+  if (zone.log.hasZone || (zone.log.settings.published || root) !== root) return
   const { unconfirmed } = await zone.change(author, 'keep the zone file', draft => {
     draft.extras.published = root
   })
