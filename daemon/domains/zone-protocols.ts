@@ -11,7 +11,7 @@ import { Draft } from '../../resolver/changes/draft.ts'
 import type { RespondLater } from '../../resolver/io/serve-options.ts'
 import type { Transfer } from '../../resolver/io/stream.ts'
 import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
-import { createTransferHandler } from '../../resolver/transfer/answer-transfers.ts'
+import { createTransferHandler, type TransferHandler } from '../../resolver/transfer/answer-transfers.ts'
 import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
@@ -52,6 +52,8 @@ export class ZoneProtocols {
   readonly #options: ZoneProtocolsOptions
   readonly #secondaries: Secondaries
   readonly #follower: PrimaryFollower
+  /** A handler knows the running transfers of its domain, so it outlasts the versions of the zone. */
+  readonly #handlers = new Map<string, TransferHandler>()
   readonly #mutex = createKeyedMutex()
   #waiting = 0
 
@@ -62,14 +64,11 @@ export class ZoneProtocols {
   }
 
   wrap(respond: Respond): DnsHandlers {
-    const transfersOf = (built: Built) =>
-      createTransferHandler({
-        ...this.#secondaries.transferOptions(built),
-        keys: [...this.#keysOf(built).values()],
-        respond,
-        now: Date.now,
-        meter: this.#options.context.meter,
-      })
+    const transfersOf = ({ log }: Built): TransferHandler => {
+      const { domain } = log.id
+      if (!this.#handlers.has(domain)) this.#handlers.set(domain, this.#createHandler(domain, respond))
+      return this.#handlers.get(domain)!
+    }
     return {
       respond: (packet, client, transport) => {
         const built = isForPrimary(packet) ? this.#zoneOf(packet) : undefined
@@ -92,6 +91,7 @@ export class ZoneProtocols {
 
   forget(domain: string): void {
     this.#secondaries.forget(domain)
+    this.#handlers.delete(domain)
   }
 
   round(): void {
@@ -100,6 +100,22 @@ export class ZoneProtocols {
 
   problemsOf(domain: string): string[] {
     return [...this.#follower.problemsOf(domain), ...this.#secondaries.problemsOf(domain)]
+  }
+
+  #createHandler(domain: string, respond: Respond): TransferHandler {
+    const { built, context } = this.#options
+    const served = () => this.#secondaries.transferOptions(built.get(domain)!)
+    const keys = () => [...this.#keysOf(built.get(domain)!).values()]
+    return createTransferHandler({
+      ...served(),
+      zones: () => served().zones(),
+      get keys() {
+        return keys()
+      },
+      respond,
+      now: Date.now,
+      meter: context.meter,
+    })
   }
 
   /** The log may be newer than its zone, and a revoked key must fail at once. */

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { silentLog } from '../../base/io/log.ts'
+import { createMeter } from '../../base/meter.ts'
+import { TestEdges } from '../../overlay/io/testing-channel.ts'
+import { signMessage } from '../../resolver/transfer/tsig.ts'
+import { classes, rcodes, types } from '../../resolver/wire/codes.ts'
+import { encodeMessage } from '../../resolver/wire/message.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { createZone } from '../../resolver/zone/build-zone.ts'
+import { readZone } from '../../resolver/zone/parse-zone-file.ts'
+import { ZoneProtocols, type ZoneProtocolsOptions } from './zone-protocols.ts'
+
+const apex = parseName('example.com')
+
+function builtWith(serial: number) {
+  const text = `$TTL 60\n@ SOA ns hostmaster ${serial} 60 60 60 60\n@ NS ns\nns A 192.0.2.1\n`
+  const zone = createZone(readZone(text, apex).records, apex)
+  return { log: { id: { domain: 'example.com' }, apex }, zone, chosen: new Map() }
+}
+
+test('a peer has one transfer of a zone at a time, and a revoked key fails at once', async () => {
+  await using stack = new AsyncDisposableStack()
+  const key = { name: parseName('second'), algorithm: parseName('hmac-sha256'), secret: Buffer.alloc(32, 7) }
+  const keys = new Map([['second', key]])
+  const built = new Map([['example.com', builtWith(1)]])
+  const { transfer } = new ZoneProtocols({
+    context: { stack, log: silentLog, meter: createMeter() },
+    network: { overlay: await stack.use(new TestEdges()).add() },
+    logs: new Map(),
+    secrets: { tsigKeys: () => keys },
+    built,
+  } as unknown as ZoneProtocolsOptions).wrap(() => undefined)
+  const questions = [{ name: apex, type: types.AXFR, class: classes.IN }]
+  const query = encodeMessage({ id: 1, flags: 0, questions, answers: [], authorities: [], additionals: [] })
+  const { packet } = signMessage(query, key, { timeS: Math.floor(Date.now() / 1000) })
+  const begin = (address: string) => {
+    const messages = transfer(packet, { address, port: 4000 })!
+    return { messages, rcode: messages.next().value![3]! & 0xf }
+  }
+  const first = begin('192.0.2.53')
+  assert.equal(first.rcode, rcodes.NOERROR)
+  built.set('example.com', builtWith(2))
+  assert.equal(begin('192.0.2.53').rcode, rcodes.REFUSED)
+  assert.equal(begin('192.0.2.54').rcode, rcodes.NOERROR)
+  first.messages.return!()
+  assert.equal(begin('192.0.2.53').rcode, rcodes.NOERROR)
+  keys.clear()
+  assert.equal(begin('192.0.2.55').rcode, rcodes.NOTAUTH)
+})
