@@ -292,8 +292,8 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     const network = await system.read()
     const isSame = signature === this.#signature && JSON.stringify(network) === JSON.stringify(this.#network)
     if (isSame || this.#isClosed) return false
-    // Another network does not get the trust that the user gave to the last one.
-    if (network.servers.join() !== this.#network.servers.join()) this.#setLogIn(null)
+    // Another network does not get the trust that the user gave to the last one. Many have the same DNS address.
+    this.#setLogIn(null)
     this.#signature = signature
     this.#network = network
     this.#changedAt = realClock.now()
