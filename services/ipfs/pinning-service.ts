@@ -114,8 +114,9 @@ export function pinningRoutes(host: Host, parts: PinningParts): Routes {
 
   return withStatusesOfApi({
     ...serve(ipfsApi.listPins, pinners, ({ caller, query }) => {
+      const matches = filterOf(query)
       const status = statusOf(caller.site)
-      const results = status !== undefined && matches(status, query) ? [status] : []
+      const results = status !== undefined && matches(status) ? [status] : []
       return { count: results.length, results }
     }),
     ...serve(ipfsApi.getPin, pinners, ({ caller, params }) => requirePin(caller.site, params.id)),
@@ -133,19 +134,29 @@ export function pinningRoutes(host: Host, parts: PinningParts): Routes {
   })
 }
 
-function matches({ pin, status, created }: PinStatus, query: QueryOf<typeof ipfsApi.listPins>): boolean {
-  const { cid, name, match, before, after, meta = '{}' } = query
+/** Fault input/invalid. */
+export function filterOf(query: QueryOf<typeof ipfsApi.listPins>): (status: PinStatus) => boolean {
+  const { cid, name, match, meta = '{}' } = query
+  const [before, after] = [timeOf('before', query.before), timeOf('after', query.after)]
   const fold = (text: string): string => (match.startsWith('i') ? text.toLowerCase() : text)
-  const [own, asked] = [fold(pin.name ?? ''), fold(name ?? '')]
+  const asked = fold(name ?? '')
+  const isNamed = (own: string): boolean => (match.endsWith('partial') ? own.includes(asked) : own === asked)
   const pairs = parseJson(recordOf(v.string(), v.string()), meta, 'input/invalid', 'the parameter meta')
-  return (
+  return ({ pin, status, created }) =>
     query.status.split(',').includes(status) &&
     (cid?.split(',').some(one => parseCid(one).equals(parseCid(pin.cid))) ?? true) &&
-    (name === undefined || (match.endsWith('partial') ? own.includes(asked) : own === asked)) &&
-    (before === undefined || Date.parse(created) < Date.parse(before)) &&
-    (after === undefined || Date.parse(created) > Date.parse(after)) &&
+    (name === undefined || isNamed(fold(pin.name ?? ''))) &&
+    (before === undefined || Date.parse(created) < before) &&
+    (after === undefined || Date.parse(created) > after) &&
     Object.entries(pairs).every(([key, value]) => pin.meta?.[key] === value)
-  )
+}
+
+function timeOf(parameter: string, text: string | undefined): number | undefined {
+  const time = text === undefined ? undefined : Date.parse(text)
+  if (!Number.isNaN(time)) return time
+  throw new Fault('input/invalid', `The parameter ${parameter} is not a time`, {
+    hint: 'Use the form 2026-01-31T12:00:00Z.',
+  })
 }
 
 /** Clients expect 202 for a change, 401 for a wrong token, and errors with `reason` and `details`. */
