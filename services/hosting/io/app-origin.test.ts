@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text as readText } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
@@ -14,6 +15,8 @@ import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
 const folder = await mkdtemp(join(tmpdir(), 'inxt-app-origin-'))
 const socket = join(folder, 'app')
 const server = createServer((request, response) => response.end(`${request.headers.host}${request.url}`))
+// Only the client closes idle connections in time.
+server.keepAliveTimeout = 120_000
 server.listen(socket)
 await once(server, 'listening')
 after(async () => {
@@ -71,6 +74,19 @@ test('requests go to the nearest machine that runs the application, and to the n
   running.set('self', 'running')
   assert.partialDeepStrictEqual(await held, { status: 200 }, 'it waits for a machine that is starting')
   await origin.close()
+  let present = socket
+  const updated = createAppOrigin('myapp', { ...options, socketOf: () => present })
+  const connected = once(server, 'connection')
+  const earlier = await updated.request(request)
+  assert('status' in earlier)
+  const closed = once((await connected)[0], 'close', { signal: AbortSignal.timeout(20_000) })
+  present = join(folder, 'next')
+  await symlink(socket, present)
+  assert.partialDeepStrictEqual(await updated.request(request), { status: 200 })
+  assert.equal(await readText(earlier.body), 'myapp/a?b')
+  // The connection to the earlier version ends after its last response.
+  await closed
+  await updated.close()
   const missing = createAppOrigin('other', options)
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
 })

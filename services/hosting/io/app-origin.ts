@@ -39,12 +39,25 @@ const pollMs = 1000
 export function createAppOrigin(name: string, options: AppOriginOptions): Client {
   const { peers, find, states } = options
   const clients = new Map<string, Client>()
-  const clientFor = (peer: string): Client => {
-    const socket = peer === peers.self ? options.socketOf(name) : ''
-    const key = `${peer} ${socket}`
-    let client = clients.get(key)
-    if (client === undefined) clients.set(key, (client = openClient(name, peer, socket, options)))
-    return client
+  /** These clients of earlier versions and machines finish their requests. */
+  const closing = new Set<Client>()
+  const socketAt = (peer: string) => (peer === peers.self ? options.socketOf(name) : '')
+  const keyOf = (peer: string): string => `${peer} ${socketAt(peer)}`
+  const closeOthers = (keys: readonly string[]): void => {
+    for (const [key, client] of clients) {
+      if (keys.includes(key)) continue
+      clients.delete(key)
+      closing.add(client)
+      void Promise.allSettled([client.close('finish')]).then(() => closing.delete(client))
+    }
+  }
+  const clientFor = (peer: string, machines: readonly string[]): Client => {
+    const key = keyOf(peer)
+    if (!clients.has(key)) {
+      closeOthers(machines.map(keyOf))
+      clients.set(key, openClient(name, peer, socketAt(peer), options))
+    }
+    return clients.get(key)!
   }
   let turn = 0
   const distance = (peer: string): number =>
@@ -64,7 +77,7 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
       chosen = running()
     }
     for (const peer of chosen) {
-      const outcome = await clientFor(peer).request(request)
+      const outcome = await clientFor(peer, machines).request(request)
       // Nothing was sent, so the next machine can have the request.
       if ('failure' in outcome && outcome.failure === 'down') {
         states.failed(name, peer)
@@ -98,7 +111,7 @@ export function createAppOrigin(name: string, options: AppOriginOptions): Client
       return { failure: 'busy', what: `no machine runs ${name} at the moment` }
     },
     async close() {
-      await Promise.all([...clients.values()].map(client => client.close()))
+      await Promise.all([...clients.values(), ...closing].map(client => client.close()))
     },
   }
 }
