@@ -12,12 +12,12 @@
 // classic-level rewrites large ones.
 
 import type { Dirent } from 'node:fs'
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { syncFolder, unwritten } from '../../base/io/file.ts'
+import { unwritten } from '../../base/io/file.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
@@ -31,8 +31,6 @@ import { openVerifiedFiles, type VerifiedFiles, versionOf } from './verified-fil
 export type DiskStoreOptions = {
   readonly folder: string
   readonly bytesMax: number
-  /** Whether a block survives a power failure, not only a crash of the process. Flushes the disk for each block. */
-  readonly fsync: boolean
   readonly meter: Meter
   /** Returns the free bytes that the store may use. By default, the disk is measured. */
   readonly spareBytes?: () => Promise<number>
@@ -164,7 +162,7 @@ function createPut(
     try {
       await Promise.all(victims.map(erase))
       const isBusy = writes.size >= threadWritesMin || thread.isRunning()
-      await (options.fsync || !isBusy ? writeWhole(file, options.fsync) : thread.write(file))
+      await (isBusy ? thread.write(file) : writeWhole(file))
     } catch (cause) {
       eviction.cancel(key)
       throw unwritten(`a block in ${options.folder}`, cause)
@@ -215,18 +213,11 @@ function createDiskLimit(options: DiskStoreOptions, eviction: EvictionPolicy) {
 }
 
 /** A block is written by one task at a time, so its draft in half/ is unique. */
-async function writeWhole({ draft, path, bytes }: BlockFile, fsync: boolean): Promise<void> {
+async function writeWhole({ draft, path, bytes }: BlockFile): Promise<void> {
   try {
-    const file = await open(draft, 'w')
-    try {
-      await file.writeFile(bytes)
-      if (fsync) await file.sync()
-    } finally {
-      await file.close()
-    }
+    await writeFile(draft, bytes)
     await mkdir(join(path, '..'), { recursive: true })
     await rename(draft, path)
-    if (fsync) await syncFolder(join(path, '..'))
   } catch (cause) {
     await rm(draft, { force: true }).catch(() => {})
     throw cause

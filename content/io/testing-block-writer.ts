@@ -9,7 +9,6 @@ import { openDiskStore } from './disk-store.ts'
 const store = await openDiskStore({
   folder: process.argv[2]!,
   bytesMax: 1e9,
-  fsync: false,
   meter: createMeter(),
 })
 for (let seed = 0; ; seed++) {

@@ -15,8 +15,7 @@ before(async () => {
 after(() => rm(folder, { recursive: true }))
 
 const blocks = [1, 2, 3].map(seed => blockOf(0x55, noise(seed, 100_000)))
-const open = (): Promise<DiskStore> =>
-  openDiskStore({ folder, bytesMax: 1e7, fsync: false, meter: createMeter() })
+const open = (): Promise<DiskStore> => openDiskStore({ folder, bytesMax: 1e7, meter: createMeter() })
 const verifiedIn = (store: DiskStore): boolean[] => blocks.map(({ cid }) => store.file!(cid) !== undefined)
 
 test('a block is hashed when it is stored, and after a restart only if its file has changed', async () => {

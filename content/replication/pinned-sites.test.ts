@@ -190,7 +190,7 @@ describe('keeping', () => {
 
 describe('after a restart', () => {
   const open = (folder: string): Promise<BlockStore> =>
-    openDiskStore({ folder, bytesMax: 1e6, fsync: false, meter: createMeter() })
+    openDiskStore({ folder, bytesMax: 1e6, meter: createMeter() })
 
   test('complete sites are pinned again, and incomplete ones are still fetched', async () => {
     const folder = join(home, 'restart')

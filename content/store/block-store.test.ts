@@ -31,13 +31,11 @@ after(() => rm(home, { recursive: true }))
 let folders = 0
 const newFolder = (): string => join(home, `${++folders}`)
 const openFolder = (folder: string, bytesMax = room(100), meter = createMeter()): Promise<BlockStore> =>
-  openDiskStore({ folder, bytesMax, fsync: false, meter })
+  openDiskStore({ folder, bytesMax, meter })
 
 const kinds: Record<string, (bytesMax: number) => Promise<BlockStore>> = {
   memory: async bytesMax => createMemoryStore({ bytesMax }),
   folder: bytesMax => openFolder(newFolder(), bytesMax),
-  'folder with fsync': bytesMax =>
-    openDiskStore({ folder: newFolder(), bytesMax, fsync: true, meter: createMeter() }),
 }
 
 for (const [kind, make] of Object.entries(kinds)) {
@@ -208,7 +206,7 @@ describe('the folder', () => {
       const meter = createMeter()
       const lost: string[] = []
       const onLost = (roots: readonly string[]): void => void lost.push(...roots)
-      const store = await openDiskStore({ folder, bytesMax: room(10), fsync: false, meter, onLost })
+      const store = await openDiskStore({ folder, bytesMax: room(10), meter, onLost })
       const [block, owner] = [page(1), page(2)]
       store.pin(owner.cid, block.cid)
       await store.put(block)
@@ -230,7 +228,7 @@ describe('the folder', () => {
       import { blockOf } from '${join(import.meta.dirname, '../dag/block.ts')}'
       import { openDiskStore } from '${join(import.meta.dirname, '../io/disk-store.ts')}'
       const meter = createMeter()
-      const store = await openDiskStore({ folder: process.argv[1], bytesMax: 1e6, fsync: false, meter })
+      const store = await openDiskStore({ folder: process.argv[1], bytesMax: 1e6, meter })
       const block = blockOf(0x55, new Uint8Array(4096).fill(7))
       await store.put(block)
       const opened = []

@@ -50,7 +50,6 @@ test('scrubbing finds a damaged block that no reader requested, and stores its p
     const store = await openDiskStore({
       folder: home,
       bytesMax: 1e6,
-      fsync: false,
       meter,
       onLost: roots => lost.resolve(roots),
     })

@@ -84,7 +84,6 @@ export async function openContent(
     get bytesMax() {
       return settings['store.bytesMax']
     },
-    fsync: false,
     meter,
     onLost(roots) {
       log.warn({ roots }, 'the disk lost a block: its sites are fetched again')

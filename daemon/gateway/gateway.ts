@@ -85,7 +85,7 @@ export class Gateway {
       onFault: (name, { message }) => log.warn({ site: name, what: message }, 'looking up a name failed'),
     })
     const bytesMax = settings['gateway.cacheBytesMax']
-    const store = await openDiskStore({ folder: join(folder, 'ipfs'), bytesMax, fsync: false, meter })
+    const store = await openDiskStore({ folder: join(folder, 'ipfs'), bytesMax, meter })
     stack.defer(() => store.saveVerified().catch(withoutFault))
     const blocks = new CachedBlocks(store, ipfs, policy, settings['store.memoryBytesMax'])
     if (denyList().size > 0) await blocks.eraseDenied()

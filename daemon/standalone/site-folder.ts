@@ -96,7 +96,6 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   const store = await openDiskStore({
     folder: temporary,
     bytesMax: settings['store.bytesMax'],
-    fsync: false,
     meter,
   })
   let sourcesElsewhere: readonly string[] = []

@@ -35,7 +35,7 @@ const folder = await mkdtemp(join(tmpdir(), 'inxt-gateway-'))
 stack.defer(() => rm(folder, { recursive: true, force: true }))
 const meter = createMeter()
 const welcome = join(import.meta.dirname, '../../../examples/sites/welcome')
-const store = await openDiskStore({ folder: join(folder, 'edge'), bytesMax: 1 << 28, fsync: false, meter })
+const store = await openDiskStore({ folder: join(folder, 'edge'), bytesMax: 1 << 28, meter })
 const { cid } = await importFolder({ scan: await scanFolder(welcome), sink: store.put })
 const root = formatCid(cid)
 

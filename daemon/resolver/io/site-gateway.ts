@@ -117,7 +117,7 @@ export async function openContent(
   stack: AsyncDisposableStack,
 ): Promise<Blocks> {
   const settings = settingsFrom([])
-  const store = await openDiskStore({ folder: join(folder, 'blocks'), bytesMax, fsync: false, meter })
+  const store = await openDiskStore({ folder: join(folder, 'blocks'), bytesMax, meter })
   const gateway = createGateway({
     connectMs: 2000,
     idleMs: settings['content.fetchTimeoutMs'],
