@@ -219,7 +219,11 @@ export class ServerClient {
         const reply = replyTo(packet, bytes, form.hasMixedCase)
         if (reply === undefined) return false
         if (reply === 'truncated' && !form.isTcp) {
-          this.#send(call, form.hasEdns ? tcpForm : { ...tcpForm, hasEdns: false }, isRepeated, onReply)
+          this.#send(call, form.hasEdns ? tcpForm : { ...tcpForm, hasEdns: false }, isRepeated, whole => {
+            // This answer takes longer than one over TCP alone, and so may come after the end of a trial.
+            if (form === fullForm && typeof whole === 'object' && isAnswer(whole)) known.form = fullForm
+            onReply(whole)
+          })
           return true
         }
         if (typeof reply === 'string' || rejectsForm(reply) || (cookie && !known.acceptsCookieOf(reply))) {
