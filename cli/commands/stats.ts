@@ -64,7 +64,7 @@ function printDetails(terminal: Terminal, details: TrafficDetails): void {
 function print(terminal: Terminal, { name, days, edges, missingEdges, services }: SiteStatistics): void {
   const busiest = Math.max(...days.map(({ requests }) => requests))
   terminal.line()
-  if (busiest === 0) terminal.line(`  ${name} had no requests in ${counted(days.length, 'day')}`)
+  if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
   else {
     // Days before the first request say nothing.
     const shown = days.slice(days.findIndex(({ requests }) => requests > 0))
@@ -88,7 +88,10 @@ function print(terminal: Terminal, { name, days, edges, missingEdges, services }
     terminal.line()
     terminal.table(
       ['service', 'unit', 'amount'],
-      services.map(({ service, unit, amount }) => [service, ...amountText(unit, amount)]),
+      services.map(({ service, unit, amount }) => [
+        service === 'cache' ? 'cache (key-value store)' : service,
+        ...amountText(unit, amount),
+      ]),
     )
   }
   for (const { address, why } of missingEdges) printNote(terminal, `without edge ${address}: ${why}`)

@@ -62,13 +62,15 @@ export class ClientState {
     }
   }
 
-  /** Call it with everything that arrives on the client's own connection. */
-  receive(chunk: Buffer): void {
+  /** Call it with everything that arrives on the client's own connection. Returns the number of replies that end. */
+  receive(chunk: Buffer): number {
+    const before = this.#answered
     for (let at = 0; at < chunk.length && !this.#isBound; this.#answered++) {
       if (this.#replies.isBetweenMessages && this.#assumed.delete(this.#answered + 1))
         this.#isBound = chunk[at] === minus
-      if ((at = this.#replies.end(chunk, at)) < 0) return
+      if ((at = this.#replies.end(chunk, at)) < 0) break
     }
+    return this.#answered - before
   }
 
   /** Returns false if the effect of the command is unknown. */

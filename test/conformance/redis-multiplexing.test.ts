@@ -2,12 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { on, once } from 'node:events'
 import { mkdtemp } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { after, describe, test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Redis } from 'ioredis'
@@ -58,7 +57,7 @@ const odd = [
 function commandsOf(random: Random, prefix: string): Buffer[] {
   return Array.from({ length: 120 }, () => {
     const share = random.next()
-    if (share < 0.02) return [bytesOf(['SET', `${prefix}big`, '\r\n'.repeat(integerBelow(random, 50_000))])]
+    if (share < 0.02) return [bytesOf(['SET', `${prefix}big`, '\r\n'.repeat(integerBelow(random, 20_000))])]
     const kind = share < 0.025 ? odd : share < 0.1 ? stateful : share < 0.2 ? passing : usual
     const commands = kind[integerBelow(random, kind.length)]!.replaceAll('@', prefix).split(';')
     return commands.map(command => bytesOf(command.split(' ')))
@@ -112,25 +111,35 @@ describe('shared connections', { skip: toolsMissing('redis-check-rdb', 'bwrap') 
     await Promise.all(Array.from({ length: 30 }, compare))
   })
 
-  test('clients share a connection, and one that does not read delays nobody and loses nothing', async () => {
+  test('only clients with small replies share, and one that does not read delays nobody and loses nothing', async () => {
     for (const edge of await openEdges()) {
-      const client = new Redis({ port: edge.port, username: 'shop', password: 'any' })
-      stack.defer(() => client.disconnect())
+      const other = new Redis({ port: edge.port, username: 'shop', password: 'any' })
+      stack.defer(() => other.disconnect())
       const value = 'x'.repeat(500_000)
-      await client.set('large', value)
-      const slow = await logIn(edge)
-      slow.write(bytesOf(['CLIENT', 'ID']))
-      const id = `${await once(slow, 'data')}`.slice(1).trim()
-      await eventually('a command uses another connection', async () => {
-        slow.write(bytesOf(['CLIENT', 'ID']))
-        await once(slow, 'data')
-        slow.write(bytesOf(['PING']))
-        await once(slow, 'data')
-        return /cmd=client\|id/.test(`${await client.call('CLIENT', 'LIST', 'ID', id)}`)
-      })
-      slow.pause().end(Buffer.concat(Array.from({ length: 30 }, () => bytesOf(['GET', 'large']))))
-      for (let i = 0; i < 20; i++) assert.equal(await client.strlen('large'), value.length)
-      assert.equal((await buffer(slow)).length, 30 * bytesOf(value).length)
+      await other.set('large', value)
+      const socket = await logIn(edge)
+      const request = (...words: string[]): Buffer => Buffer.concat(Array(30).fill(bytesOf(words)))
+      const ask = async (commands: Buffer, bytes = 1): Promise<string> => {
+        const replies = on(socket.resume(), 'data')
+        let text = ''
+        socket.write(commands)
+        for await (const [chunk] of replies) if ((text += chunk).length >= bytes) break
+        return text
+      }
+      const id = (await ask(bytesOf(['CLIENT', 'ID']))).slice(1).trim()
+      const isShared = async (): Promise<boolean> => {
+        await ask(bytesOf(['CLIENT', 'ID']))
+        await ask(request('PING'), 30 * '+PONG\r\n'.length)
+        return /cmd=client\|id/.test(`${await other.call('CLIENT', 'LIST', 'ID', id)}`)
+      }
+      assert.equal(await isShared(), false)
+      await eventually('commands use another connection', isShared)
+      const replies = ask(request('GET', 'large'), 30 * bytesOf(value).length)
+      socket.pause()
+      for (let i = 0; i < 20; i++) assert.equal(await other.strlen('large'), value.length)
+      socket.resume()
+      assert.equal((await replies).length, 30 * bytesOf(value).length)
+      assert.equal(await isShared(), false)
     }
   })
 })

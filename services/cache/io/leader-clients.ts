@@ -20,6 +20,12 @@ export interface LeaderClientsOptions {
 /** A client with more unanswered commands, or larger ones, makes good use of its own connection. */
 const sharedCommandsMax = 32
 const sharedBytesMax = 16 * 1024
+/**
+ * Large replies delay all clients of a connection, and the engine closes it at its limit. So a client shares only as
+ * many commands at once as it has had small replies, and needs this many small ones after a large one.
+ */
+const smallRepliesAfterLarge = 1000
+const largeReplyBytes = 32 * 1024
 
 export class LeaderClients {
   readonly #options: LeaderClientsOptions
@@ -63,6 +69,8 @@ class Client implements Sharer {
   #unanswered = 0
   /** It waits for these replies, because it needs the client's own connection. The socket is paused meanwhile. */
   #waiting: Buffer | undefined
+  /** It may have this many unanswered commands on a shared connection. */
+  #allowance = 0
 
   constructor(
     socket: Duplex,
@@ -79,7 +87,7 @@ class Client implements Sharer {
   start(first: Buffer): void {
     const [socket, own] = [this.#socket, this.#own]
     own.on('data', (chunk: Buffer) => {
-      this.#state.receive(chunk)
+      this.#adjustAllowance(chunk, this.#state.receive(chunk))
       if (socket.writable && !socket.write(chunk)) own.pause()
     })
     own.on('drain', () => this.#waiting ?? socket.resume()).once('end', () => own.destroy())
@@ -98,11 +106,17 @@ class Client implements Sharer {
     else if (this.#memory.acquire(bytes.length)) socket.write(bytes, () => this.#memory.release(bytes.length))
     else this.close()
     this.#unanswered -= count
+    this.#adjustAllowance(bytes, count)
     this.#continue()
   }
 
   close(): void {
     this.#socket.destroy()
+  }
+
+  #adjustAllowance(replies: Buffer, count: number): void {
+    const isLarge = replies.length >= largeReplyBytes
+    this.#allowance = isLarge ? -smallRepliesAfterLarge : Math.min(sharedCommandsMax, this.#allowance + count)
   }
 
   #send(chunk: Buffer): void {
@@ -111,7 +125,7 @@ class Client implements Sharer {
     const mayShare =
       session !== undefined && chunk.length <= sharedBytesMax && !this.#socket.writableNeedDrain
     const count = mayShare ? countShareable(chunk) : 0
-    const shared = count > 0 && this.#unanswered + count <= sharedCommandsMax && this.#sharedFor(session!)
+    const shared = count > 0 && this.#unanswered + count <= this.#allowance && this.#sharedFor(session!)
     if (shared) {
       this.#unanswered += count
       shared.send(this, chunk, count)
