@@ -130,8 +130,9 @@ describe('a site that is nothing but its origin', () => {
     let printed = ''
     for (const stream of [child.stdout, child.stderr]) stream.on('data', part => (printed += part))
     await until('the command follows', 120_000, async () => printed.includes('Following') || undefined)
-    await versionsAt('/a')
     await until(`a line of each edge`, 60_000, async () => {
+      // An edge that missed the command's first question records requests from its next one on.
+      await versionsAt('/a')
       for (const { address } of shared.network.edges)
         assert.match(
           printed,
