@@ -111,7 +111,7 @@ describe('shared connections', { skip: toolsMissing('redis-check-rdb', 'bwrap') 
     await Promise.all(Array.from({ length: 30 }, compare))
   })
 
-  test('only clients with small replies share, and one that does not read delays nobody and loses nothing', async () => {
+  test('only clients with small replies share, and a slow reader delays nobody and loses nothing', async () => {
     for (const edge of await openEdges()) {
       const other = new Redis({ port: edge.port, username: 'shop', password: 'any' })
       stack.defer(() => other.disconnect())
