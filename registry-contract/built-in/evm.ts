@@ -17,7 +17,7 @@ import {
   KECCAK256_RLP_S,
   ValueEncoding,
 } from '@ethereumjs/util'
-import { createVM, encodeReceipt, type RunTxResult, runTx } from '@ethereumjs/vm'
+import { createVM, encodeReceipt, type RunTxResult, runTx, type VM } from '@ethereumjs/vm'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -149,7 +149,7 @@ export class Evm {
     call: MessageCall,
   ): Promise<{ data: string; gas: number }> {
     const stateManager = this.state(nodes, header.stateRoot)
-    const { evm } = await createVM({ common: this.#common, stateManager })
+    const { evm } = await this.#newVm(stateManager)
     // The checkpoint is never committed, so the call writes no node.
     await stateManager.checkpoint()
     const caller = createAddressFromString(call.from)
@@ -182,7 +182,7 @@ export class Evm {
     for (const tx of transactions) {
       if (parent !== undefined) await this.#requireAllowed(nodes, { ...context, stateRoot }, tx)
       const stateManager = this.state(nodes, stateRoot)
-      const vm = await createVM({ common: this.#common, stateManager })
+      const vm = await this.#newVm(stateManager)
       const { nonce = 0n } = (await stateManager.getAccount(tx.getSenderAddress())) ?? {}
       if (tx.nonce !== nonce) throw new Refusal(`the nonce is ${tx.nonce}, and must be ${nonce}`)
       const blockGasUsed = results.at(-1)?.receipt.cumulativeBlockGasUsed ?? 0n
@@ -209,6 +209,11 @@ export class Evm {
     const mayChangeEdges = executed.some(({ logs }) => logs.some(log => log.address === this.#edgeRegistry))
     const edges = parent === undefined || mayChangeEdges ? await this.#edgesAt(nodes, header) : parent.edges
     return { header, transactions: executed, edges }
+  }
+
+  /** A VM adds a listener to its `Common` and never removes it, so a shared one would keep every VM in memory. */
+  #newVm(stateManager: MerkleStateManager): Promise<VM> {
+    return createVM({ common: this.#common.copy(), stateManager })
   }
 
   #decode(raw: string): FeeMarket1559Tx {

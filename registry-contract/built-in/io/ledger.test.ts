@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { appendFile, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { queryObjects } from 'node:v8'
 import { gunzipSync } from 'node:zlib'
+import { MerkleStateManager } from '@ethereumjs/statemanager'
 import { Wallet as KeyWallet } from 'ethers/wallet'
 import { proveName } from '../../io/request-proof.ts'
 import { edgesOn } from '../../io/wallet/domain-claim-transactions.ts'
@@ -51,6 +53,11 @@ describe('the built-in chain', () => {
       (await edgesOn(edge.rpc, network.addresses)).map(one => one.addresses),
       [[edge.address]],
     )
+  })
+
+  test('no state of a call or a transaction stays in memory', async () => {
+    for (const label of ['first', 'second']) await names(ada).register(label)
+    assert.equal(queryObjects(MerkleStateManager, { format: 'count' }), 0)
   })
 
   test('it has no methods of a development chain, and checks all parameters', async () => {
