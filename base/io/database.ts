@@ -1,12 +1,13 @@
 // SQLite files, in Node's built-in SQLite. Decision 0011 explains the choice.
 //
-// A committed transaction survives a SIGKILL. A power cut can lose the last seconds, but does not damage the file. A
+// A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file. A
 // file that is not a valid database is moved aside and replaced by a new one.
 
-import { mkdir, rename, rm } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../fault.ts'
+import { makeFolder } from './file.ts'
 
 export interface DatabaseOptions {
   readonly path: string
@@ -16,6 +17,11 @@ export interface DatabaseOptions {
   readonly schema: string
   /** Other processes may open the file at the same time. */
   readonly isShared?: boolean
+  /**
+   * A commit does not wait for the disk: it survives a SIGKILL, but a power cut can undo the last seconds. This is for
+   * data that nobody was promised, or that can be rebuilt.
+   */
+  readonly mayLoseLatest?: boolean
   /** It is called when a damaged file has been moved aside. */
   readonly onBroken: (event: { what: string; movedTo: string }) => void
 }
@@ -45,7 +51,7 @@ const environmental: ReadonlySet<number> = new Set(Object.values(codes))
 export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSync> {
   const { path, onBroken } = options
   try {
-    await mkdir(dirname(path), { recursive: true })
+    await makeFolder(dirname(path))
     try {
       return openWhole(options)
     } catch (error) {
@@ -62,7 +68,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSy
   }
 }
 
-function openWhole({ path, bytesMax, schema, isShared }: DatabaseOptions): DatabaseSync {
+function openWhole({ path, bytesMax, schema, isShared, mayLoseLatest }: DatabaseOptions): DatabaseSync {
   const database = new DatabaseSync(path, { timeout: isShared ? sharedWaitMs : 0 })
   try {
     // An exclusive lock needs no shared-memory file, and a second process fails immediately.
@@ -70,7 +76,7 @@ function openWhole({ path, bytesMax, schema, isShared }: DatabaseOptions): Datab
       PRAGMA page_size = ${pageBytes};
       PRAGMA locking_mode = ${isShared ? 'NORMAL' : 'EXCLUSIVE'};
       PRAGMA journal_mode = WAL;
-      PRAGMA synchronous = NORMAL;
+      PRAGMA synchronous = ${mayLoseLatest ? 'NORMAL' : 'FULL'};
       PRAGMA wal_autocheckpoint = ${checkpointPages};
       PRAGMA max_page_count = ${Math.ceil(bytesMax / pageBytes)};
       ${schema}`)

@@ -39,7 +39,7 @@ export async function writeWhole(
   const folder = dirname(resolve(path))
   const temporary = join(folder, `${basename(path)}.${process.pid}-${temporaryFiles++}.half`)
   try {
-    await mkdir(folder, { recursive: true, mode: modes.folder })
+    await makeFolder(folder, modes.folder)
     await cleanOnce(folder)
     const file = await open(temporary, 'w', modes.file)
     try {
@@ -55,6 +55,14 @@ export async function writeWhole(
     await rm(temporary, { force: true }).catch(() => {})
     throw unwritten(path, cause)
   }
+}
+
+/** Creates `folder` and its missing parents so that they survive a power failure. */
+export async function makeFolder(folder: string, mode?: number): Promise<void> {
+  const first = await mkdir(resolve(folder), { recursive: true, mode })
+  if (first === undefined) return
+  for (let made = resolve(folder); made.length >= first.length; made = dirname(made))
+    await syncFolder(dirname(made))
 }
 
 /** Makes created, renamed and removed files in `folder` survive a power failure. */

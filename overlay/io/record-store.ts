@@ -51,7 +51,11 @@ export async function openRecordFile(options: RecordFileOptions): Promise<Record
       row INTEGER PRIMARY KEY, record_key TEXT, publisher TEXT, sequence INTEGER, expires_at INTEGER,
       proof_height INTEGER, owner TEXT, checksum INTEGER, bytes BLOB
     ) STRICT`
-  return createStore(options, await openDatabase({ path, bytesMax, schema, onBroken }), `${path}-wal`)
+  return createStore(
+    options,
+    await openDatabase({ path, bytesMax, schema, onBroken, mayLoseLatest: true }),
+    `${path}-wal`,
+  )
 }
 
 function createStore(options: RecordFileOptions, database: DatabaseSync, walPath: string): RecordFile {

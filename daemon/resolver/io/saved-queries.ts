@@ -58,7 +58,7 @@ export class SavedQueries implements Disposable {
     const onBroken = (event: object): void => log.warn(event, 'the query log was damaged, and begins anew')
     const place = days === 0 ? { path: ':memory:', bytesMax: bytesMax / 8 } : { path: file, bytesMax }
     return new SavedQueries(
-      await openDatabase({ ...place, schema, onBroken }),
+      await openDatabase({ ...place, schema, onBroken, mayLoseLatest: true }),
       Math.max(1, days) * dayMs,
       log,
     )

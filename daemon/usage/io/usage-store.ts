@@ -64,6 +64,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
       CREATE TABLE IF NOT EXISTS usage1 (
         day TEXT, site TEXT, service TEXT, unit TEXT, amount REAL, PRIMARY KEY (day, site, service, unit)
       ) STRICT, WITHOUT ROWID`,
+    mayLoseLatest: true,
     onBroken: event => log.warn(event, 'the usage file was damaged and has been replaced by an empty one'),
   })
   const table = createTable(database, options.daysMax ?? daysMaxDefault)

@@ -48,7 +48,10 @@ export class StateDatabase {
 
   /** A damaged file is replaced by an empty one. Faults: state/locked, config/unreadable. */
   static async open(path: string): Promise<StateDatabase> {
-    return new StateDatabase(await openDatabase({ path, schema, bytesMax: 2 ** 40, onBroken() {} }), path)
+    return new StateDatabase(
+      await openDatabase({ path, schema, bytesMax: 2 ** 40, mayLoseLatest: true, onBroken() {} }),
+      path,
+    )
   }
 
   readonly node = (key: string): Uint8Array | undefined =>
