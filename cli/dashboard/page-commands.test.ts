@@ -12,6 +12,7 @@ test('the program has every command and option that the page may use', () => {
     let command = program
     for (const name of path.split(' ')) command = command.commands.find(one => one.name() === name)!
     assert.ok(command, path)
+    assert.deepEqual(command.commands, [], `an argument of ${path} could name a further command`)
     for (const option of [...options, writes])
       assert.ok(
         command.options.some(({ long }) => long === `--${option.replace(/=.*/, '')}`),
@@ -28,6 +29,7 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
     { command: 'doctor' },
     { command: 'doctor', arguments: ['mysite'], server: '127.0.0.2' },
     { command: 'diff', arguments: ['.', '..'] },
+    { command: 'diff', arguments: ['b'.repeat(59), 'b'.repeat(59)] },
     { command: 'network revoke', arguments: ['/etc/hosts'], server: '127.0.0.2' },
     { command: 'logs', arguments: ['mysite', 'more'] },
     { command: 'logs', arguments: ['mysite'], options: { wallet: 'other.json' } },

@@ -13,12 +13,13 @@ import { parse } from '../../base/schema.ts'
 import { type CommandRequest, commandWords, consentMethod } from '../../client/dashboard/action-events.ts'
 import { requireOwner } from '../../client/require-owner.ts'
 import { type CommandCaller, runFor } from '../command-caller.ts'
+import { versionIn } from '../commands/publication-options.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { serversOf } from './own-servers.ts'
 
 interface PageCommand {
-  readonly arguments?: readonly RegExp[]
+  readonly arguments?: readonly Pick<RegExp, 'test'>[]
   /** Up to `repeatedMax` further arguments of this kind may follow. */
   readonly more?: RegExp
   readonly options?: readonly string[]
@@ -32,7 +33,8 @@ interface PageCommand {
 }
 
 const site = /^[a-z0-9][a-z0-9-]{0,62}$/
-const cid = /^b[a-z2-7]{45,120}$/
+/** `inxt diff` would take a word that only looks like a CID for a folder. */
+const cid = { test: (word: string) => /^b[a-z2-7]{45,120}$/.test(word) && versionIn(word) !== undefined }
 /** The command must never take such an argument for a path. */
 const text = /^/
 const record = [text, text, text]

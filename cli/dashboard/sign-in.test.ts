@@ -8,9 +8,10 @@ const now = Date.UTC(2026, 0, 1)
 const wallet = new Wallet(`0x${'17'.repeat(32)}`)
 const request = { address: wallet.address, host, chainId: 31_337, suffix: 'inxt', now }
 const withoutCode = async (): Promise<string> => '0x'
+const openNetwork = async (): Promise<undefined> => undefined
 
 test('a signed text gives a token that names its account until it expires', async () => {
-  const signIn = new SignIn()
+  const signIn = new SignIn(openNetwork)
   const { nonce, text } = signIn.prompt(request)
   const [first, address] = text.split('\n')
   assert.deepEqual(
@@ -33,7 +34,7 @@ test('a signed text gives a token that names its account until it expires', asyn
 })
 
 test('answers for another page, too late, of another account or without a signature are refused', async () => {
-  const signIn = new SignIn()
+  const signIn = new SignIn(openNetwork)
   const stranger = new Wallet(`0x${'18'.repeat(32)}`)
   const answers = [
     [{ host: '127.0.0.1:8080' }, wallet],
@@ -53,7 +54,7 @@ test('answers for another page, too late, of another account or without a signat
 })
 
 test('a sign-in that newer ones displace ends its actions, and one in use stays', () => {
-  const signIn = new SignIn()
+  const signIn = new SignIn(openNetwork)
   const admit = (): string => `Bearer ${signIn.admit({ address: wallet.address }, now).token}`
   const [active, idle] = [admit(), admit()]
   const { signedOut } = signIn.visitorOf(idle, now)
@@ -63,4 +64,38 @@ test('a sign-in that newer ones displace ends its actions, and one in use stays'
   }
   assert.ok(signedOut.signal.aborted)
   assert.throws(() => signIn.visitorOf(idle, now), { code: 'wallet/refused' })
+})
+
+async function tokenOf(signIn: SignIn): Promise<string> {
+  const { nonce, text } = signIn.prompt(request)
+  const signature = await wallet.signMessage(text)
+  return `Bearer ${(await signIn.confirm({ nonce, signature, host, now }, withoutCode)).token}`
+}
+
+test('a private network admits only members, and a removal ends the sign-in and its actions', async () => {
+  const address = wallet.address.toLowerCase()
+  let members: string[] = []
+  const signIn = new SignIn(async () => members)
+  await assert.rejects(tokenOf(signIn), { code: 'access/denied' })
+  members = [address]
+  const token = await tokenOf(signIn)
+  const { signedOut } = await signIn.memberOf(token, now)
+  members = []
+  await assert.rejects(signIn.memberOf(token, now), { code: 'wallet/refused', message: /no member/ })
+  assert.ok(signedOut.signal.aborted)
+  members = [address]
+  await assert.rejects(signIn.memberOf(token, now), { message: /not signed in/ })
+})
+
+test('the requests of an upload share a recent list, and nobody passes without one', async () => {
+  let reads = 0
+  const signIn = new SignIn(async () => {
+    if (++reads > 1) throw new Error('the chain does not answer')
+    return [wallet.address.toLowerCase()]
+  })
+  const token = await tokenOf(signIn)
+  await signIn.memberOf(token, now + 999, 1000)
+  await assert.rejects(signIn.memberOf(token, now + 1000, 1000), /does not answer/)
+  const local = signIn.admit({ address: wallet.address, isLocal: true }, now)
+  assert.ok((await signIn.memberOf(`Bearer ${local.token}`, now)).isLocal)
 })

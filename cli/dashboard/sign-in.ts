@@ -2,6 +2,8 @@
 //
 // The server writes the text and remembers it, so nothing of the signed text has to be parsed. A token is sent in a
 // header and not as a cookie: browsers send the cookies of a loopback address to all of its ports.
+//
+// A private network admits only its members, and each request checks that again. An open one admits every account.
 
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
@@ -16,6 +18,7 @@ const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
 /** This limits prompts and visitors each. A new one replaces the one that was not used for longest. */
 const countMax = 100
+const invitationHint = 'Ask the operator for an invitation for publishers.'
 
 export interface Visitor {
   /** The address is in lower case. */
@@ -55,7 +58,12 @@ export interface SignInAnswer {
   readonly now: number
 }
 
+/** It is undefined for an open network. Accounts are in lower case. */
+type Members = readonly string[] | undefined
+
 export class SignIn {
+  readonly #readMembers: () => Promise<Members>
+  #known: { readonly at: number; readonly members: Members } | undefined
   readonly #prompts = new LRUCache<string, Prompt>({ max: countMax })
   /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
   readonly #visitors = new LRUCache<string, Visitor>({
@@ -64,6 +72,10 @@ export class SignIn {
     ttlAutopurge: true,
     dispose: ({ signedOut }) => signedOut.abort(),
   })
+
+  constructor(readMembers: () => Promise<Members>) {
+    this.#readMembers = readMembers
+  }
 
   /** Returns the text that the wallet must sign. Fault `input/invalid` for anything but an address. */
   prompt({ address: typed, host, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
@@ -87,7 +99,10 @@ export class SignIn {
     return { nonce, text }
   }
 
-  /** `callView` asks an account that is a contract. Fault `wallet/refused` for a wrong, late or repeated answer. */
+  /**
+   * `callView` asks an account that is a contract. Faults: `wallet/refused` for a wrong, late or repeated answer,
+   * `access/denied` for a stranger.
+   */
   async confirm({ nonce, signature, host, now }: SignInAnswer, callView: CallView): Promise<Admission> {
     const prompt = this.#prompts.get(nonce)
     this.#prompts.delete(nonce)
@@ -95,6 +110,10 @@ export class SignIn {
       throw refused('This request to sign in is not known, or it has expired.')
     if (!(await isSignedBy(prompt.address, prompt.text, signature, callView)))
       throw refused(`The signature is not that of ${prompt.address}.`)
+    if (!(await this.#isMember(prompt.address, now, 0)))
+      throw new Fault('access/denied', `${prompt.address} is no member of this network.`, {
+        hint: invitationHint,
+      })
     return this.admit({ address: prompt.address }, now)
   }
 
@@ -113,8 +132,28 @@ export class SignIn {
     throw refused('You are not signed in, or the sign-in has expired.')
   }
 
+  /**
+   * Like `visitorOf`, but signs a removed member out. The key of this machine needs no check, so that an operator can
+   * examine an edge whose chain does not answer. Faults of the chain.
+   */
+  async memberOf(authorization: string | undefined, now: number, ageMaxMs = 0): Promise<Visitor> {
+    const visitor = this.visitorOf(authorization, now)
+    if (visitor.isLocal || (await this.#isMember(visitor.address, now, ageMaxMs))) return visitor
+    this.signOut(authorization)
+    throw new Fault('wallet/refused', 'You are no member of this network any more.', { hint: invitationHint })
+  }
+
   signOut(authorization: string | undefined): void {
     this.#visitors.delete(tokenIn(authorization))
+  }
+
+  /** A list that is younger than `ageMaxMs` can admit, but only a new one refuses. */
+  async #isMember(address: string, now: number, ageMaxMs: number): Promise<boolean> {
+    const isIn = (members: Members): boolean => members?.includes(address) ?? true
+    if (this.#known && Math.abs(now - this.#known.at) < ageMaxMs && isIn(this.#known.members)) return true
+    const members = await this.#readMembers()
+    this.#known = { at: now, members }
+    return isIn(members)
   }
 }
 

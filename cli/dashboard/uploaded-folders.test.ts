@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { type FolderKey, ReceivedFolders } from './uploaded-folders.ts'
 
 const me = { account: 'me' }
-const pathIn = (folders: ReceivedFolders, key: FolderKey) => folders.use(key, async path => path)
+const pathIn = (folders: ReceivedFolders, key: FolderKey) => folders.use(key, async ({ folder }) => folder)
 
 async function* bytes(...texts: string[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) yield Buffer.from(text)
@@ -55,10 +55,18 @@ test('many accounts cannot fill the disk', async () => {
 test('a folder that is being published stays whole until that ends', async () => {
   await using folders = new ReceivedFolders()
   await folders.begin('me')
-  const used = await folders.use(me, async path => {
+  const used = await folders.use(me, async ({ folder: path }) => {
     await folders.begin('me')
     assert.ok(existsSync(path))
     return path
   })
   assert.equal(existsSync(used), false)
+})
+
+test('whatever uses a folder is confined to it, and has the secret of its sender', async () => {
+  await using folders = new ReceivedFolders()
+  await folders.begin('me')
+  const { folder: _, ...fields } = await folders.use(me, async sent => sent)
+  assert.deepEqual(fields, { isTemporary: true, isConfined: true, sender: 'me' })
+  assert.equal(await folders.use({ ...me, isLocal: true }, async ({ sender }) => sender), undefined)
 })

@@ -28,6 +28,16 @@ const unsafe = process.platform === 'win32' ? /[\\\0:]/ : /\0/
 export interface FolderKey {
   readonly account: string
   readonly id?: unknown
+  /** The account is that of this machine, and shares the secret of its commands. */
+  readonly isLocal?: boolean | undefined
+}
+
+/** These fields belong into every request that reads the folder. */
+export interface SentFolder {
+  readonly folder: string
+  readonly isTemporary: true
+  readonly isConfined: true
+  readonly sender: string | undefined
 }
 
 interface Folder {
@@ -83,11 +93,12 @@ export class ReceivedFolders implements AsyncDisposable {
   }
 
   /** The files stay until `run` ends. Fault `input/invalid` if the account has sent none, or others since. */
-  async use<T>(key: FolderKey, run: (path: string) => Promise<T>): Promise<T> {
+  async use<T>(key: FolderKey, run: (sent: SentFolder) => Promise<T>): Promise<T> {
     const folder = this.#requireFolder(key)
     folder.users++
     try {
-      return await run(folder.path)
+      const sender = key.isLocal ? undefined : key.account
+      return await run({ folder: folder.path, isTemporary: true, isConfined: true, sender })
     } finally {
       await release(folder)
     }

@@ -21,7 +21,7 @@ import type { Fields } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
 import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
-import { openMemberKey } from './member-key.ts'
+import { openMemberKey, readMembers } from './member-key.ts'
 import { ownEdges, serversOf } from './own-servers.ts'
 import { SignIn, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
@@ -31,11 +31,13 @@ const jsonBytesMax = 100_000
 /** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
 const actionBytesMax = 8 * 1024 * 1024
 const changesShown = 200
+/** An upload has thousands of requests, which share the list of members for this long. */
+const uploadCheckMs = 1000
 
 export class VisitorRoutes implements AsyncDisposable {
   readonly #findNetwork: () => Promise<Network>
   readonly #options: DashboardOptions
-  readonly #signIn = new SignIn()
+  readonly #signIn: SignIn
   readonly #folders = new ReceivedFolders()
   readonly #requests = new PageRequests()
   readonly #onAction: () => void
@@ -45,6 +47,7 @@ export class VisitorRoutes implements AsyncDisposable {
   constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
+    this.#signIn = new SignIn(() => readMembers(options))
     this.#onAction = onAction
   }
 
@@ -53,7 +56,7 @@ export class VisitorRoutes implements AsyncDisposable {
     const { method, fields, receivedAt: now, body } = request
     const host = fieldValue(fields, 'host') ?? ''
     const authorization = fieldValue(fields, 'authorization')
-    const signedIn = (): Visitor => this.#signIn.visitorOf(authorization, now)
+    const signedIn = (ageMaxMs = 0): Promise<Visitor> => this.#signIn.memberOf(authorization, now, ageMaxMs)
     const sent = async (bytesMax = jsonBytesMax): Promise<Fields> => {
       const value = await collectJson(body, bytesMax)
       return typeof value === 'object' && value !== null ? (value as Fields) : {}
@@ -80,27 +83,28 @@ export class VisitorRoutes implements AsyncDisposable {
       case 'POST /sign-in/member':
         return json(200, this.#signIn.admit(await openMemberKey(this.#options, await sent()), now))
       case 'GET /visitor':
-        return json(200, await this.#visitor(signedIn()))
+        return json(200, await this.#visitor(await signedIn()))
       case 'POST /sign-out':
-        signedIn()
+        this.#signIn.visitorOf(authorization, now)
         return json(200, this.#signIn.signOut(authorization))
       case 'POST /folder':
-        return json(200, { id: await this.#folders.begin(signedIn().address) })
+        return json(200, { id: await this.#folders.begin((await signedIn()).address) })
       case 'PUT /folder': {
         const { folder: id, path = '' } = Object.fromEntries(searchParams)
-        return json(200, await this.#folders.add({ account: signedIn().address, id }, path, body))
+        const { address } = await signedIn(uploadCheckMs)
+        return json(200, await this.#folders.add({ account: address, id }, path, body))
       }
       case 'POST /wallet': {
-        const { address } = signedIn()
+        const { address } = await signedIn()
         return json(200, this.#requests.answer((await sent()) as unknown as WalletAnswer, address))
       }
       case 'POST /plan':
-        return json(200, await this.#plan(signedIn().address, await sent()))
+        return json(200, await this.#plan(await signedIn(), await sent()))
     }
     const name = pathname.replace(/^\/do\//, '')
     if (method !== 'POST' || !Object.hasOwn(actions, name))
       throw new Fault('input/invalid', `there is nothing at ${pathname}`)
-    const visitor = signedIn()
+    const visitor = await signedIn()
     const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
     const context = { network, options: this.#options, visitor, folders: this.#folders }
     const left = AbortSignal.any([request.signal, visitor.signedOut.signal])
@@ -142,7 +146,7 @@ export class VisitorRoutes implements AsyncDisposable {
   }
 
   async #plan(
-    account: string,
+    { address: account, isLocal }: Visitor,
     { name: typed, folder: id, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
   ): Promise<PlanOverview> {
     const name = await siteLabel(typeof typed === 'string' ? typed : '')
@@ -150,9 +154,9 @@ export class VisitorRoutes implements AsyncDisposable {
       await this.#folders.add({ account, id }, policyFile, Readable.from([utf8(edgeRules)]))
     // The plan is for the plain files, also if they will be encrypted.
     const makePublic = isEncrypted === true || isPublic === true
-    const request = { network: await this.#findNetwork(), name, isTemporary: true, makePublic }
-    const plan = await this.#folders.use({ account, id }, folder =>
-      planPublication({ ...request, folder }, true, account),
+    const request = { network: await this.#findNetwork(), name, makePublic }
+    const plan = await this.#folders.use({ account, id, isLocal }, sent =>
+      planPublication({ ...request, ...sent }, true, account),
     )
     const { files, bytes, ownership, changes, gasWei, rentWei, skipped, foldersWithoutIndex, ruleNotes } =
       plan

@@ -145,15 +145,15 @@ async function withFolder(
     .replace(/\p{Cc}+/gu, ' ')
     .trim()
     .slice(0, messageLengthMax)
-  return context.folders.use({ account: context.visitor.address, id }, async folder => {
+  const { address: account, isLocal } = context.visitor
+  return context.folders.use({ account, id, isLocal }, async sent => {
     const onProgress: OnProgress = event =>
-      context.page.onProgress({ ...event, title: event.title.replace(folder, 'the files') })
+      context.page.onProgress({ ...event, title: event.title.replace(sent.folder, 'the files') })
     const request = {
       ...sessionOf(context),
       onProgress,
       name,
-      folder,
-      isTemporary: true,
+      ...sent,
       makePublic: makePublic === true,
       ...(note !== '' && { source: { message: note } }),
     }

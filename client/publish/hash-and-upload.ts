@@ -27,6 +27,8 @@ export interface FolderRequest extends SessionOptions, SelectionOptions, Private
   readonly imported?: ImportedSite | undefined
   /** The folder will not exist at the next publication. */
   readonly isTemporary?: boolean
+  /** This account has sent the folder from another machine. Its code is encrypted with a secret of its own. */
+  readonly sender?: string | undefined
   /** The folder is encrypted with this key. */
   readonly siteKey?: SiteKey
   /** An encrypted site gets another key, so that its present links do not open this version. */

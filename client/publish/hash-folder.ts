@@ -67,7 +67,8 @@ export interface ImportedSite extends Imported {
  */
 export async function importSite(
   folder: string,
-  selection: SelectionOptions & PrivateValueOptions & { readonly isTemporary?: boolean },
+  selection: SelectionOptions &
+    PrivateValueOptions & { readonly isTemporary?: boolean; readonly sender?: string | undefined },
   steps: Steps,
   isCodePrivate: () => Promise<boolean> = async () => false,
 ): Promise<ImportedSite> {
@@ -86,7 +87,7 @@ export async function importSite(
   const hasFunctions = plain.files.has(optionsFile)
   const { scan, sealed } =
     hasFunctions && (await isCodePrivate())
-      ? await sealPrivateFiles(plain)
+      ? await sealPrivateFiles(plain, selection.sender)
       : { scan: plain, sealed: undefined }
   await refusePrivateValues(scan, selection)
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))

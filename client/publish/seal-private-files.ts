@@ -1,7 +1,8 @@
 // Replaces the code of a site's functions, and the files that they guard, by encrypted ones (content/private-files.ts).
 //
 // Keys are an HMAC of the content, so an unchanged file is not uploaded again. The HMAC takes a secret of this machine.
-// Without it, somebody who knows all of the code but a password could test guesses against the ciphertext.
+// Without it, somebody who knows all of the code but a password could test guesses against the ciphertext. So could a
+// visitor of the dashboard, and each sender of a folder therefore gets another secret.
 
 import { createHash, createHmac, randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -49,6 +50,7 @@ const alwaysPublic = new Set<string>([...ruleFiles, routesFile, policyFile])
 /** The site must have functions. Faults: config/invalid, config/unreadable, bytes/too-large. */
 export async function sealPrivateFiles(
   scan: FolderScan,
+  sender?: string,
 ): Promise<{ scan: FolderScan; sealed: PrivateFiles }> {
   const paths = [...scan.files.keys()].sort()
   if (paths.some(path => path.startsWith(`${privateFolder}/`)))
@@ -66,7 +68,8 @@ export async function sealPrivateFiles(
   const redirects = (await textOf(scan, '_redirects')) ?? ''
   const isGuarded = guardOf(routes, redirects)
   const [code, guarded]: [PrivateEntry[], PrivateEntry[]] = [[], []]
-  const secret = await machineSecret()
+  const own = await machineSecret()
+  const secret = sender === undefined ? own : createHmac('sha256', own).update(`sender ${sender}`).digest()
   const encrypted: ScannedFile[] = []
   for (const path of paths) {
     const list = alwaysPublic.has(path)

@@ -10,6 +10,8 @@ import type { BuildOptions, BuildResult, Message, Plugin } from 'esbuild'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
+import { confinedBuild, withoutNamespace } from './confined-build.ts'
+import type { SelectionOptions } from './excluded-files.ts'
 
 /** A site has functions if it has this file. */
 const optionsFile = '_functions.json'
@@ -24,6 +26,8 @@ const builtin = /^(node|cloudflare|workerd):/
 const shared = '_shared/[name]-[hash]'
 const workerNames = { chunkNames: workerFolder + shared, assetNames: workerFolder + shared }
 const errorsMax = 20
+const confinedHint =
+  'Functions can import only files of the folder that you have sent. Correct the lines above, or use `inxt publish`.'
 
 type Esbuild = typeof import('esbuild')
 
@@ -35,7 +39,8 @@ export interface Built extends Omit<FunctionBundle, 'replaces'> {
 export type BundleOptions = Pick<
   BuildOptions,
   'define' | 'alias' | 'loader' | 'tsconfig' | 'jsxFactory' | 'jsxFragment' | 'platform' | 'conditions'
->
+> &
+  Pick<SelectionOptions, 'isConfined'>
 
 export interface FunctionBundle {
   /** The keys are paths within the site. */
@@ -55,6 +60,7 @@ export interface FunctionBundle {
 export async function bundleFunctions(
   top: string,
   paths: ReadonlySet<string>,
+  isConfined: boolean,
 ): Promise<FunctionBundle | undefined> {
   if (!paths.has(optionsFile)) return undefined
   const start = paths.has(worker) ? worker : paths.has(`${workerFolder}index.js`) ? workerFolder : folder
@@ -66,13 +72,14 @@ export async function bundleFunctions(
   const replaces = (path: string): boolean => path.startsWith(start) && (start !== folder || code.test(path))
   if (start === folder) {
     const entries = new Map(modules.filter(isEntry).map(path => [path, join(top, path)]))
-    return { ...(await bundleModules(top, 'functions', entries)), replaces }
+    return { ...(await bundleModules(top, 'functions', entries, { isConfined })), replaces }
   }
   const source = join(top, start === worker ? worker : `${workerFolder}index.js`)
   const built = await build(top, {
     entryPoints: { [`${workerFolder}index`]: source },
     ...workerNames,
     splitting: start !== worker,
+    isConfined,
   })
   return { ...built, files: withShortName(built.files), replaces }
 }
@@ -165,53 +172,56 @@ function withShortName(files: Built['files']): Built['files'] {
   return files.size === 1 ? new Map([[worker, [...files.values()][0]!]]) : files
 }
 
-async function build(top: string, options: BuildOptions): Promise<Built> {
+async function build(top: string, { isConfined, ...options }: BuildOptions & BundleOptions): Promise<Built> {
   const esbuild = await loadEsbuild()
   const outdir = join(top, '.inxt-functions')
+  const all: BuildOptions = {
+    platform: 'browser',
+    conditions: ['workerd', 'worker', 'browser'],
+    mainFields: options.platform === 'node' ? ['module', 'main'] : ['browser', 'module', 'main'],
+    ...options,
+    absWorkingDir: top,
+    outdir,
+    write: false,
+    metafile: true,
+    bundle: true,
+    format: 'esm',
+    target: 'es2024',
+    logLevel: 'silent',
+    external: ['cloudflare:*', 'workerd:*'],
+    plugins: [nodeModules, ...(options.plugins ?? [])],
+    keepNames: true,
+    define: { 'process.env.NODE_ENV': '"production"', ...options.define },
+    loader: {
+      '.js': 'jsx',
+      '.mjs': 'jsx',
+      '.wasm': 'copy',
+      '.bin': 'copy',
+      '.txt': 'text',
+      '.html': 'text',
+      '.sql': 'text',
+      '.md': 'text',
+      '.css': 'text',
+      '.svg': 'text',
+      ...options.loader,
+    },
+  }
   const result = await esbuild
-    .build({
-      platform: 'browser',
-      conditions: ['workerd', 'worker', 'browser'],
-      mainFields: options.platform === 'node' ? ['module', 'main'] : ['browser', 'module', 'main'],
-      ...options,
-      absWorkingDir: top,
-      outdir,
-      write: false,
-      metafile: true,
-      bundle: true,
-      format: 'esm',
-      target: 'es2024',
-      logLevel: 'silent',
-      external: ['cloudflare:*', 'workerd:*'],
-      plugins: [nodeModules, ...(options.plugins ?? [])],
-      keepNames: true,
-      define: { 'process.env.NODE_ENV': '"production"', ...options.define },
-      loader: {
-        '.js': 'jsx',
-        '.mjs': 'jsx',
-        '.wasm': 'copy',
-        '.bin': 'copy',
-        '.txt': 'text',
-        '.html': 'text',
-        '.sql': 'text',
-        '.md': 'text',
-        '.css': 'text',
-        '.svg': 'text',
-        ...options.loader,
-      },
-    } satisfies BuildOptions)
-    .catch(throwErrors)
+    .build(isConfined ? confinedBuild(top, all) : all)
+    .catch(error => throwErrors(error, isConfined ? confinedHint : undefined))
   const files = (result.outputFiles ?? []).map(({ path, contents }) => {
     return [path.slice(outdir.length + 1).replaceAll('\\', '/'), contents] as const
   })
   // Modules of plugins begin with their namespace and a colon.
   const graph = new Map<string, string[]>()
-  for (const [path, { imports }] of Object.entries(result.metafile?.inputs ?? {}))
+  for (const [name, { imports }] of Object.entries(result.metafile?.inputs ?? {})) {
+    const path = withoutNamespace(name)
     if (!/node_modules|^[\w()]+:/.test(path))
       graph.set(
         join(top, path),
-        imports.map(one => join(top, one.path)),
+        imports.map(one => join(top, withoutNamespace(one.path))),
       )
+  }
   const importsOf = (source: string): string[] => {
     const found = new Set([source])
     for (const path of found) for (const next of graph.get(path) ?? []) if (graph.has(next)) found.add(next)
@@ -222,15 +232,20 @@ async function build(top: string, options: BuildOptions): Promise<Built> {
   return { files: new Map(files), sources, sourcesElsewhere, importsOf }
 }
 
-function throwErrors(error: Partial<BuildResult>): never {
+function throwErrors(
+  error: Partial<BuildResult>,
+  hint = 'Install the packages that the functions import, and correct the lines above.',
+): never {
   if (error.errors === undefined) throw error
   throw new Fault('config/invalid', error.errors.slice(0, errorsMax).map(errorText).join('\n'), {
-    hint: 'Install the packages that the functions import, and correct the lines above.',
+    hint,
   })
 }
 
 function errorText({ text, location }: Message): string {
-  return location === null ? text : `${location.file}:${location.line}:${location.column + 1}: ${text}`
+  return location === null
+    ? text
+    : `${withoutNamespace(location.file)}:${location.line}:${location.column + 1}: ${text}`
 }
 
 /** The runtime has these modules of Node.js. Packages in CommonJS require them, which ES modules cannot. */

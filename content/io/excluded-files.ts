@@ -24,6 +24,8 @@ export interface SelectionOptions {
   readonly bundled?: readonly string[]
   /** These files are added to the site, or replace those of the same path. */
   readonly generated?: ReadonlyMap<string, Uint8Array>
+  /** Somebody else has sent the folder, so its functions can import only its own files. */
+  readonly isConfined?: boolean
 }
 
 export type SkipReason = 'hidden' | 'secret' | 'ignored'

@@ -102,7 +102,11 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
   const scan = await scanFiles(folder, options)
   const filesOf = (contents: ReadonlyMap<string, Uint8Array> = new Map()): ScannedFile[] =>
     Array.from(contents, ([path, content]) => generatedFile(path, content))
-  const bundle = await bundleFunctions(requireFolder(folder), new Set(scan.files.keys()))
+  const bundle = await bundleFunctions(
+    requireFolder(folder),
+    new Set(scan.files.keys()),
+    options.isConfined === true,
+  )
   const added = [...filesOf(options.generated), ...filesOf(bundle?.files)]
   if (added.length === 0) return scan
   const whole = replaceFiles(scan, bundle?.replaces ?? (() => false), added)
