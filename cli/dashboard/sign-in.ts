@@ -140,7 +140,10 @@ export class SignIn {
     const visitor = this.visitorOf(authorization, now)
     if (visitor.isLocal || (await this.#isMember(visitor.address, now, ageMaxMs))) return visitor
     this.signOut(authorization)
-    throw new Fault('wallet/refused', 'You are no member of this network any more.', { hint: invitationHint })
+    throw new Fault('wallet/refused', 'You are no member of this network any more.', {
+      meaning: 'The request was not carried out.',
+      hint: invitationHint,
+    })
   }
 
   signOut(authorization: string | undefined): void {
