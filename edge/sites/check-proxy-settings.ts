@@ -1,10 +1,10 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
 import { samplePath } from './path-pattern.ts'
-import type { AccessRule } from './proxy-file.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
+import { restricts, unguardedRewrites } from './unguarded-rewrites.ts'
 
 /** `files` are the paths of the site. */
 export function checkProxySettings(
@@ -39,7 +39,7 @@ export function checkProxySettings(
     if (folder === '' || folder === path) notes.push(what)
     else errors.push(`${what}, or "${folder}" for this page alone`)
   }
-  notes.push(...overruledCachePaths(proxy))
+  notes.push(...overruledCachePaths(proxy), ...unguardedRewrites(redirects, proxy))
   const pages = [...files].filter(path => !ruleFiles.some(name => name === path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
@@ -63,10 +63,6 @@ function secretNamesOf({ origins, file }: ProxySettings): string[] {
     ...file.access.map(rule => rule.passwordSecret),
   ]
   return [...new Set(names)].filter(name => name !== undefined)
-}
-
-function restricts({ allow, deny, passwordSecret }: AccessRule): boolean {
-  return (allow ?? deny ?? passwordSecret) !== undefined
 }
 
 const sampleOf = (path: string): string[] => samplePath(patternOf(path))

@@ -34,6 +34,32 @@ describe('checking the rules of a folder', () => {
     ])
   })
 
+  test('a rewrite that serves a protected path at an open one is reported', async () => {
+    const notesFor = async (redirects: string, path = ['/staging/*']): Promise<string[]> => {
+      await writeFile(join(folder, '_redirects'), redirects)
+      await writeFile(
+        join(folder, '_proxy.json'),
+        JSON.stringify({ access: [{ path, passwordSecret: 'WORD' }] }),
+      )
+      const { notes } = await checkRules(folder, new Set([...files, '_proxy.json', 'staging/a.html']))
+      return notes.filter(note => note.includes('does not apply'))
+    }
+    assert.deepEqual(await notesFor('/go/* /staging/:splat 200'), [
+      '_proxy.json: access[0] does not apply where line 1 of _redirects serves /staging/x at /go/x: ' +
+        'add that path to the rule',
+    ])
+    for (const rule of [
+      '/a /staging/a.html 200',
+      '/all/* /:splat 200!',
+      '/p/:id /staging/:id 200',
+      '/* /staging/a 404',
+    ])
+      assert.equal((await notesFor(rule)).length, 1, rule)
+    for (const rule of ['/go/* /staging/:splat 302', '/staging/* /staging/a.html 200', '/* /index.html 200'])
+      assert.deepEqual(await notesFor(rule), [], rule)
+    assert.deepEqual(await notesFor('/go/* /staging/:splat 200', ['/staging/*', '/go/*']), [])
+  })
+
   test('valid rules are counted', async () => {
     await writeFile(join(folder, '_redirects'), '/a /about\n/b /about 200\n/c /how/ 200\n/* / 200\n')
     await writeFile(join(folder, '_headers'), '/*\n  X-A: b\n')
