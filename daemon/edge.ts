@@ -6,15 +6,13 @@
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
 
-import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { toHex } from '../base/bytes.ts'
 import { delay } from '../base/io/clock.ts'
+import { makeFolder } from '../base/io/file.ts'
 import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadableSettings } from '../config/reloadable-settings.ts'
-import { restoreReserve } from '../content/io/disk-space.ts'
 import { createOriginRules } from '../edge/io/origin/origin-rules.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
@@ -101,11 +99,8 @@ export async function startEdge({ dashboard, ...options }: StartOptions): Promis
   const handovers: Parameters<ServiceContext['beforeLeaving']>[0][] = []
   const lifecycle: Lifecycle = { phase: 'starting', status: undefined }
   try {
-    await mkdir(options.folder, { recursive: true })
-    const deleted = await restoreReserve(join(options.folder, 'blocks'))
+    await makeFolder(options.folder)
     await markFolder(options.folder, options.log)
-    if (deleted > 0)
-      options.log.warn({ blocks: deleted }, 'the disk was full: the oldest blocks were deleted')
     const onReload = (apply: () => void): void => void reloaded.push(apply)
     const meter = createMeter()
     const usage = await openUsageStore({ ...options, meter })

@@ -84,7 +84,7 @@ export class TestNetwork {
       openStateFile: async (name, { parse, text }) => {
         const write = (): void => void this.#files.set(`${self} ${name}`, JSON.parse(text()))
         const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
-        return { restored, write, touch() {}, close: async () => write() }
+        return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
       },
       tenures: new Tenures({
         lastOwnerOf: label => owners.get(label),

@@ -6,6 +6,8 @@ const isWindows = platform === 'win32'
 export const thisPlatform = {
   /** Windows refuses to flush a folder. Its file system journals the rename instead. */
   flushesFolders: !isWindows,
+  /** `sync -f` flushes one file system. On macOS, it need not wait for the disk. */
+  flushesFileSystems: platform === 'linux',
   /** The sandbox of functions consists of Linux namespaces. */
   hasSandbox: platform === 'linux',
   /** npm is a batch file on Windows, which only a shell starts. */

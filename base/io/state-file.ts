@@ -1,8 +1,9 @@
 // A file with the state that an edge served last, so that it answers from that state at once after a start. If the
 // file is unusable, the edge starts without it and finds the state again.
 //
-// Only one write runs at a time. Changes during a write cause one more write.
+// Only one write runs at a time. Changes during a write cause one more write, and a failed write is repeated.
 
+import { batchRuns } from '../concurrency/batched-runs.ts'
 import { isFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { fileLimits, readJson, writeWhole } from './file.ts'
@@ -10,12 +11,18 @@ import type { Log } from './log.ts'
 
 /** Maximum age of the file when only times have changed. */
 const maxAgeMs = 600_000
+const retryMs = 5000
 
 export interface StateFile<T> {
   /** The state of an earlier run. */
   readonly restored: readonly T[]
   /** Writes the current state soon. */
   write(): void
+  /**
+   * Resolves when the state at the last `write` is on disk. Await it before confirming a change. Faults: store/full,
+   * state/unwritten.
+   */
+  saved(): Promise<void>
   /** Writes the current state if the file is old. */
   touch(): void
   /** Resolves when the current state is on disk. */
@@ -41,30 +48,40 @@ export async function openStateFile<T>(
   const restored = json === undefined ? [] : parse(json)
   if (restored === undefined) log.warn({ file }, 'the saved state cannot be used')
   let writtenAt = realClock.now()
-  let writing: Promise<void> | undefined
-  let isStale = false
+  let last = Promise.resolve()
+  let hasFailed = false
+  let cancelRetry = (): void => {}
+  const save = batchRuns(async () => {
+    cancelRetry()
+    writtenAt = realClock.now()
+    try {
+      await writeWhole(file, text())
+      hasFailed = false
+    } catch (error) {
+      if (!hasFailed) log.warn({ what: String(error) }, 'saving the state failed')
+      hasFailed = true
+      cancelRetry = realClock.after(retryMs, write)
+      throw error
+    }
+  })
   const write = (): void => {
-    isStale = true
-    writing ??= (async () => {
-      while (isStale) {
-        isStale = false
-        writtenAt = realClock.now()
-        await writeWhole(file, text()).catch(error =>
-          log.warn({ what: String(error) }, 'saving the state failed'),
-        )
-      }
-      writing = undefined
-    })()
+    last = save()
+    last.catch(() => {})
   }
   return {
     restored: restored ?? [],
     write,
+    saved() {
+      if (hasFailed) write()
+      return last
+    },
     touch() {
       if (realClock.now() - writtenAt >= maxAgeMs) write()
     },
     async close() {
       write()
-      await writing
+      await last.catch(() => {})
+      cancelRetry()
     },
   }
 }

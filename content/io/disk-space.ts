@@ -1,9 +1,8 @@
 // Keeps a reserve free on the disk of the block store. Without it the store would fill the disk, and the edge could no
-// longer write its other files, or start again.
+// longer write its other files.
 
 import { statfsSync } from 'node:fs'
-import { readdir, rm, stat, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
+import { statfs } from 'node:fs/promises'
 
 const reserveBytesMax = 256 * 1024 * 1024
 /** The reserve of a small disk is this share of its size. */
@@ -25,33 +24,3 @@ export function isDiskFull(folder: string, wasFull = false): boolean {
 }
 
 const reserveOf = (diskBytes: number): number => Math.min(reserveBytesMax, reserveShare * diskBytes)
-
-/**
- * Deletes the oldest stored blocks until the reserve is free; edges fetch what they need again. For the start, before
- * the store is open. Returns the number of deleted blocks. Never rejects.
- */
-export async function restoreReserve(folder: string): Promise<number> {
-  try {
-    let missingBytes = -(await spareBytes(folder))
-    if (missingBytes <= 0) return 0
-    const shards = join(folder, 'shards')
-    const names = await readdir(shards, { recursive: true })
-    const files = await Promise.all(
-      names.map(async name => ({ path: join(shards, name), stats: await stat(join(shards, name)) })),
-    )
-    const blocks = files.filter(({ stats }) => stats.isFile())
-    blocks.sort((a, b) => a.stats.mtimeMs - b.stats.mtimeMs)
-    let count = 0
-    for (const { path, stats } of blocks) {
-      if (missingBytes <= 0) break
-      await rm(path, { force: true })
-      // Files occupy whole units of 512 bytes.
-      missingBytes -= stats.blocks * 512
-      count++
-    }
-    return count
-  } catch {
-    // No store yet, or a disk that cannot be read: opening the store reports it.
-    return 0
-  }
-}

@@ -4,25 +4,28 @@
 //                                      (the last character with five random bits; kubo: next-to-last/2)
 //   <folder>/half/                     blocks being written; emptied at every start
 //   <folder>/verified                  the files whose hash need not be verified again (verified-files.ts)
+//   <folder>/flushed                   older files have reached the disk (block-flusher.ts)
 //
-// A block is written to half/ and renamed, so a crash leaves a whole block or a file in half/. The index is in memory
+// A block is written to half/ and renamed, so a crash leaves a whole block or a file in half/. A power cut can
+// also leave torn files, so a start hashes those that were not flushed. The index is in memory
 // and rebuilt by listing the folders: 100,000 blocks take a second or two, and no second copy of the index needs
 // repair. A block is hashed before it is stored, and again when it is read after its file has changed, because an edge
 // that serves damaged blocks loses its reputation. An embedded database was rejected: lmdb doubles small values,
 // classic-level rewrites large ones.
 
-import type { Dirent } from 'node:fs'
+import { type Dirent, readFileSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { unwritten } from '../../base/io/file.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { makeFolder, unwritten } from '../../base/io/file.ts'
 import type { Meter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
-import { formatCid, parseCid } from '../dag/cid.ts'
+import { formatCid, parseCid, verifies } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { EvictionPolicy } from '../store/eviction.ts'
+import { BlockFlusher } from './block-flusher.ts'
 import { type BlockFile, createBlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
 import { BlockFileReader } from './read-block-file.ts'
@@ -53,27 +56,35 @@ export interface DiskStore extends BlockStore {
 export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStore> {
   const eviction = new EvictionPolicy(options.bytesMax, grainBytes)
   const verified = await openVerifiedFiles(join(options.folder, 'verified'))
+  const flusher = await BlockFlusher.open(options.folder)
+  const half = join(options.folder, 'half')
   try {
-    await rm(join(options.folder, 'half'), { recursive: true, force: true })
-    await mkdir(join(options.folder, 'half'), { recursive: true })
-    await mkdir(join(options.folder, 'shards'), { recursive: true })
-    await restoreBlocks(options, eviction, verified)
+    await makeFolder(join(options.folder, 'shards'))
+    // The folder itself stays, because a full disk has no space for a new one.
+    await mkdir(half, { recursive: true })
+    for (const name of await readdir(half)) await rm(join(half, name), { recursive: true, force: true })
+    await restoreBlocks(options, { eviction, verified, flusher })
   } catch (cause) {
     if (isFault(cause)) throw cause
     throw new Fault('config/unreadable', `the block folder ${options.folder}: ${(cause as Error).message}`, {
       cause,
     })
   }
-  return createStore(options, eviction, verified)
+  // An earlier process may have left its last blocks in the kernel's memory. After a failure they wait for the next flush.
+  await flusher.flush().catch(withoutFault)
+  return createStore(options, { eviction, verified, flusher })
+}
+
+type Parts = {
+  readonly eviction: EvictionPolicy
+  readonly verified: VerifiedFiles
+  readonly flusher: BlockFlusher
 }
 
 type Erase = (key: string) => Promise<void>
 
-function createStore(
-  options: DiskStoreOptions,
-  eviction: EvictionPolicy,
-  verified: VerifiedFiles,
-): DiskStore {
+function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
+  const { eviction, verified, flusher } = parts
   const { folder, meter } = options
   /** Orders writes and deletions of one block. */
   const serialise = createKeyedMutex()
@@ -88,7 +99,7 @@ function createStore(
       )
     })
   const files = new BlockFileReader(verified)
-  const put = createPut(options, { eviction, verified, erase })
+  const put = createPut(options, { ...parts, erase })
 
   const read = async (cid: CID, key: string): Promise<Uint8Array | undefined> => {
     const bytes = await files.read(pathOf(folder, key), cid, eviction.sizeBytes(key) ?? blockBytesMax)
@@ -131,6 +142,7 @@ function createStore(
       const key = formatCid(block.cid)
       return serialise(key, () => put(block, key, isCommon))
     },
+    flush: flusher.flush,
     async delete(cid) {
       const key = formatCid(cid)
       if (!eviction.remove(key)) return false
@@ -152,7 +164,7 @@ const threadWritesMin = 4
 /** Callers must serialise calls for one block. */
 function createPut(
   options: DiskStoreOptions,
-  { eviction, verified, erase }: { eviction: EvictionPolicy; verified: VerifiedFiles; erase: Erase },
+  { eviction, verified, flusher, erase }: Parts & { erase: Erase },
 ) {
   const writes = new Set<Promise<void>>()
   const adjustLimit = createDiskLimit(options, eviction)
@@ -162,7 +174,7 @@ function createPut(
     try {
       await Promise.all(victims.map(erase))
       const isBusy = writes.size >= threadWritesMin || thread.isRunning()
-      await (isBusy ? thread.write(file) : writeWhole(file))
+      await flusher.track(file.path, bytes.length, () => (isBusy ? thread.write(file) : writeWhole(file)))
     } catch (cause) {
       eviction.cancel(key)
       throw unwritten(`a block in ${options.folder}`, cause)
@@ -176,11 +188,7 @@ function createPut(
     await adjustLimit(bytes.length)
     let victims = eviction.reserve(key, bytes.length)
     while (victims === undefined) {
-      if (writes.size === 0)
-        throw new Fault(
-          'store/full',
-          `no space for a block of ${bytes.length} bytes within ${options.bytesMax}`,
-        )
+      if (writes.size === 0) throw noSpace(options, eviction, bytes.length)
       // Blocks that are being written can be evicted afterwards.
       await Promise.race(writes)
       victims = eviction.reserve(key, bytes.length)
@@ -193,6 +201,14 @@ function createPut(
     await written
     options.meter.count('store.put')
   }
+}
+
+function noSpace({ folder, bytesMax }: DiskStoreOptions, eviction: EvictionPolicy, sizeBytes: number): Fault {
+  if (eviction.bytesMax >= bytesMax)
+    return new Fault('store/full', `no space for a block of ${sizeBytes} bytes within ${bytesMax}`)
+  return new Fault('store/full', `a block in ${folder} cannot be written: the disk has no space left`, {
+    hint: 'Free some space on the disk.',
+  })
 }
 
 /** The disk is measured again after at most this many bytes were written. */
@@ -227,8 +243,7 @@ async function writeWhole({ draft, path, bytes }: BlockFile): Promise<void> {
 /** Adds the blocks of earlier runs, oldest first, so that eviction begins with the oldest. */
 async function restoreBlocks(
   options: DiskStoreOptions,
-  eviction: EvictionPolicy,
-  verified: VerifiedFiles,
+  { eviction, verified, flusher }: Parts,
 ): Promise<void> {
   const found: { key: string; sizeBytes: number; writtenAt: number }[] = []
   for (const shard of await readdir(join(options.folder, 'shards'), { withFileTypes: true })) {
@@ -245,7 +260,26 @@ async function restoreBlocks(
     found.push(...(await Promise.all(stats)))
   }
   found.sort((a, b) => a.writtenAt - b.writtenAt || (a.key < b.key ? -1 : 1))
-  for (const { key, sizeBytes } of found) eviction.add(key, sizeBytes)
+  for (const { key, sizeBytes, writtenAt } of found) {
+    const path = pathOf(options.folder, key)
+    const isUnflushed = flusher.mayBeTorn(writtenAt)
+    if ((isUnflushed || sizeBytes === 0) && verified.get(key) === undefined && isTorn(path, key, sizeBytes)) {
+      options.meter.count('store.corrupt')
+      await rm(path, { force: true })
+      continue
+    }
+    if (isUnflushed) flusher.add(path, sizeBytes)
+    eviction.add(key, sizeBytes)
+  }
+}
+
+/** This reads synchronously, which is ten times as fast: no reader waits yet. An unreadable file is left to the scrub. */
+function isTorn(path: string, key: string, sizeBytes: number): boolean {
+  try {
+    return sizeBytes > blockBytesMax || !verifies(parseCid(key), readFileSync(path))
+  } catch {
+    return false
+  }
 }
 
 /** Other files are ignored. */

@@ -215,8 +215,32 @@ describe('after a restart', () => {
       [whole.root, holed.root].map(formatCid).sort(),
     )
     assert.equal(await storeAgain.delete(whole.root), false)
+    assert.equal(await storeAgain.delete(holed.root), false, 'the rest may be the only copy')
     await again.pin(holed.root)
     assert.equal(again.roots().complete.length, 2)
+  })
+
+  test('a site is complete only when its blocks and the list of roots are on the disk', async () => {
+    const { root, blocks } = await site()
+    const full = (): Promise<void> => Promise.reject(new Fault('store/full', 'the disk has no space left'))
+    const [store, steps] = [await open(join(home, 'flushed')), [] as string[]]
+    let write = full
+    let flush = full
+    const keep = pinnedSites(
+      { ...store, flush: () => flush() },
+      async cid => blocks.get(formatCid(cid))!.bytes,
+      {
+        read: async () => [],
+        write: () => write(),
+      },
+    )
+    await assert.rejects(keep.pin(root), { code: 'store/full' })
+    write = async () => void steps.push('list')
+    await assert.rejects(keep.pin(root), { code: 'store/full' })
+    assert.equal(keep.isComplete(root), false)
+    flush = async () => void steps.push(`flush of ${store.keys().length} blocks`)
+    await keep.pin(root)
+    assert.deepEqual(steps, ['list', `flush of ${blocks.size} blocks`])
   })
 
   test('a damaged list is moved aside and reported, and starts empty', async () => {

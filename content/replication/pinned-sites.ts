@@ -1,12 +1,14 @@
 // Stores whole sites: every block below a root is fetched, pinned and listed, and stays until the root is released.
 //
 // A root is pinned (and in the file of pinned roots) from the first request on, and complete when its last block is
-// stored. After a crash during a fetch, `restore` finds a pinned root that is not complete. Each block is pinned
+// on the disk. After a crash during a fetch, `restore` finds a pinned root that is not complete. Each block is pinned
 // before it is fetched, so that the store evicts other blocks. The blocks of a failed fetch lose their pins and stay
 // while there is space, so the next fetch continues where this one stopped. What a new version shares with stored ones
-// is pinned without a walk (stored-links.ts).
+// is pinned without a walk (stored-links.ts). A site that was complete and has lost a block keeps its pins, because no
+// other edge may have the rest.
 
 import type { CID } from 'multiformats/cid'
+import { batchRuns } from '../../base/concurrency/batched-runs.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -66,6 +68,8 @@ export interface PinnedSites {
   release(root: CID): Promise<void>
   /** Whether every block of `root` is stored and pinned. */
   isComplete(root: CID): boolean
+  /** Whether `root` is complete, or has lost blocks and keeps the others pinned. */
+  wasComplete(root: CID): boolean
   /** Returns the size of a canonical root that is complete. */
   bytesOf(root: string): number | undefined
   /** Whether this object owns the pins of a canonical root: from the start of `pin` to the end of `release`. */
@@ -73,7 +77,7 @@ export interface PinnedSites {
   /** The store lost a block of this root: it is no longer complete and can be pinned again. */
   blockLost(root: CID): void
   roots(): { complete: readonly CID[]; pinned: readonly CID[] }
-  /** Call once at the start. Pins the blocks of complete roots; the other pinned roots must be fetched again. */
+  /** Call once at the start. Pins the stored blocks of all listed roots. Incomplete roots must be fetched again. */
   restore(signal?: AbortSignal): Promise<void>
 }
 
@@ -85,7 +89,10 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
   const fetches = createSingleFlight<PinnedSize>()
   const serialise = createKeyedMutex()
   const stops = new Map<string, AbortController>()
-  const writeRoots = (): Promise<void> => serialise('', () => options.rootsFile.write([...pinned.keys()]))
+  const damaged = new Set<string>()
+  /** The file may lack these roots. */
+  const unlisted = new Set<string>()
+  const writeRoots = batchRuns(() => options.rootsFile.write([...pinned.keys()]))
 
   const hold = async (root: CID, signal: AbortSignal, onBlock: OnBlock): Promise<PinnedSize> => {
     signal.throwIfAborted()
@@ -93,16 +100,22 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
     const stop = new AbortController()
     stops.set(key, stop)
     try {
-      if (!pinned.has(key)) {
+      if (!pinned.has(key) || unlisted.has(key)) {
         pinned.set(key, root)
+        unlisted.add(key)
         await writeRoots()
+        unlisted.delete(key)
       }
       const both = AbortSignal.any([signal, stop.signal])
       const size = await fetchAll({ ...options, storedLinks }, root, both, onBlock)
+      await store.flush()
+      damaged.delete(key)
       complete.set(key, size)
       return size
     } catch (error) {
-      store.unpin(root)
+      // Another edge has delivered what does not fit here.
+      if (isFault(error, 'store/full') || isFault(error, 'bytes/too-large')) damaged.delete(key)
+      if (!damaged.has(key)) store.unpin(root)
       throw error
     } finally {
       stops.delete(key)
@@ -125,15 +138,20 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
       await serialise(key, async () => {
         if (!pinned.delete(key)) return
         complete.delete(key)
+        damaged.delete(key)
+        unlisted.delete(key)
         storedLinks.delete(key)
         store.unpin(root)
         await writeRoots()
       })
     },
     isComplete: root => complete.has(formatCid(root)),
+    wasComplete: root => complete.has(formatCid(root)) || damaged.has(formatCid(root)),
     bytesOf: root => complete.get(root)?.bytes,
     isPinned: root => pinned.has(root),
-    blockLost: root => void complete.delete(formatCid(root)),
+    blockLost(root) {
+      if (complete.delete(formatCid(root))) damaged.add(formatCid(root))
+    },
     roots: () => ({
       complete: [...complete.keys()].map(key => pinned.get(key)!),
       pinned: [...pinned.values()],
@@ -142,20 +160,25 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
       for (const text of await options.rootsFile.read()) pinned.set(text, parseCid(text))
       for (const [key, root] of pinned) {
         const size = await pinStored({ ...options, storedLinks }, root, signal)
-        if (size !== undefined) complete.set(key, size)
+        if (size === 'damaged') damaged.add(key)
+        else if (size !== undefined) complete.set(key, size)
       }
     },
   }
 }
 
-type FetchOptions = PinnedSitesOptions & { readonly storedLinks: StoredLinks }
+type FetchOptions = PinnedSitesOptions & {
+  readonly storedLinks: StoredLinks
+  /** With it, the walk goes on after a missing block. */
+  readonly onMissing?: () => void
+}
 
-/** Pins the blocks of a stored root. Returns undefined and pins nothing if a block is missing or malformed. */
+/** Pins the blocks of a stored root. Returns undefined and pins nothing if the root is absent, or a block malformed. */
 async function pinStored(
   options: FetchOptions,
   root: CID,
   signal = new AbortController().signal,
-): Promise<PinnedSize | undefined> {
+): Promise<PinnedSize | 'damaged' | undefined> {
   const { store } = options
   const getOfSite = async (cid: CID): Promise<Uint8Array> => {
     const bytes = inlineBytes(cid) ?? (await store.get(cid))
@@ -165,7 +188,9 @@ async function pinStored(
   // A site that is here stays, also if the limit has become lower.
   const here = { ...options, blocks: { getOfSite }, bytesMax: Number.POSITIVE_INFINITY, windowBlocks: 16 }
   try {
-    return await fetchAll(here, root, signal, () => {})
+    let isDamaged = false
+    const size = await fetchAll({ ...here, onMissing: () => (isDamaged = true) }, root, signal, () => {})
+    if (size.blocks > 0) return isDamaged ? 'damaged' : size
   } catch (error) {
     if (!isFault(error)) throw error
   }
@@ -200,7 +225,11 @@ async function fetchAll(
     }
     // Nodes are small, whatever is below them.
     const isSmall = cid.code === dagPbCodec || totalBytes <= smallBytes
-    const bytes = await blocks.getOfSite(cid, { root, isSmall, signal: both })
+    const bytes = await blocks.getOfSite(cid, { root, isSmall, signal: both }).catch(error => {
+      if (options.onMissing === undefined || !isFault(error, 'content/missing')) throw error
+      options.onMissing()
+    })
+    if (bytes === undefined) return undefined
     // It may have come from memory, or not have been stored: a pinned site needs it on disk.
     if (inlineBytes(cid) === undefined) await store.put({ cid, bytes })
     arrive(1, bytes.length, isAdded ? bytes.length : 0)

@@ -9,6 +9,7 @@ import { formatCid, parseCid } from '../dag/cid.ts'
 import { createMemoryStore } from '../store/memory-store.ts'
 import { createPinnedSites } from './pinned-sites.ts'
 import { createReplicationController, type ReplicationController } from './replication-controller.ts'
+import { UnreferencedSites } from './unreferenced-sites.ts'
 
 /** A site of one file in its own store, as a provider would send it. */
 async function site(text: string): Promise<{ root: CID; blocks: Map<string, Uint8Array> }> {
@@ -35,6 +36,7 @@ function createSetup(
   const duties = new Set<string>()
   const lines: string[] = []
   const meter = createMeter()
+  const world = { hasOtherCopies: true, mayRelease: true, clockErrorMs: 0, now: 0 }
   const blocks = {
     getOfSite: async (cid: CID): Promise<Uint8Array> => {
       const bytes = (await store.get(cid)) ?? network.get(formatCid(cid))
@@ -61,6 +63,9 @@ function createSetup(
     },
     announce: (root, isComplete) => lines.push(`${isComplete ? '+' : '~'}${root}`),
     retract: root => lines.push(`-${root}`),
+    hasOtherCopies: async () => world.hasOtherCopies,
+    mayRelease: () => world.mayRelease,
+    date: () => world.now + world.clockErrorMs,
     uploadTtlMs: 1000,
     unreferencedTtlMs: 100,
     startDelayMs,
@@ -68,11 +73,73 @@ function createSetup(
     meter,
   })
   const turn = async (now: number): Promise<void> => {
+    world.now = now
     replication.reconcile(now)
     await replication.idle()
   }
-  return { store, named, duties, log: lines, keptSites, replication, turn, meter }
+  return { store, named, duties, log: lines, keptSites, replication, turn, meter, world }
 }
+
+const dayMs = 86_400_000
+
+describe('a live site', () => {
+  async function stored(bytesMax?: number) {
+    const { root, blocks } = await site('the only copy')
+    const setup = createSetup(blocks, bytesMax)
+    const key = formatCid(root)
+    setup.named.add(key)
+    setup.duties.add(key)
+    await setup.turn(0)
+    return { ...setup, key, isHere: () => setup.keptSites.isComplete(root) }
+  }
+
+  test('stays and is announced after a reassignment, until enough other edges have it', async () => {
+    const { duties, world, turn, isHere, log, key } = await stored()
+    world.hasOtherCopies = false
+    duties.clear()
+    for (const now of [1, 1000, 30 * dayMs]) await turn(now)
+    assert.deepEqual([isHere(), log.at(-1)], [true, `+${key}`])
+    world.hasOtherCopies = true
+    await turn(31 * dayMs)
+    assert.deepEqual([isHere(), log.at(-1)], [false, `-${key}`])
+  })
+
+  test('stays while the edge cannot trust its clock, its names or its disk', async () => {
+    for (const lost of ['duties', 'named'] as const) {
+      const setup = await stored()
+      setup.world.mayRelease = false
+      setup[lost].clear()
+      for (const now of [1, 1000, 30 * dayMs]) await setup.turn(now)
+      assert.equal(setup.isHere(), true, lost)
+      setup.world.mayRelease = true
+      await setup.turn(31 * dayMs)
+      assert.equal(setup.isHere(), false, lost)
+    }
+  })
+
+  test('stays for a week if it expires by a jump of the clock', async () => {
+    const { named, world, turn, isHere } = await stored()
+    world.clockErrorMs = 100 * dayMs
+    await turn(1)
+    named.clear()
+    for (const now of [60_000, 6 * dayMs]) await turn(now)
+    assert.equal(isHere(), true)
+    await turn(8 * dayMs)
+    assert.equal(isHere(), false)
+  })
+
+  test('stays if the edge starts without its name: for a day in a store that is nearly full', async () => {
+    const { root, blocks } = await site('restored')
+    const bytes = [...blocks.values()].reduce((sum, { length }) => sum + length, 0)
+    const { keptSites: pinnedSites, store, named } = createSetup(blocks, bytes + 1)
+    await pinnedSites.pin(root)
+    const unreferenced = new UnreferencedSites({ pinnedSites, store, named, unreferencedTtlMs: 100 })
+    for (const now of [0, 1000, dayMs - 1]) unreferenced.update(now, true)
+    assert.equal(unreferenced.has(formatCid(root)), true)
+    unreferenced.update(dayMs, true)
+    assert.equal(unreferenced.has(formatCid(root)), false)
+  })
+})
 
 describe('the replication controller', () => {
   test('assigned sites are held while a name points at them', async () => {

@@ -8,7 +8,8 @@
 //                 become providers, so popular sites have many
 //   unreferenced  a name referred to it recently: readers can finish the version that they began, while there is space
 //   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts)
-// A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A failed fetch is
+// A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A root that a name
+// refers to is released only when enough other edges have it. A failed fetch is
 // retried after a pause, so that sites without providers do not delay the others.
 
 import type { CID } from 'multiformats/cid'
@@ -17,15 +18,13 @@ import type { Meter } from '../../base/meter.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { createUnfinishedUploads } from '../store/unfinished-uploads.ts'
-import type { PinnedSites, PinnedSize } from './pinned-sites.ts'
+import type { PinnedSize } from './pinned-sites.ts'
+import { type UnreferencedOptions, UnreferencedSites } from './unreferenced-sites.ts'
 
 type Roots = { has(root: string): boolean }
 
-export type ReplicationOptions = {
-  readonly pinnedSites: PinnedSites
+export type ReplicationOptions = UnreferencedOptions & {
   readonly store: Pick<BlockStore, 'pin' | 'unpin' | 'usage'>
-  /** Names refer to these canonical roots now. */
-  readonly named: Roots
   /** This edge is responsible for these named roots. */
   readonly assigned: Roots & Iterable<string>
   /** Returns the earlier versions that are served in place of newer ones. */
@@ -42,8 +41,10 @@ export type ReplicationOptions = {
    * The edges with the upload have it meanwhile.
    */
   readonly startDelayMs: number
-  /** A root is stored for this long after the last name stopped referring to it. */
-  readonly unreferencedTtlMs: number
+  /** Whether enough other edges are known to store all of a root. Never rejects with a Fault. */
+  readonly hasOtherCopies: (root: string) => Promise<boolean>
+  /** Nothing but denied sites is released while this is false, such as with a wrong clock or an old list of names. */
+  readonly mayRelease?: () => boolean
   /** A failed fetch is repeated after this pause, which doubles with each further failure. */
   readonly retryMs: number
   readonly meter: Meter
@@ -72,8 +73,8 @@ const cachedShareMax = 0.5
 const cachedMax = 10_000
 /** A first pause of 10 s grows to 80 s. */
 const pauseFactorMax = 8
-/** Unreferenced sites are released while more than this share of the store is pinned. */
-const unreferencedShareMax = 0.75
+/** The copies of at most this many sites are counted at a time. */
+const countsMax = 16
 
 export function createReplicationController(options: ReplicationOptions): ReplicationController {
   const { pinnedSites, meter, named, assigned, denied } = options
@@ -81,11 +82,13 @@ export function createReplicationController(options: ReplicationOptions): Replic
   const { announce, retract } = createAnnouncements(options)
   const uploaded = new Map<string, number>() // the expiry of each root
   const cached = createCachedSites(options)
-  const unreferenced = createUnreferencedSites(options)
+  const unreferenced = new UnreferencedSites(options)
   const { uploadTtlMs: ttlMs } = options
   const uploads = createUnfinishedUploads({ ...options, ttlMs, isPinned: pinnedSites.isPinned })
   const running = new Map<string, Promise<void>>()
   const schedule = createSchedule(options)
+  const surplus = createSurplusSites(options)
+  const mayRelease = options.mayRelease ?? (() => true)
 
   const fetch = async (root: CID, admit = (_: PinnedSize): void => {}): Promise<void> => {
     const key = formatCid(root)
@@ -93,7 +96,11 @@ export function createReplicationController(options: ReplicationOptions): Replic
       await pinnedSites.pin(root, { admit, onProgress: () => announce(key, false) })
     } catch (error) {
       retract(key)
-      if (isFault(error, 'store/full')) cached.makeRoom(key, assigned.has(key) || uploaded.has(key))
+      if (isFault(error, 'store/full')) {
+        const isRequired = assigned.has(key) || uploaded.has(key)
+        cached.makeRoom(key, isRequired)
+        if (isRequired && mayRelease()) unreferenced.giveWay()
+      }
       throw error
     }
     announce(key, isWhole(key))
@@ -116,6 +123,8 @@ export function createReplicationController(options: ReplicationOptions): Replic
     !denied?.hasRoot(root) &&
     ([uploaded, unreferenced, assigned, fallbacks].some(roots => roots?.has(root)) ||
       (cached.has(root) && named.has(root)))
+  const isToStay = (root: string): boolean =>
+    !denied?.hasRoot(root) && named.has(root) && pinnedSites.wasComplete(parseCid(root))
   const toFetch = (): string[] =>
     [...assigned, ...[...cached.all(), ...uploaded.keys()].filter(root => named.has(root))].filter(
       root => !running.has(root) && !pinnedSites.isComplete(parseCid(root)) && hasReason(root),
@@ -140,16 +149,22 @@ export function createReplicationController(options: ReplicationOptions): Replic
     },
     siteRequested: cached.add,
     reconcile(now) {
-      for (const [root, expiresAt] of uploaded) if (expiresAt <= now) uploaded.delete(root)
+      const isSure = mayRelease()
+      for (const [root, expiresAt] of uploaded) if (isSure && expiresAt <= now) uploaded.delete(root)
       uploads.expire(now)
-      unreferenced.update(now)
+      unreferenced.update(now, isSure)
       cached.update()
       fallbacks = options.fallbacks?.()
-      for (const root of pinnedSites.roots().pinned.map(formatCid)) {
-        if (!running.has(root) && !hasReason(root)) start(root, now, () => release(root))
-      }
+      const unneeded = pinnedSites
+        .roots()
+        .pinned.map(formatCid)
+        .filter(root => !running.has(root) && !hasReason(root))
+      for (const root of unneeded) if (!isToStay(root)) start(root, now, () => release(root))
+      surplus.count(isSure ? unneeded.filter(isToStay) : [], now, root => {
+        if (mayRelease() && !running.has(root) && !hasReason(root)) start(root, now, () => release(root))
+      })
       for (const root of pinnedSites.roots().complete.map(formatCid))
-        if (hasReason(root)) announce(root, isWhole(root))
+        if (hasReason(root) || isToStay(root)) announce(root, isWhole(root))
       for (const root of schedule.due(toFetch(), now)) {
         if (running.size >= fetchesMax) break
         if (running.has(root)) continue
@@ -158,6 +173,7 @@ export function createReplicationController(options: ReplicationOptions): Replic
       }
     },
     idle: async () => {
+      await surplus.idle()
       while (running.size > 0) await Promise.all(running.values())
     },
   }
@@ -190,6 +206,31 @@ function createSchedule({
       }
       return roots.filter(root => planned.get(root)!.dueAt <= now).sort((a, b) => rank(a) - rank(b))
     },
+  }
+}
+
+/** Counts the other copies of named sites that this edge need not store, and again after a pause if they are too few. */
+function createSurplusSites({
+  hasOtherCopies,
+  retryMs,
+}: Pick<ReplicationOptions, 'hasOtherCopies' | 'retryMs'>) {
+  let dueAt = new Map<string, number>()
+  const counting = new Map<string, Promise<void>>()
+  return {
+    count(roots: readonly string[], now: number, onEnough: (root: string) => void): void {
+      dueAt = new Map(roots.map(root => [root, dueAt.get(root) ?? now]))
+      for (const [root, at] of [...dueAt].sort((a, b) => a[1] - b[1])) {
+        if (at > now || counting.size >= countsMax) break
+        if (counting.has(root)) continue
+        dueAt.set(root, now + retryMs)
+        const counted = hasOtherCopies(root).then(isEnough => (isEnough ? onEnough(root) : undefined))
+        counting.set(
+          root,
+          counted.finally(() => counting.delete(root)),
+        )
+      }
+    },
+    idle: () => Promise.all(counting.values()),
   }
 }
 
@@ -227,31 +268,6 @@ function createCachedSites({ store, named }: Pick<ReplicationOptions, 'store' | 
     },
     update(): void {
       for (const root of roots) if (!named.has(root)) roots.delete(root)
-    },
-  }
-}
-
-/** Tracks the complete roots that names referred to recently. */
-function createUnreferencedSites({ pinnedSites, store, named, unreferencedTtlMs }: ReplicationOptions) {
-  const expiresAt = new Map<string, number>()
-  /** The set holds the named roots that are pinned or being fetched. */
-  const watched = new Set<string>()
-  return {
-    has: (root: string): boolean => expiresAt.has(root),
-    /** A name refers to `root`, and it will be pinned. */
-    watch: (root: string): void => void watched.add(root),
-    update(now: number): void {
-      for (const root of watched) {
-        if (named.has(root)) continue
-        watched.delete(root)
-        if (pinnedSites.isComplete(parseCid(root))) expiresAt.set(root, now + unreferencedTtlMs)
-      }
-      for (const cid of pinnedSites.roots().pinned) if (named.has(formatCid(cid))) watched.add(formatCid(cid))
-      for (const [root, endsAt] of expiresAt) if (endsAt <= now || named.has(root)) expiresAt.delete(root)
-      const { pinnedBytes, bytesMax } = store.usage()
-      // One in each update, because the space that it frees shows in the next one.
-      const [oldest] = expiresAt.keys()
-      if (oldest !== undefined && pinnedBytes > unreferencedShareMax * bytesMax) expiresAt.delete(oldest)
     },
   }
 }

@@ -12,7 +12,6 @@ import { isFault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, blockOf } from '../dag/block.ts'
 import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
-import { restoreReserve, spareBytes } from '../io/disk-space.ts'
 import { openDiskStore } from '../io/disk-store.ts'
 import type { BlockStore } from './block-store.ts'
 import { createMemoryStore } from './memory-store.ts'
@@ -256,11 +255,33 @@ describe('the folder', () => {
     const count = store.keys().length
     assert.ok(count > 30 && count < 60, `${count} blocks are stored`)
     for (const block of blocks.slice(-count)) assert.deepEqual(await store.get(block.cid), block.bytes)
-    // Another program fills the disk. The next start deletes blocks until the reserve is free again.
+    // Another program fills the disk. The next start deletes nothing, and refuses new blocks with the cause.
     await writeFile(join(folder, 'other'), new Uint8Array(bavail * bsize)).catch(() => {})
-    assert.ok((await restoreReserve(folder)) > 0)
-    assert.ok((await spareBytes(folder)) >= 0)
-    assert.ok((await openFolder(folder)).keys().length < count)
+    const again = await openFolder(folder)
+    assert.equal(again.keys().length, count)
+    for (const key of again.keys()) again.pin(blocks[0]!.cid, parseCid(key))
+    await assert.rejects(again.put(blocks[0]!), { code: 'store/full', message: /the disk has no space left/ })
+    await rm(join(folder, 'other'))
+    again.unpin(blocks[0]!.cid)
+    await again.put(blocks[0]!)
+  })
+
+  test('files that a power cut has emptied or torn are absent at the next start', async () => {
+    const folder = newFolder()
+    const store = await openFolder(folder)
+    const [flushed, whole, ...torn] = pages(5)
+    await store.put(flushed!)
+    await store.flush()
+    for (const block of [whole!, ...torn]) await store.put(block)
+    const rests = [new Uint8Array(), torn[1]!.bytes.slice(0, 512), new Uint8Array(torn[2]!.bytes.length)]
+    for (const [i, { cid }] of torn.entries()) {
+      const key = formatCid(cid)
+      await writeFile(join(folder, 'shards', key.slice(-3, -1), key), rests[i]!)
+    }
+    const again = await openFolder(folder)
+    assert.deepEqual(again.keys().toSorted(), [flushed!, whole!].map(({ cid }) => formatCid(cid)).toSorted())
+    await again.put(torn[0]!)
+    assert.deepEqual(await again.get(torn[0]!.cid), torn[0]!.bytes)
   })
 
   test('after a kill during writes there are only complete blocks, including all acknowledged ones', async () => {

@@ -36,6 +36,11 @@ export interface BlockStore {
    * hint for eviction: other edges store the block as well.
    */
   put(block: Block, isCommon?: boolean): Promise<void>
+  /**
+   * Resolves when all stored blocks survive a power cut. Call it once for many blocks, before anybody is told that they
+   * are here. Throws `store/full` or `state/unwritten`.
+   */
+  flush(): Promise<void>
   /** Verifies a block as `get` does, but does not count as a use. Returns its size; undefined if absent. */
   check(cid: CID): Promise<number | undefined>
   /** The canonical CIDs of all blocks, in no order. */

@@ -28,6 +28,7 @@ export function createMemoryStore(options: { bytesMax: number }): BlockStore {
       if (isCommon) eviction.markCommon(key)
       eviction.commit(key)
     },
+    flush: async () => {},
     check: async cid => eviction.sizeBytes(formatCid(cid)),
     keys: () => eviction.keys(),
     delete: async cid => {

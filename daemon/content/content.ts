@@ -23,6 +23,7 @@ import {
   type ReverseConnections,
 } from '../../content/fetch/reverse-connections.ts'
 import { createPeerFetch } from '../../content/fetch/serve-peers.ts'
+import { isDiskFull } from '../../content/io/disk-space.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { createGateway } from '../../content/io/edge-gateway-client.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
@@ -46,6 +47,7 @@ import { DenyListEnforcer } from './enforce-deny-list.ts'
 import { createAnnouncer, createProviders, providerOf } from './find-providers.ts'
 import { followVersions } from './follow-versions.ts'
 import { loadDenyList } from './load-deny-list.ts'
+import { hasEnoughOtherCopies } from './other-copies.ts'
 
 /** With this many complete providers, the nearest one is queried. With fewer, responsible edges are queried first. */
 const coldBelow = 2
@@ -53,6 +55,8 @@ const coldBelow = 2
 const reconcileMs = 2000
 /** The edges that lack a new version of a site fetch it after this delay. */
 const startDelayMs = 1000
+/** An edge that has not read the chain for longer does not know which sites are live. */
+const behindMsMax = 120_000
 
 export interface ContentPart {
   readonly store: BlockStore
@@ -93,7 +97,8 @@ export async function openContent(
   const store = guardStore(disk, denied)
   stack.defer(() =>
     store
-      .saveVerified()
+      .flush()
+      .then(store.saveVerified)
       .catch(error => log.warn({ what: String(error) }, 'stored blocks will be hashed again')),
   )
   const gateway = createGateway({
@@ -338,6 +343,12 @@ function startReplication(
     ...createAnnouncer(context, network),
     uploadTtlMs: settings['content.uploadTtlMs'],
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],
+    hasOtherCopies: root => hasEnoughOtherCopies(network, root, settings['content.replicas']),
+    mayRelease: () =>
+      network.follower.status().behindMs < behindMsMax &&
+      !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&
+      !isDiskFull(context.folder),
+    date: Date.now,
     startDelayMs,
     retryMs: 5 * reconcileMs,
     meter,

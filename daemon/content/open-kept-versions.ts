@@ -101,8 +101,9 @@ export async function openKeptVersions(
     },
     routes: {
       ...serve(publisherApi.keptVersions, ({ params }) => ({ notes: kept.notesOf(params.name) })),
-      ...serve(publisherApi.keepVersions, ({ params, body }) => {
+      ...serve(publisherApi.keepVersions, async ({ params, body }) => {
         if (kept.add(params.name, body)) changed()
+        await file.saved()
         return { expiresAt: kept.expiryOf(body) }
       }),
     },

@@ -71,7 +71,7 @@ function parsePreviews(json: unknown): Preview[] | undefined {
 }
 
 export interface Previews {
-  readonly add: (name: string, root: string) => Preview
+  readonly add: (name: string, root: string) => Promise<Preview>
   readonly has: (root: string) => boolean
 }
 
@@ -91,10 +91,11 @@ export async function openPreviews(
   stack.defer(() => state.close())
   return {
     has: root => [...list.roots()].includes(root),
-    add(name, root) {
+    async add(name, root) {
       const preview = list.add(name, root)
       state.write()
       onAdded()
+      await state.saved()
       return preview
     },
   }

@@ -55,6 +55,7 @@ function openEdge() {
     bytesMax: siteBytesMax,
   })
   const replication = createReplicationController({
+    hasOtherCopies: async () => true,
     pinnedSites: keptSites,
     store,
     uploadTtlMs: graceMs,
@@ -92,7 +93,7 @@ function openEdge() {
     blocks: store as unknown as Blocks,
     access: { network: '1:0xaa', watchScope: async () => () => true },
     publishersOf: () => [owner.address.toLowerCase(), delegate.address.toLowerCase()],
-    preview: (name, root) => ({ name, root, expiresAt: now + 1000 }),
+    preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     status: () => {
       edge.at += statusMs
       return { names: ++edge.statusReads } as EdgeStatus

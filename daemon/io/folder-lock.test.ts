@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { lockFolder, startOf } from './folder-lock.ts'
+import { lockEdgeFolder, lockFolder, startOf } from './folder-lock.ts'
 
 test('a folder has one owner at a time; the lock of a dead process does not count', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-lock-'))
@@ -35,18 +35,18 @@ test('a start waits for a killed owner that still ends', async t => {
   await (await next)()
 })
 
-test('a full disk without an owner is given room once', async t => {
+test('on a full disk only an edge goes on without the lock', async t => {
+  if (!existsSync('/dev/full')) return t.skip('needs /dev/full')
   const folder = await mkdtemp(join(tmpdir(), 'inxt-lock-'))
   t.after(() => rm(folder, { recursive: true }))
-  let calls = 0
-  const makeRoom = async (): Promise<void> => void calls++
-  await (await lockFolder(folder, makeRoom))()
-  assert.equal(calls, 0)
-  if (!existsSync('/dev/full')) return
   // The draft of the lock leads to a device that is always full.
-  await symlink('/dev/full', join(folder, `lock.${process.pid}`))
-  await (await lockFolder(folder, makeRoom))()
-  assert.equal(calls, 1)
+  const fill = (): Promise<void> => symlink('/dev/full', join(folder, `lock.${process.pid}`))
+  await fill()
+  await assert.rejects(lockFolder(folder), (e: unknown) => isFault(e, 'store/full'))
+  await fill()
+  const unlock = await lockEdgeFolder(folder)
+  assert.equal(existsSync(join(folder, 'lock')), false)
+  await unlock()
 })
 
 test('a folder that cannot be created is a Fault', async t => {

@@ -4,35 +4,49 @@
 // has another start time. On systems without /proc, a live id alone counts as the owner. The file also contains the
 // inode of the folder, because a copy of a running edge's folder has a lock that is not its own.
 
-import { link, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { link, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { isDiskFull, unreadable, unwritten } from '../../base/io/file.ts'
+import { isDiskFull, makeFolder, unreadable, unwritten } from '../../base/io/file.ts'
+import { startInterval } from '../../base/io/interval.ts'
 
 /** A service manager may start an edge again while the killed one still ends. */
 const endingMs = 2000
+const retryMs = 5000
+
+type Unlock = () => Promise<void>
 
 /**
- * Resolves to the function that removes the lock. `makeRoom` is called once if the disk is full and no process owns the
- * folder. Faults: state/locked, config/unreadable, store/full.
+ * Like `lockFolder`, but an edge also starts on a full disk, and writes the lock when there is space. Until then, the
+ * exclusive locks of its databases stop a second edge.
  */
-export async function lockFolder(
-  folder: string,
-  makeRoom?: () => Promise<unknown>,
-): Promise<() => Promise<void>> {
+export async function lockEdgeFolder(folder: string): Promise<Unlock> {
+  let unlock = await lockFolder(folder).catch(error => {
+    if (!isFault(error, 'store/full')) throw error
+    return undefined
+  })
+  if (unlock !== undefined) return unlock
+  const lock = async (): Promise<void> => {
+    unlock = await lockFolder(folder)
+    stop()
+  }
+  const stop = startInterval(retryMs, lock, withoutFault)
+  return async () => {
+    stop()
+    await unlock?.()
+  }
+}
+
+/** Resolves to the function that removes the lock. Faults: state/locked, config/unreadable, store/full. */
+export async function lockFolder(folder: string): Promise<Unlock> {
   const file = join(folder, 'lock')
   try {
-    await mkdir(folder, { recursive: true })
+    await makeFolder(folder)
     const inode = `${(await stat(folder, { bigint: true })).ino}`
     const owner = `${process.pid} ${await startOf(process.pid)} ${inode}\n`
     await removeStaleLock(folder, file, inode)
-    const isMade = await createLock(file, owner).catch(async cause => {
-      if (makeRoom === undefined || !isDiskFull(cause)) throw cause
-      await makeRoom()
-      return createLock(file, owner)
-    })
-    if (isMade) return () => rm(file, { force: true })
+    if (await createLock(file, owner)) return () => rm(file, { force: true })
   } catch (cause) {
     if (cause instanceof Fault) throw cause
     throw isDiskFull(cause) ? unwritten(folder, cause) : unreadable(folder, cause)

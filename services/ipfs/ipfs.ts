@@ -46,18 +46,20 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
       ...serve(
         followingApi.prepare,
         host.publishers,
-        ({ params: { name }, body: { source, note }, caller }) => {
+        async ({ params: { name }, body: { source, note }, caller }) => {
           if (caller.grant.root !== sourceRoot(source))
             throw new Fault('access/denied', 'the grant is for another source')
           // This rejects a source that no contenthash can name.
           sourceContenthash(source)
           following.prepare(name, source)
           if (note !== undefined) notes.add(name, note)
+          await notes.saved()
           return {}
         },
       ),
-      ...serve(followingApi.note, ({ params: { name }, body }) => {
+      ...serve(followingApi.note, async ({ params: { name }, body }) => {
         if (notes.add(name, body)) following.find(name, pinSource(body.key))?.refresh()
+        await notes.saved()
         return {}
       }),
       ...serve(ipfsApi.advertisement, ({ params }) => {

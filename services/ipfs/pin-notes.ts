@@ -62,4 +62,9 @@ export class PinNotes {
     this.#file?.write()
     return true
   }
+
+  /** Resolves when the added notes are on the disk. Faults: store/full, state/unwritten. */
+  async saved(): Promise<void> {
+    await this.#file?.saved()
+  }
 }

@@ -101,7 +101,7 @@ export function pinningRoutes(host: Host, parts: PinningParts): Routes {
       throw new Fault('net/unreachable', 'The clock of this edge is wrong', { hint: 'Use another edge.' })
     site.refresh(true)
     const status = statusOf(site)
-    await parts.spread(name, note)
+    await Promise.all([notes.saved(), parts.spread(name, note)])
     return status
   }
 

@@ -1,14 +1,12 @@
 // `inxt edge`: runs one edge as a process.
 
 import { Session } from 'node:inspector'
-import { join } from 'node:path'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
-import { restoreReserve } from '../../../content/io/disk-space.ts'
 import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
-import { lockFolder } from '../../../daemon/io/folder-lock.ts'
+import { lockEdgeFolder } from '../../../daemon/io/folder-lock.ts'
 import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
@@ -34,7 +32,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
   logRenamed(renamed, log)
   const stopped = shutdownSignal()
   try {
-    const unlock = await lockFolder(data, () => restoreReserve(join(data, 'blocks')))
+    const unlock = await lockEdgeFolder(data)
     let started: Edge | undefined
     onReloadSignal(() => void reload(options, started, logging))
     const node = await startEdge({

@@ -1,0 +1,12 @@
+// Runs a task such as a flush for many callers: one run at a time, and the next one for all who came during it.
+
+/** The returned function settles as a run that began after the call. */
+export function batchRuns(task: () => Promise<void>): () => Promise<void> {
+  let running: Promise<void> = Promise.resolve()
+  let queued: Promise<void> | undefined
+  const start = (): Promise<void> => {
+    queued = undefined
+    return (running = task())
+  }
+  return () => (queued ??= running.then(start, start))
+}

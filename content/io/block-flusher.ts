@@ -1,0 +1,136 @@
+// Flushes the files of the block store together, and knows after a power cut which of them may be torn.
+//
+// A flush for each block would cost a journal commit for each. So a few files are flushed one by one, and many with one
+// syncfs(2), which Node.js reaches only through the program `sync`. Neither runs on the main thread.
+//
+// Every file older than the empty file `flushed` is on the disk. The mark needs no space, and its time comes from the
+// same clock as theirs.
+
+import { execFile } from 'node:child_process'
+import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { batchRuns } from '../../base/concurrency/batched-runs.ts'
+import { syncFolder, unwritten } from '../../base/io/file.ts'
+import { thisPlatform } from '../../base/io/platform.ts'
+
+/** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
+const singlyMax = 128
+/** The other threads of the pool stay free for readers. */
+const threadsMax = 2
+/** A flush begins by itself at these amounts. They bound what a start after a crash must hash. */
+const [unflushedBytesMax, unflushedFilesMax] = [256 * 1024 * 1024, 20_000]
+
+export class BlockFlusher {
+  readonly #folder: string
+  readonly #mark: string
+  readonly #writes = new Set<Promise<unknown>>()
+  #paths = new Set<string>()
+  #bytes = 0
+  #markedAt: number
+  #unmarking: Promise<void> | undefined
+
+  static async open(folder: string): Promise<BlockFlusher> {
+    const stats = await stat(join(folder, 'flushed')).catch(() => undefined)
+    return new BlockFlusher(folder, stats?.mtimeMs ?? Number.NEGATIVE_INFINITY)
+  }
+
+  private constructor(folder: string, markedAt: number) {
+    this.#folder = folder
+    this.#mark = join(folder, 'flushed')
+    this.#markedAt = markedAt
+  }
+
+  /** Whether a file of an earlier run, with this time of modification, may not have reached the disk. */
+  mayBeTorn(writtenAt: number): boolean {
+    return writtenAt >= this.#markedAt
+  }
+
+  /** Adds a file to the next flush. */
+  add(path: string, sizeBytes: number): void {
+    this.#paths.add(path)
+    this.#bytes += sizeBytes
+  }
+
+  /** Runs `write`, which creates the file at `path`, and adds the file to the next flush. */
+  async track(path: string, sizeBytes: number, write: () => Promise<void>): Promise<void> {
+    // After the clock was set back, the file would look older than the mark.
+    if (Date.now() + 1 < this.#markedAt) await (this.#unmarking ??= this.#unmark())
+    const written = write().then(() => this.add(path, sizeBytes))
+    this.#writes.add(written)
+    await written.finally(() => this.#writes.delete(written))
+    if (this.#bytes < unflushedBytesMax && this.#paths.size % unflushedFilesMax !== 0) return
+    this.#bytes = 0
+    // The files of a failed flush wait for the next one, whose caller learns the cause.
+    this.flush().catch(() => {})
+  }
+
+  /** Resolves when all files written so far are on the disk. Faults: store/full, state/unwritten. */
+  readonly flush = batchRuns(async () => {
+    if (this.#paths.size === 0) return
+    const draft = `${this.#mark}.next`
+    // Without a new mark, the next start only hashes more files.
+    const hasDraft = await writeFile(draft, '').then(
+      () => true,
+      () => false,
+    )
+    const markedAt = Date.now()
+    await Promise.allSettled(this.#writes)
+    const paths = [...this.#paths]
+    this.#paths = new Set()
+    this.#bytes = 0
+    try {
+      await flushFiles(this.#folder, paths)
+    } catch (cause) {
+      for (const path of paths) this.#paths.add(path)
+      throw unwritten(`the blocks in ${this.#folder}`, cause)
+    }
+    if (!hasDraft || Date.now() < markedAt) return
+    this.#markedAt = markedAt
+    await rename(draft, this.#mark).catch(() => {})
+  })
+
+  async #unmark(): Promise<void> {
+    try {
+      await rm(this.#mark, { force: true })
+      await syncFolder(this.#folder)
+      this.#markedAt = Number.NEGATIVE_INFINITY
+    } finally {
+      this.#unmarking = undefined
+    }
+  }
+}
+
+async function flushFiles(folder: string, paths: readonly string[]): Promise<void> {
+  if (paths.length > singlyMax && (await flushFileSystem(folder))) return
+  await inThreads(paths, async path => {
+    // Windows flushes only files that are open for writing.
+    await using file = await open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
+      // The block was evicted.
+      if (error.code !== 'ENOENT') throw error
+      return undefined
+    })
+    await file?.datasync()
+  })
+  const shards = new Set(paths.map(dirname))
+  await inThreads([...shards, ...new Set([...shards].map(dirname))], syncFolder)
+}
+
+/** Returns false if the program is missing or fails. Flushing each file then succeeds, or finds the cause. */
+async function flushFileSystem(folder: string): Promise<boolean> {
+  if (!thisPlatform.flushesFileSystems) return false
+  try {
+    await promisify(execFile)('sync', ['-f', resolve(folder)])
+    return true
+  } catch {
+    return false
+  }
+}
+
+async function inThreads(paths: readonly string[], flush: (path: string) => Promise<void>): Promise<void> {
+  const waiting = [...paths]
+  const work = async (): Promise<void> => {
+    while (waiting.length > 0) await flush(waiting.pop()!)
+  }
+  await Promise.all(Array.from({ length: threadsMax }, work))
+}

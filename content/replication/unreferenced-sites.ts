@@ -1,0 +1,94 @@
+// Keeps sites pinned for a while after the last name has stopped referring to them.
+//
+// Usually a publication has replaced the site, and a few minutes let its readers finish. But a name also seems to be gone
+// while the edge has an old or empty copy of the chain, or a wrong date. Those states begin with a start or with a jump
+// of the clock, so sites that lose their name then stay for a week, unless their space is needed.
+
+import { formatCid, parseCid } from '../dag/cid.ts'
+import type { BlockStore } from '../store/block-store.ts'
+import type { PinnedSites } from './pinned-sites.ts'
+
+export interface UnreferencedOptions {
+  readonly pinnedSites: PinnedSites
+  readonly store: Pick<BlockStore, 'usage'>
+  /** Names refer to these canonical roots now. */
+  readonly named: { has(root: string): boolean }
+  /** A root is stored for this long after the last name stopped referring to it. */
+  readonly unreferencedTtlMs: number
+  /** Returns the system time. */
+  readonly date?: () => number
+}
+
+const dayMs = 86_400_000
+const doubtfulTtlMs = 7 * dayMs
+const jumpMsMin = 600_000
+/** named-roots.ts notices within a minute that a name has expired. */
+const noticedMs = 120_000
+/** Unreferenced sites are released while more than this share of the store is pinned. */
+const pinnedShareMax = 0.75
+
+export class UnreferencedSites {
+  readonly #options: UnreferencedOptions
+  /** Both maps have the end of each root on the monotonic clock. */
+  readonly #replaced = new Map<string, number>()
+  readonly #doubtful = new Map<string, number>()
+  /** The set holds the named roots that are pinned or being fetched. */
+  readonly #watched = new Set<string>()
+  readonly #restored: string[]
+  #offsetMs: number | undefined
+  #jumpedAt = Number.NEGATIVE_INFINITY
+
+  constructor(options: UnreferencedOptions) {
+    this.#options = options
+    const { pinnedSites } = options
+    this.#restored = pinnedSites.roots().pinned.filter(pinnedSites.wasComplete).map(formatCid)
+  }
+
+  has(root: string): boolean {
+    return this.#replaced.has(root) || this.#doubtful.has(root)
+  }
+
+  /** A name refers to `root`, and it will be pinned. */
+  watch(root: string): void {
+    this.#watched.add(root)
+  }
+
+  /** Nothing ends unless `mayRelease`. */
+  update(now: number, mayRelease: boolean): void {
+    const { pinnedSites, named, unreferencedTtlMs, date } = this.#options
+    const pinned = pinnedSites.roots().pinned.map(formatCid)
+    const offsetMs = date === undefined ? 0 : date() - now
+    if (Math.abs(offsetMs - (this.#offsetMs ?? offsetMs)) > jumpMsMin) this.#jumpedAt = now
+    for (const root of this.#restored.splice(0)) this.#doubtful.set(root, now + doubtfulTtlMs)
+    this.#offsetMs = offsetMs
+    for (const root of this.#watched) {
+      if (named.has(root)) continue
+      this.#watched.delete(root)
+      if (!pinnedSites.wasComplete(parseCid(root))) continue
+      if (now < this.#jumpedAt + noticedMs) this.#doubtful.set(root, now + doubtfulTtlMs)
+      else this.#replaced.set(root, now + unreferencedTtlMs)
+    }
+    for (const root of pinned) if (named.has(root)) this.#watched.add(root)
+    for (const ends of [this.#replaced, this.#doubtful]) {
+      for (const [root, endsAt] of ends)
+        if (named.has(root) || (mayRelease && endsAt <= now)) ends.delete(root)
+    }
+    if (mayRelease) this.#makeRoom(now)
+  }
+
+  /** One site in each update, because the space that it frees shows in the next one. */
+  #makeRoom(now: number): void {
+    const { pinnedBytes, bytesMax } = this.#options.store.usage()
+    if (pinnedBytes <= pinnedShareMax * bytesMax) return
+    const [oldest] = this.#replaced.keys()
+    if (oldest !== undefined) return void this.#replaced.delete(oldest)
+    const [endsAt = Number.POSITIVE_INFINITY] = this.#doubtful.values()
+    if (endsAt - doubtfulTtlMs + dayMs <= now) this.giveWay()
+  }
+
+  /** Ends the oldest doubtful site. On its first day, that needs a site that must be stored and did not fit. */
+  giveWay(): void {
+    const [oldest] = this.#doubtful.keys()
+    if (oldest !== undefined && this.#replaced.size === 0) this.#doubtful.delete(oldest)
+  }
+}
