@@ -1,11 +1,16 @@
 // The routes that edges use with each other.
 
 import * as v from 'valibot'
-import { about, nonNegative } from '../schema.ts'
+import { about, type Infer, nonNegative } from '../schema.ts'
 import { defineRoutes, type ResponseOf } from './route.ts'
 
 /** A request lists at most this many blocks. */
 export const listedMax = 256
+
+const root = v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,200}$/))
+const label = v.pipe(v.string(), v.regex(/^[a-z0-9_-]{1,63}$/))
+const copy = v.object({ root, site: about(v.optional(label), 'A site to which the version belongs.') })
+export type Copy = Infer<typeof copy>
 
 export const peerApi = defineRoutes({
   blocks: {
@@ -16,6 +21,35 @@ export const peerApi = defineRoutes({
     bytesMax: 32 * 1024,
     body: v.object({ cids: v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(listedMax)) }),
     response: 'application/vnd.ipld.car; version=1',
+  },
+  copies: {
+    method: 'GET',
+    path: '/inxt/copies',
+    summary: 'Lists the live and kept versions, previews and zones that the edge stores completely.',
+    caller: 'anybody',
+    rate: { perS: 2, burst: 20 },
+    response: v.object({ copies: v.array(copy) }),
+  },
+  storeCopies: {
+    method: 'POST',
+    path: '/inxt/copies',
+    summary:
+      'Asks the edge to store versions, as it does for their readers: if a name refers to them, and there is space.',
+    caller: 'anybody',
+    rate: { perS: 2, burst: 20 },
+    bytesMax: 64 * 1024,
+    body: v.object({ roots: v.pipe(v.array(root), v.maxLength(listedMax)) }),
+    response: v.object({}),
+  },
+  noteDigests: {
+    method: 'GET',
+    path: '/inxt/notes',
+    summary: 'Lists the names with previews or kept versions, each with a digest of its notes.',
+    caller: 'anybody',
+    rate: { perS: 2, burst: 20 },
+    response: v.object({
+      names: v.pipe(v.array(v.tuple([v.pipe(v.string(), v.maxLength(255)), v.string()])), v.maxLength(5000)),
+    }),
   },
   supply: {
     method: 'GET',

@@ -104,6 +104,7 @@ export function addPrivateNetworks(network: Command): void {
     .description('on the sequencer: remove an edge or a publisher')
     .argument(...member)
     .option('--names-to <member>', 'new owner of the names that the member owns')
+    .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')
     .option(...yes)
     .action(async (typed, options) => (await members()).networkRemove(typed, options))
 

@@ -69,7 +69,9 @@ export class KeptVersions {
     // The newest preview of each branch outlasts the older ones of all branches.
     const isNewest = (one: VersionNote): boolean =>
       previews.find(other => branchOf(other) === branchOf(one)) === one
-    const kept = [...previews.filter(isNewest), ...previews.filter(one => !isNewest(one))].slice(
+    // Expired previews stay while there is room, because the clock may be ahead.
+    const expired = all.filter(other => other.isPreview && !previews.includes(other))
+    const kept = [...previews.filter(isNewest), ...previews.filter(one => !isNewest(one)), ...expired].slice(
       0,
       previewsMax,
     )
@@ -132,6 +134,10 @@ export class KeptVersions {
         yield root
       }
     }
+  }
+
+  labels(): string[] {
+    return [...this.#names.keys()]
   }
 
   save(): NotesOfName[] {

@@ -1,7 +1,7 @@
 // Connects the kept versions (kept-versions.ts) to the registry, the store, their file, and other edges.
 //
-// Publishers send their notes to every live edge. An edge that was off then asks its neighbours when a visitor requests
-// a version of that site.
+// Publishers send their notes to every live edge. An edge that lacks some gets them from its neighbours: in the
+// background (compare-notes.ts), and at once when a visitor requests a version of that site.
 
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
@@ -9,13 +9,17 @@ import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
+import { NoteComparison } from './compare-notes.ts'
 import type { ContentPart } from './content.ts'
+import { copyRoutes } from './copy-routes.ts'
 import { KeptVersions } from './kept-versions.ts'
 
 export interface VersionsPart {
@@ -38,11 +42,12 @@ const askedAgainMs = 10_000
 const answerMs = 2000
 /** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
 const askedMax = 100
+const compareMs = 1000
 
 export async function openKeptVersions(
   { settings, folder, log, stack }: EdgeContext,
   network: Network,
-  { denied, pinnedSites }: ContentPart,
+  { denied, pinnedSites, replication }: ContentPart,
   networkId: string,
 ): Promise<VersionsPart> {
   const parse = (json: unknown) => (v.is(savedFile, json) ? json.names : undefined)
@@ -70,24 +75,30 @@ export async function openKeptVersions(
     file.write()
     network.changed()
   }
+  const readNotes = async (edge: LiveEdge, name: string): Promise<boolean> => {
+    const call = { params: { name }, timeoutMs: answerMs }
+    const { notes } = (await callEdge(edge, publisherApi.keptVersions, call).catch(withoutFault)) ?? {}
+    if (notes === undefined) return false
+    let isChanged = false
+    try {
+      // The list of kept versions comes last, because a former deploy key may have signed it.
+      for (const note of notes.toSorted((a, b) => Number(b.isPreview) - Number(a.isPreview)))
+        isChanged = kept.add(name, note) || isChanged
+    } catch (error) {
+      if (!isFault(error)) log.error({ err: error }, 'reading the versions of a site failed because of a bug')
+    }
+    if (isChanged) changed()
+    return true
+  }
   const askNeighbours = async (name: string): Promise<void> => {
     const others = network.liveEdges().filter(({ peer }) => peer !== network.overlay.peer)
-    const asking = network.nearest(others, neighboursAsked).map(async edge => {
-      const call = { params: { name }, timeoutMs: answerMs }
-      const { notes = [] } = (await callEdge(edge, publisherApi.keptVersions, call).catch(withoutFault)) ?? {}
-      let isChanged = false
-      try {
-        // The list of kept versions comes last, because a former deploy key may have signed it.
-        for (const note of notes.toSorted((a, b) => Number(b.isPreview) - Number(a.isPreview)))
-          isChanged = kept.add(name, note) || isChanged
-      } catch (error) {
-        if (!isFault(error))
-          log.error({ err: error }, 'reading the versions of a site failed because of a bug')
-      }
-      if (isChanged) changed()
-    })
-    await Promise.all(asking)
+    await Promise.all(network.nearest(others, neighboursAsked).map(edge => readNotes(edge, name)))
   }
+  const comparison = new NoteComparison({ network, kept, readNotes })
+  const stopped = new AbortController()
+  const onBug = (err: unknown): void => log.error({ err }, 'comparing the versions of sites failed')
+  stack.defer(startInterval(compareMs, () => comparison.compareNext(stopped.signal), onBug))
+  stack.defer(() => stopped.abort())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   return {
     kept,
@@ -100,6 +111,7 @@ export async function openKeptVersions(
       return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
     },
     routes: {
+      ...copyRoutes({ network, pinnedSites, replication, kept, comparison }),
       ...serve(publisherApi.keptVersions, ({ params }) => ({ notes: kept.notesOf(params.name) })),
       ...serve(publisherApi.keepVersions, async ({ params, body }) => {
         if (kept.add(params.name, body)) changed()

@@ -17,5 +17,17 @@ test('a preview expires, and the third one of a name replaces the oldest', () =>
   assert.deepEqual([...previews.roots()].sort(), ['a', 'c'])
   assert.equal(previews.add('one', 'd', 1190).expiresAt, 1190)
   now += 40
-  assert.deepEqual([...previews.all()], [{ name: 'one', root: 'd', expiresAt: 1190 }])
+  assert.deepEqual([...previews.roots()], ['d'])
+})
+
+test('a preview returns after the clock was ahead, also over a restart', () => {
+  let now = 1000
+  const previews = createPreviews(100, () => now)
+  previews.add('one', 'a')
+  now += 1e9
+  const restarted = createPreviews(100, () => now)
+  for (const { name, root, expiresAt } of previews.all()) restarted.add(name, root, expiresAt)
+  assert.deepEqual([...restarted.roots()], [])
+  now -= 1e9
+  assert.deepEqual([...restarted.roots()], ['a'])
 })

@@ -27,6 +27,7 @@ export interface PreviewList {
   add(name: string, root: string, expiresAt?: number): Preview
   /** Returns the roots of all previews that have not expired. */
   roots(): Iterable<string>
+  /** This includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
 }
 
@@ -38,12 +39,12 @@ const namesMax = 5000
 /** `now` is the system clock, because previews outlive the process. */
 export function createPreviews(ttlMs: number, now: () => number): PreviewList {
   const names = new LRUCache<string, readonly Preview[]>({ max: namesMax })
-  const current = (previews: readonly Preview[] = []): readonly Preview[] =>
+  const current = (previews: readonly Preview[]): readonly Preview[] =>
     previews.filter(({ expiresAt }) => expiresAt > now())
   return {
     add(name, root, expiresAt = now() + ttlMs) {
       const preview = { name, root, expiresAt }
-      const others = current(names.get(name)).filter(other => other.root !== root)
+      const others = (names.get(name) ?? []).filter(other => other.root !== root)
       names.set(name, [...others, preview].slice(-previewsMax))
       return preview
     },
@@ -51,7 +52,7 @@ export function createPreviews(ttlMs: number, now: () => number): PreviewList {
       for (const previews of names.values()) for (const { root } of current(previews)) yield root
     },
     *all() {
-      for (const previews of names.values()) yield* current(previews)
+      for (const previews of names.values()) yield* previews
     },
   }
 }

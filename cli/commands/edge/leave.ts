@@ -25,12 +25,12 @@ import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { type CopyOptions, requireOtherCopies } from './only-copies.ts'
 import { withUsualPaths } from './settings-file.ts'
 
-interface LeaveOptions extends EdgeOptions {
+interface LeaveOptions extends EdgeOptions, CopyOptions {
   undo: boolean
   yes: boolean
-  json: boolean
 }
 
 const titles = {
@@ -49,12 +49,14 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (addresses.builtIn !== undefined) {
     if (options.undo)
       throw new Fault('input/invalid', 'An edge returns to a private network with a new invitation.')
+    await requireOtherCopies(chain, { peerKey, data }, options)
     const { leaveNetwork } = await import('../network/members.ts')
     return await leaveNetwork({ settings, chain, wallet }, options)
   }
   const operator = createEdgeTransactions({ wallet, addresses })
   const before = await ownState(chain, operator, peerKey)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
+  if (step === 'unbond') await requireOtherCopies(chain, { peerKey, data }, options)
   let transaction: string | undefined
   if (step === 'unbond' || step === 'withdraw' || step === 'rebond') {
     const call = operator.calls[step](peerKey)

@@ -10,6 +10,7 @@ import { requireConsent } from '../../cost-confirmation.ts'
 import { type NetworkOptions, openChainFor } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { requireOtherCopies } from '../edge/only-copies.ts'
 import { counted, listed, timeText } from '../publication-options.ts'
 import { checkDelegation, printDelegation } from './delegation.ts'
 import { invitationId } from './invitations.ts'
@@ -136,6 +137,7 @@ export async function networkRemove(
     }
     const terminal = options.json ? quiet : createTerminal()
     terminal.line()
+    if (gone.address !== undefined) await requireOtherCopies(chain, gone, options)
     await terminal.step(`${gone.name} is removed`, () => members.remove(wallet, gone.account))
     // The member could register names until now.
     const left = await ownedNames(chain, gone.account)

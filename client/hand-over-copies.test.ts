@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
+import { type TestContext, test } from 'node:test'
+import { handOverCopies, type StoringEdge } from './hand-over-copies.ts'
+
+const copies = [
+  { root: 'bliveversion', site: 'shop' },
+  { root: 'bkeptversion', site: 'shop' },
+]
+
+/** The edge has the live version, and stores what it is asked to if it has space. */
+async function edgeWith(t: TestContext, hasSpace: boolean): Promise<StoringEdge> {
+  const stored = ['bliveversion']
+  const server = createServer(async (request, response) => {
+    const asked = request.method === 'POST' ? ((await json(request)) as { roots: string[] }).roots : []
+    if (hasSpace) stored.push(...asked)
+    response.setHeader('connection', 'close').end(JSON.stringify({ copies: stored.map(root => ({ root })) }))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close())
+  return { peerKey: `${hasSpace}`, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+}
+
+test('the hand-over ends when another edge has fetched what it lacked', async t => {
+  const others = [await edgeWith(t, false), await edgeWith(t, true)]
+  await assert.doesNotReject(handOverCopies({ copies, others }))
+})
+
+test('versions that no other edge takes are named', async t => {
+  await assert.rejects(handOverCopies({ copies, others: [await edgeWith(t, false)], patienceMs: 500 }), {
+    code: 'content/missing',
+    message: 'no other edge stores shop (bkeptversion)',
+  })
+  await assert.rejects(handOverCopies({ copies, others: [] }), /bliveversion.*bkeptversion/)
+})

@@ -1,0 +1,82 @@
+// Makes sure that other edges store the live and kept versions of an edge before it leaves its network.
+
+import { edgeApi } from '../base/api/edge.ts'
+import { type Copy, listedMax, peerApi } from '../base/api/peers.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
+import { delay, realClock } from '../base/io/clock.ts'
+import { callEdge } from '../base/io/edge-client.ts'
+import { rendezvous } from '../base/rendezvous-hash.ts'
+
+export interface StoringEdge {
+  readonly peerKey: string
+  readonly address: string
+  readonly httpPort: number
+}
+
+export interface HandOverOptions {
+  /** The leaving edge has these versions. */
+  readonly copies: readonly Copy[]
+  /** These edges remain. */
+  readonly others: readonly StoringEdge[]
+  /** The wait ends after this time without a new copy. */
+  readonly patienceMs?: number
+}
+
+/** This many edges are asked to store each version. */
+const askedMax = 3
+const roundMs = 1000
+const timeoutMs = 5000
+const namedMax = 10
+
+/** Returns the versions that an edge stores completely, or undefined if it does not answer. */
+export async function copiesAt(edge: StoringEdge): Promise<readonly Copy[] | undefined> {
+  const answer = await callEdge(edge, peerApi.copies, { timeoutMs }).catch(withoutFault)
+  if (answer !== undefined) return answer.copies
+  // Edges of release 0.3.0 lack the route, and also list versions that were replaced minutes ago.
+  const status = await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)
+  return status?.content.holds.map(root => ({ root }))
+}
+
+/** Resolves when another edge has each version. Fault content/missing, which names the others. */
+export async function handOverCopies(options: HandOverOptions): Promise<void> {
+  const { patienceMs = 60_000 } = options
+  const edges = new Map(options.others.map(edge => [edge.peerKey, edge]))
+  let missing = options.copies
+  let silent = new Set<string>()
+  let endsAt = realClock.now() + patienceMs
+  while (missing.length > 0) {
+    if (edges.size === 0 || realClock.now() > endsAt) throw onlyCopies(missing)
+    const answering = [...edges.keys()].filter(key => !silent.has(key))
+    if (answering.length === 0) silent = new Set()
+    const wanted = missing.flatMap(({ root }) =>
+      rendezvous(root, answering, askedMax).map(key => ({ key, root })),
+    )
+    const stored = new Set<string>()
+    const asking = [...Map.groupBy(wanted, ({ key }) => key)].map(async ([key, list]) => {
+      const copies = await copiesAt(edges.get(key)!)
+      if (copies === undefined) return void silent.add(key)
+      for (const { root } of copies) stored.add(root)
+      const roots = list.flatMap(({ root }) => (stored.has(root) ? [] : root)).slice(0, listedMax)
+      if (roots.length > 0)
+        await callEdge(edges.get(key)!, peerApi.storeCopies, { body: { roots }, timeoutMs }).catch(
+          withoutFault,
+        )
+    })
+    await Promise.all(asking)
+    const left = missing.filter(({ root }) => !stored.has(root))
+    if (left.length < missing.length) endsAt = realClock.now() + patienceMs
+    missing = left
+    if (missing.length > 0) await delay(roundMs)
+  }
+}
+
+function onlyCopies(copies: readonly Copy[]): Fault {
+  const names = copies
+    .slice(0, namedMax)
+    .map(({ root, site }) => (site === undefined ? root : `${site} (${root})`))
+  const more = copies.length > namedMax ? ` and ${copies.length - namedMax} more` : ''
+  return new Fault('content/missing', `no other edge stores ${names.join(', ')}${more}`, {
+    meaning: 'These versions would be lost with the edge, so it stays in the network.',
+    hint: 'Check with `inxt status` that this edge and another one run and have space, and repeat. --discard-copies gives the versions up.',
+  })
+}

@@ -1,0 +1,37 @@
+// The routes by which edges and `inxt edge leave` find out what an edge stores, and ask it to store more.
+
+import { peerApi } from '../../base/api/peers.ts'
+import { formatCid } from '../../content/dag/cid.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { Network } from '../live-network.ts'
+import type { NoteComparison } from './compare-notes.ts'
+import type { ContentPart } from './content.ts'
+import type { KeptVersions } from './kept-versions.ts'
+
+interface Parts extends Pick<ContentPart, 'pinnedSites' | 'replication'> {
+  readonly network: Pick<Network, 'named'>
+  readonly kept: KeptVersions
+  readonly comparison: NoteComparison
+}
+
+export function copyRoutes({ network, pinnedSites, replication, kept, comparison }: Parts): Routes {
+  return {
+    ...serve(peerApi.noteDigests, () => ({ names: comparison.digests() })),
+    ...serve(peerApi.copies, () => {
+      const sites = new Map<string, string>()
+      for (const label of kept.labels())
+        for (const { versions } of kept.notesOf(label))
+          for (const { root } of versions) sites.set(root, label)
+      const roots = pinnedSites.roots().complete.map(formatCid).filter(network.named.has)
+      return { copies: roots.map(root => ({ root, site: sites.get(root) })) }
+    }),
+    ...serve(peerApi.storeCopies, ({ body: { roots } }) => {
+      for (const root of roots) {
+        if (network.named.has(root)) replication.siteRequested(root)
+        else comparison.forget()
+      }
+      return {}
+    }),
+  }
+}
