@@ -65,6 +65,11 @@ export async function replicateValues(
   const isFormer = (space: string): boolean => hasMoved(space) || isFormerSpace(tenures, space)
   const edgesOf = (space: string): string[] =>
     idsOf((isSecretSpace(space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
+  const formerHomes = await host.openStateFile('former-homes.json', {
+    parse: parseIncomplete,
+    text: () => formatIncomplete(values.incompleteSites()),
+  })
+  // Other edges ask from here on, so nothing is awaited until `values` exists.
   const exchange = createExchange(
     host,
     (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
@@ -79,10 +84,6 @@ export async function replicateValues(
       )
     },
   )
-  const formerHomes = await host.openStateFile('former-homes.json', {
-    parse: parseIncomplete,
-    text: () => formatIncomplete(values.incompleteSites()),
-  })
   tenures.adopt(() => [...store.sites(), ...formerHomes.restored.map(({ site }) => site)].map(tenureOfSpace))
   const values: ReplicatedValues = new ReplicatedValues({
     formerHomes: { restored: formerHomes.restored, onChange: formerHomes.write },

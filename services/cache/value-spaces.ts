@@ -17,6 +17,10 @@ export const isSpaceOf = (kind: SpaceKind, space: string): boolean => space.ends
 export const isSecretSpace = (space: string): boolean =>
   isSpaceOf('secrets', space) || isSpaceOf('code-keys', space)
 
+/** The values of such a space can be computed again. */
+export const isCachedSpace = (space: string): boolean =>
+  isSpaceOf('responses', space) || isSpaceOf('preview-responses', space)
+
 export const isFormerSpace = (tenures: Pick<Tenures, 'isCurrent'>, space: string): boolean =>
   !tenures.isCurrent(tenureOfSpace(space))
 

@@ -101,10 +101,10 @@ test('a log is shortened by snapshots, and a member that lost its disk gets ever
     world.start(lost!)
     await world.clock.wait(10_000)
     assert.ok(world.edges.every(({ logs }) => logs.of(space).bytes < 6e6))
-    world.kill(other!)
+    const heal = world.network.cut((from, to) => from === other || to === other)
     await put(world, leader!, 'last')
     world.kill(leader!)
-    world.start(other!)
+    heal()
     assert.equal(await get(world, other!), 'last')
     assert.equal(world.leader, lost)
   }))
@@ -138,5 +138,92 @@ test('a store without a majority waits for its owner, or for its members to leav
       if (!isByOwner) return
       for (const number of [0, 1]) world.start(number)
       assert.equal(await get(world, 0), 'new')
+    })
+})
+
+const causeAt = (world: StoreWorld, edge: number): Promise<string> =>
+  world.edges[edge]!.stores!.run(space, { kind: 'put', key: 'other', value: Buffer.from('') }).then(
+    () => 'none',
+    error => error.message,
+  )
+
+test('a power cut of all edges right after a write does not undo it', async () => {
+  for (const count of [1, 2, 3, 5])
+    await inWorld(count, async world => {
+      for (const text of ['first', 'second']) {
+        assert.equal(await put(world, 0, text), true)
+        for (const number of world.edges.keys()) world.cutPower(number)
+        for (const number of world.edges.keys()) world.start(number)
+        assert.equal(await get(world, count - 1), text, `${count} edges`)
+      }
+    })
+})
+
+test('an edge that was rolled back waits for the one that has the last write, and names it', async () => {
+  for (const isBeforeStore of [false, true])
+    await inWorld(3, async world => {
+      if (!isBeforeStore) await put(world, 0, 'old')
+      await world.clock.wait(1000)
+      const backup = world.edges[1]!.image()
+      world.kill(2)
+      assert.equal(await put(world, 0, 'new'), true)
+      for (const number of [0, 1]) world.kill(number)
+      world.edges[1]!.restore(backup)
+      for (const number of [1, 2]) world.start(number)
+      assert.match(await causeAt(world, 2), /has restarted, and needs the answer of edge 0 /)
+      world.start(0)
+      await world.clock.wait(1000)
+      assert.equal(await get(world, 1), 'new')
+    })
+})
+
+test('a backup from the time when an edge was alone does not replace what two edges stored', () =>
+  inWorld(2, async world => {
+    world.edges[1]!.isRegistered = false
+    await put(world, 0, 'alone')
+    const backup = world.edges[0]!.image()
+    world.edges[1]!.isRegistered = true
+    await world.clock.wait(10_000)
+    await put(world, 0, 'both')
+    for (const number of [0, 1]) world.kill(number)
+    world.edges[0]!.restore(backup)
+    world.start(0)
+    assert.equal(await get(world, 0), undefined)
+    world.start(1)
+    await world.clock.wait(1000)
+    assert.equal(await get(world, 0), 'both')
+    world.kill(0)
+    world.edges[0]!.isRegistered = false
+    world.start(1)
+    assert.equal(await get(world, 1), 'both')
+  }))
+
+test('restarted edges go on without one that was removed, and without one that dies after their start', async () => {
+  for (const isRemoved of [true, false])
+    await inWorld(3, async world => {
+      await put(world, 0, 'kept')
+      await world.clock.wait(100_000)
+      if (isRemoved) world.kill(0)
+      for (const number of [1, 2]) world.start(number)
+      await world.clock.wait(1000)
+      world.kill(0)
+      world.edges[0]!.isRegistered = !isRemoved
+      assert.equal(await get(world, 1), 'kept')
+    })
+})
+
+test('a full disk is named, and the store goes on when there is room', async () => {
+  for (const count of [1, 2])
+    await inWorld(count, async world => {
+      await put(world, 0, 'kept')
+      world.edges[count - 1]!.isFull = true
+      for (const _ of [1, 2, 3])
+        assert.match(
+          await causeAt(world, 0),
+          new RegExp(`edge ${count - 1} cannot write the store: the disk is full`),
+        )
+      world.edges[count - 1]!.isFull = false
+      await world.clock.wait(1000)
+      assert.equal(await put(world, 0, 'new'), true)
     })
 })

@@ -1,8 +1,9 @@
-// Records what concurrent clients of a store see while its edges are cut off, killed, full or wrong about the time.
+// Records what concurrent clients of a store see while its edges are cut off, killed, without power, full or wrong
+// about the time. The disk of one edge is also rolled back.
 
 import { integerBelow, sample } from '../../base/random.ts'
 import { firstViolation, type Operation } from './linearizability.ts'
-import { StoreWorld } from './store-world.ts'
+import { type DiskImage, StoreWorld } from './store-world.ts'
 
 export interface HistoryOptions {
   readonly seed: number
@@ -34,6 +35,10 @@ const faults: readonly ((world: StoreWorld, victim: number) => () => void)[] = [
   },
   world => {
     for (const number of world.edges.keys()) world.kill(number)
+    return () => [...world.edges.keys()].map(number => world.start(number))
+  },
+  world => {
+    for (const number of world.edges.keys()) world.cutPower(number)
     return () => [...world.edges.keys()].map(number => world.start(number))
   },
   ({ edges }, victim) => {
@@ -76,13 +81,27 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
       await clock.wait(400 * random.next())
     }
   }
+  const restored = integerBelow(random, edges)
+  const backups: DiskImage[] = []
   const disturb = async (): Promise<void> => {
     while (clock.now() < 1000 * seconds) {
+      backups.push(world.edges[restored]!.image())
       const ends = sample(random, faults, 1 + integerBelow(random, 2)).map(fault =>
         fault(world, world.leader >= 0 && random.next() < 0.7 ? world.leader : integerBelow(random, edges)),
       )
       // Some faults last so long that a member is replaced.
       await clock.wait((random.next() < 0.15 ? 60_000 : 7000) * random.next())
+      if (random.next() < 0.4) {
+        world.kill(restored)
+        world.edges[restored]!.restore(sample(random, backups.slice(-3), 1)[0]!)
+        // The edge that alone has the last writes may then be away.
+        const away = integerBelow(random, edges)
+        for (const end of ends.splice(0)) end()
+        world.start(restored)
+        world.kill(away)
+        await clock.wait(10_000 * random.next())
+        world.start(away)
+      }
       for (const end of ends) end()
       await clock.wait(8000 * random.next())
     }

@@ -10,7 +10,12 @@ import { EmbeddedEngine } from '../../services/cache/embedded/embedded-engine.ts
 import { openSqliteLogs, type SqliteLogs } from '../../services/cache/io/sqlite-logs.ts'
 import { SiteStores } from '../../services/cache/leader/site-stores.ts'
 import type { StoreContext } from '../../services/cache/leader/store-context.ts'
-import { embeddedFormat } from '../../services/cache/leader/store-log.ts'
+import {
+  type CopyState,
+  type Entry,
+  embeddedFormat,
+  type Pointer,
+} from '../../services/cache/leader/store-log.ts'
 import type { KeyRequest, KeyResult } from '../../services/cache/leader/store-messages.ts'
 import { VirtualClock } from '../content/virtual.ts'
 import { Network } from '../network.ts'
@@ -18,6 +23,14 @@ import { Network } from '../network.ts'
 export const space = 'shop'
 const answerMs = 5000
 const reviewMs = 5000
+const flushMs = 30
+
+export interface DiskImage {
+  readonly pointer: Pointer | undefined
+  readonly state: CopyState | undefined
+  readonly first: number
+  readonly entries: readonly Entry[]
+}
 
 export class StoreEdge {
   stores: SiteStores | undefined
@@ -28,9 +41,43 @@ export class StoreEdge {
   rate = 1
   isAdmitted = true
   isRegistered = true
+  starts = 0
+  /** The entries up to here survive a power cut. */
+  flushed = 0
 
   async wipe(): Promise<void> {
     this.logs = await openSqliteLogs({ path: ':memory:', bytesMax: 1e9, onBroken() {} }, () => !this.isFull)
+    this.flushed = 0
+    const log = this.logs.of(space)
+    // A vote flushes the whole file. The model lets the removal of entries do so too.
+    for (const name of ['setState', 'dropUpTo', 'erase', 'write'] as const) {
+      const change = log[name].bind(log) as (...args: unknown[]) => void
+      log[name] = (...args: unknown[]): void => {
+        const isAppended = name === 'write' && args[0] === log.last.index + 1 && !args[2]
+        change(...args)
+        if (!isAppended) this.flushed = log.last.index
+      }
+    }
+  }
+
+  /** Returns what a power cut at this moment would leave. */
+  image(): DiskImage {
+    const log = this.logs.of(space)
+    const entries: Entry[] = []
+    while (log.first + entries.length <= log.last.index) entries.push(...log.read(log.first + entries.length))
+    const { pointer, state, first } = log
+    return { pointer, state, first, entries: entries.slice(0, Math.max(0, this.flushed - first + 1)) }
+  }
+
+  /** The edge must be off. */
+  restore({ pointer, state, first, entries }: DiskImage): void {
+    const [log, { isFull }] = [this.logs.of(space), this]
+    this.isFull = false
+    log.erase()
+    log.setPointer(pointer)
+    if (entries.length > 0) log.write(first, entries, true)
+    if (state !== undefined) log.setState(state)
+    this.isFull = isFull
   }
 }
 
@@ -79,8 +126,15 @@ export class StoreWorld {
     this.edges[number]!.stores = undefined
   }
 
+  cutPower(number: number): void {
+    const edge = this.edges[number]!
+    this.kill(number)
+    edge.restore(edge.image())
+  }
+
   start(number: number): void {
     const edge = this.edges[number]!
+    edge.starts++
     const isRunning = (): boolean => edge.stores === stores
     const clock: Clock = {
       now: () => 1e6 + edge.rate * this.clock.now(),
@@ -90,6 +144,7 @@ export class StoreWorld {
     edge.stores = stores
     const review = (): void => void stores.review().then(() => clock.after(reviewMs, review))
     clock.after(reviewMs, review)
+    stores.prove()
   }
 
   /** Resolves to undefined if the request fails, or if its edge dies meanwhile. */
@@ -114,12 +169,30 @@ export class StoreWorld {
       this.edges.flatMap((one, i) => (one.isAdmitted && one.isRegistered && is(one, i) ? `${i}` : []))
     const isReachable = (to: number): boolean =>
       this.edges[to]!.stores !== undefined && this.network.delays(number, to).length > 0
+    const isNew = edge.starts === 1
+    const seen = new Set<string>()
+    const look = (): void => {
+      for (const i of this.edges.keys())
+        if (isReachable(i) && this.network.delays(i, number).length > 0) seen.add(`${i}`)
+      if (seen.size < this.edges.length) clock.after(1000, look)
+    }
+    if (!isNew) clock.after(1000, look)
+    const flush = (): Promise<void> => {
+      const log = edge.logs.of(space)
+      const { epoch, index } = log.last
+      return new Promise(resolve =>
+        clock.after(flushMs, () => {
+          if (log.epochAt(index) === epoch) edge.flushed = Math.max(edge.flushed, index)
+          resolve()
+        }),
+      )
+    }
     return {
       self,
       clock,
       date,
       random: this.random,
-      logs: edge.logs,
+      logs: { ...edge.logs, isNew, flush },
       log: {
         info() {},
         warn() {},
@@ -142,6 +215,8 @@ export class StoreWorld {
         live: peersWith(({ stores }) => stores !== undefined),
       }),
       isRegistered: peer => this.edges[Number(peer)]!.isRegistered,
+      isUnseen: peer => !isNew && !seen.has(peer),
+      nameOf: peer => `edge ${peer}`,
       // Edges notice neither a full disk nor a wrong clock here, which is the harder case.
       stores: () => true,
       isClockRight: () => true,

@@ -51,7 +51,8 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     sites: () => logs.spaces().filter(space => logs.of(space).state !== undefined),
     now: clock.now,
   })
-  const registered = memoize(peers.registered, edges => new Set(edges.map(({ peer }) => peer)))
+  const registered = memoize(peers.registered, edges => new Map(edges.map(edge => [edge.peer, edge])))
+  const seen = new Set<string>()
   const earlier = new EarlierKeys(values, logs, embedded)
   const context: StoreContext = {
     ...openExchange(host, () => stores.local),
@@ -68,6 +69,8 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     ),
     edgesOf: createSiteEdges(host),
     isRegistered: peer => registered().has(peer),
+    isUnseen: peer => !logs.isNew && !seen.has(peer),
+    nameOf: peer => registered().get(peer)?.address ?? peer,
     stores: (peer, space) => peers.storesValuesOf(peer, labelOfSpace(space)),
     isClockRight: host.isClockRight,
   }
@@ -79,6 +82,13 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     await Promise.all([...servers.values()].map(server => server.close()))
   })
   host.every(reviewMs, 'reviewing the stores of sites', () => stores.review())
+  const onPeers = (): void => {
+    const before = seen.size
+    for (const { peer } of peers.members()) seen.add(peer)
+    if (seen.size > before) stores.prove()
+  }
+  peers.onChange(onPeers)
+  onPeers()
   followZones(host, context, stores)
   return {
     routes: recoveryRoute(host, stores),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { copyFile, mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { contentOf, type Entry, jsonBytes } from '../leader/store-log.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
 
-test('a log survives a restart without its unfinished change, and a copy of its file does not vote', async context => {
+test('a log survives a restart without its unfinished change', async context => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-logs-'))
   context.after(() => rm(folder, { recursive: true }))
   const open = (name: string) => openSqliteLogs({ path: join(folder, name), bytesMax: 1e7, onBroken() {} })
@@ -27,12 +27,11 @@ test('a log survives a restart without its unfinished change, and a copy of its 
     entry('change', 4),
   ])
   assert.throws(() => log.write(8, [entry('members', [])]), { code: 'bytes/malformed' })
-  first.close()
-  await copyFile(join(folder, 'first'), join(folder, 'copy'))
-  for (const name of ['first', 'copy']) {
-    const logs = await open(name)
-    assert.equal(Buffer.concat([...contentOf(logs.of('shop'))]).toString(), '1234')
-    assert.equal(logs.of('shop').state!.isVoter, name === 'first')
-    logs.close()
-  }
+  await first.flush()
+  await first.close()
+  const logs = await open('first')
+  assert.equal(Buffer.concat([...contentOf(logs.of('shop'))]).toString(), '1234')
+  assert.deepEqual([first.isNew, logs.isNew, logs.of('shop').state!.isVoter], [true, false, true])
+  await logs.flush()
+  await logs.close()
 })

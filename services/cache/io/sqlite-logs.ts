@@ -1,6 +1,6 @@
 // The logs of all stores of an edge, in one SQLite file.
 
-import { stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../../base/io/database.ts'
@@ -16,6 +16,7 @@ import {
   type StoreLogs,
   snapshotEntry,
 } from '../leader/store-log.ts'
+import { GroupFlush } from './group-flush.ts'
 
 /** A new layout uses new table names. */
 const schema = `
@@ -50,7 +51,7 @@ interface File {
 }
 
 export interface SqliteLogs extends StoreLogs {
-  close(): void
+  close(): Promise<void>
 }
 
 /** `hasSpace` lets a simulation fill the disk. Faults: config/unreadable, state/locked. */
@@ -58,9 +59,10 @@ export async function openSqliteLogs(
   options: Omit<DatabaseOptions, 'schema'>,
   hasSpace = (): boolean => true,
 ): Promise<SqliteLogs> {
-  const database = await openDatabase({ ...options, schema })
+  const isNew = !existsSync(options.path)
+  const database = await openDatabase({ ...options, schema, mayLoseLatest: true })
   const file = fileOf(database, hasSpace)
-  await distrustCopy(database, options.path)
+  const disk = new GroupFlush(database, options.path)
   const logs = new Map<string, SqliteLog>()
   for (const { space, pointer, state } of file.sql.stores.all()) {
     const [savedPointer, savedState] = [pointer, state].map(json => JSON.parse(`${json}`) ?? undefined)
@@ -73,19 +75,9 @@ export async function openSqliteLogs(
       logs.set(space, log)
       return log
     },
-    close: () => database.close(),
-  }
-}
-
-/** A file from a backup lacks later votes and entries, so its stores must catch up before they vote. */
-async function distrustCopy(database: DatabaseSync, path: string): Promise<void> {
-  const inode = path === ':memory:' ? 0 : Number((await stat(path, { bigint: true })).ino % 2n ** 31n)
-  if (database.prepare('PRAGMA user_version').get()!['user_version'] === inode) return
-  try {
-    database.exec(`UPDATE store1 SET state = json_replace(state, '$.isVoter', json('false'));
-                   PRAGMA user_version = ${inode}`)
-  } catch (cause) {
-    throw new Fault('config/unreadable', `${path}: ${(cause as Error).message}`, { cause })
+    isNew,
+    flush: () => disk.flush(),
+    close: () => disk.close(),
   }
 }
 
@@ -120,6 +112,7 @@ type Summary = { -readonly [Name in 'first' | 'last' | 'bytes' | 'members' | 'sn
 class SqliteLog implements StoreLog {
   pointer: Pointer | undefined
   state: CopyState | undefined
+  isFull = false
   readonly #file: File
   readonly #space: string
   /** It is read when it is first needed, and again after entries were removed. */
@@ -155,12 +148,12 @@ class SqliteLog implements StoreLog {
   }
 
   setPointer(pointer: Pointer | undefined): void {
-    this.#file.write(() => this.#save(pointer, this.state), 'synced')
+    this.#write(() => this.#save(pointer, this.state), 'synced')
     this.pointer = pointer
   }
 
   setState(state: CopyState): void {
-    this.#file.write(() => this.#save(this.pointer, state), 'synced')
+    this.#write(() => this.#save(this.pointer, state), 'synced')
     this.state = state
   }
 
@@ -184,7 +177,7 @@ class SqliteLog implements StoreLog {
   }
 
   write(from: number, entries: readonly Entry[], isStart = false): void {
-    const { sql, write } = this.#file
+    const { sql } = this.#file
     const summary = this.#summary
     const isAppended = !isStart && from === summary.last.index + 1
     // A malformed entry must not reach the file.
@@ -194,7 +187,7 @@ class SqliteLog implements StoreLog {
       for (const [i, { epoch, kind, bytes }] of entries.entries())
         sql.insert.run(this.#space, from + i, epoch, kind, bytes)
     }
-    write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
+    this.#write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
     const [index, entry] = [from + entries.length - 1, entries.at(-1)!]
     const bytes = entries.reduce((sum, { bytes }) => sum + bytes.length + rowBytes, summary.bytes)
     this.#known = isAppended
@@ -204,16 +197,22 @@ class SqliteLog implements StoreLog {
   }
 
   dropUpTo(index: number): void {
-    this.#file.write(() => this.#file.sql.remove.run(this.#space, 0, index))
+    this.#write(() => this.#file.sql.remove.run(this.#space, 0, index))
     this.#known = undefined
   }
 
   erase(): void {
-    this.#file.write(() => {
+    this.#write(() => {
       this.#file.sql.remove.run(this.#space, 0, Number.MAX_SAFE_INTEGER)
       this.#save(this.pointer, undefined)
     })
     this.#known = this.#recent = this.state = undefined
+  }
+
+  #write(...args: Parameters<File['write']>): void {
+    this.isFull = true
+    this.#file.write(...args)
+    this.isFull = false
   }
 
   #save(pointer: Pointer | undefined, state: CopyState | undefined): void {

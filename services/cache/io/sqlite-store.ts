@@ -1,13 +1,13 @@
 // The values of sites in one SQLite file (node:sqlite), which needs no other program.
 //
-// What `put` and `swap` have confirmed survives the end of the process. A power cut may lose the last seconds, which
-// other edges still have.
+// What `put` and `swap` have confirmed survives a power cut, except for cached responses.
 
 import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, isEnvironmental, isFull, openDatabase } from '../../../base/io/database.ts'
 import { isDiskFull } from '../../../content/io/disk-space.ts'
+import { isCachedSpace } from '../value-spaces.ts'
 import {
   type KeyRange,
   type ListedKey,
@@ -16,6 +16,7 @@ import {
   type ValueStore,
 } from '../value-store.ts'
 import { GroupCommit } from './group-commit.ts'
+import { GroupFlush } from './group-flush.ts'
 
 /** With the path ':memory:' nothing is kept. */
 export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'bytesMax' | 'onBroken'> {
@@ -50,7 +51,7 @@ const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(
 /** Faults: config/unreadable, state/locked. */
 export async function openSqliteStore(options: SqliteStoreOptions): Promise<SqliteStore> {
   const { path, bytesMax, onBroken } = options
-  return createStore(await openDatabase({ path, bytesMax, schema, onBroken }), options)
+  return createStore(await openDatabase({ path, bytesMax, schema, onBroken, mayLoseLatest: true }), options)
 }
 
 function createStore(database: DatabaseSync, options: SqliteStoreOptions): SqliteStore {
@@ -64,7 +65,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
   const write = database.prepare(
     `INSERT INTO value1 VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
      value = excluded.value, metadata = excluded.metadata, expires = excluded.expires, version = excluded.version
-     WHERE excluded.version > version`,
+     WHERE excluded.version > version OR expires <= ?`,
   )
   // One look-up for each site; DISTINCT would read all values.
   const allSites = database.prepare(
@@ -74,6 +75,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
      ) SELECT site FROM found WHERE site IS NOT NULL`,
   )
   const transaction = new GroupCommit(database)
+  const disk = new GroupFlush(database, options.path)
   const space = measureSpace(database)
   /** `before` is the size of the value that it replaces. Returns when it is in the file. */
   const put = (site: string, name: Uint8Array, stored: StoredValue, before: number): Promise<void> => {
@@ -86,11 +88,11 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
       before = space.ofKey(site, name).bytes
       if (isTooMuch()) throw siteIsFull(site, bytesMax)
     }
-    const row = [site, name, value ?? null, metadata ?? null, expiresAt ?? null, version]
+    const row = [site, name, value ?? null, metadata ?? null, expiresAt ?? null, version, now()]
     try {
       const { result, committed } = transaction.run(() => write.run(...row))
       if (result.changes > 0) space.add(site, bytes - before)
-      return committed.catch(failedWrite)
+      return committed.then(() => (isCachedSpace(site) ? undefined : disk.flush()), failedWrite)
     } catch (cause) {
       return failedWrite(cause)
     }
@@ -135,7 +137,7 @@ function createStore(database: DatabaseSync, options: SqliteStoreOptions): Sqlit
     sites: () => allSites.all().map(row => `${row['site']}`),
     close() {
       transaction.commit()
-      database.close()
+      return disk.close()
     },
   }
   return file
@@ -171,7 +173,12 @@ function measureSpace(database: DatabaseSync) {
       if (written++ % cleaningInterval === 0) space.removeExpired(now)
     },
     removeExpired(now: number): void {
-      for (const { site, bytes } of expired.all(now)) space.add(`${site}`, -Number(bytes))
+      try {
+        for (const { site, bytes } of expired.all(now)) space.add(`${site}`, -Number(bytes))
+      } catch (error) {
+        // Removing needs room too. The write that follows reports a full disk.
+        if (!isEnvironmental(error)) throw error
+      }
     },
   }
   return space

@@ -43,7 +43,7 @@ export async function foundStore(
   const answering = asked.filter(peer => survey.replies.has(peer))
   const isMajority = (peers: readonly string[]): boolean =>
     isForced || 2 * witnesses.filter(peer => peers.includes(peer)).length > witnesses.length
-  if (!isMajority(answering)) return 'refused'
+  if (!isMajority(answering) || (!isForced && survey.mayHideStore(witnesses))) return 'refused'
   const id = nextId(context, newest?.id ?? (isForced ? nextId(context, undefined) : undefined))
   const replaces = [...new Map(survey.pointers.map(({ id }) => [id.nonce, id])).values()]
   const claim = { kind: 'claim', pointer: { id, index: 0, members: [self] }, replaces } as const

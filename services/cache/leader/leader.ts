@@ -1,12 +1,13 @@
 // The leader of a store during one epoch. It keeps three edges as members, tells the witnesses which these are, starts
 // the engine for the first client, and gives the lease up when nobody uses the store.
 
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { commandsOfAll } from '../embedded/engine-commands.ts'
 import { nextStep } from './choose-members.ts'
 import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
 import { appendSnapshot, type Leading, RunningEngine } from './running-engine.ts'
-import { membersWanted, pause, type StoreContext, within, witnessesMax } from './store-context.ts'
+import { membersWanted, pause, type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, contentOf, type Entry, embeddedFormat, jsonBytes, type StoreLog } from './store-log.ts'
 
 export interface LeaderOptions {

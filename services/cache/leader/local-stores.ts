@@ -1,12 +1,13 @@
 // The part of this edge in the stores of all sites: it answers other edges, and keeps its copies and pointers.
 
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { leaseMs } from '../../lease.ts'
 import { foundStore, nextId } from './found-store.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { isWritten } from './replica.ts'
-import { type StoreContext, within } from './store-context.ts'
+import { type StoreContext, witnessesMax } from './store-context.ts'
 import { StoreCopy } from './store-copy.ts'
 import { compareIds, isComplete, isNewer, jsonBytes, type Pointer, type StoreId } from './store-log.ts'
 import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.ts'
@@ -133,6 +134,20 @@ export class LocalStores {
     return changed
   }
 
+  /** Starts the proofs of up to `countMax` copies, so that they can vote if another member fails later. */
+  prove(countMax: number): void {
+    const { logs, edgesOf } = this.#context
+    const due = logs.spaces().flatMap(space => {
+      const copy = this.#copyOf(space)
+      if (copy === undefined || copy.isProven) return []
+      return copy.waitsFor.length === 0 || copy.waitsFor.some(peer => edgesOf(space).live.includes(peer))
+        ? copy
+        : []
+    })
+    for (const copy of due.sort((a, b) => a.provingAt - b.provingAt || 0).slice(0, countMax))
+      void copy.prove()
+  }
+
   /** Returns false if the disk refuses. */
   erase(space: string): boolean {
     this.#close(space)
@@ -156,14 +171,22 @@ export class LocalStores {
     if (wakes && engine !== undefined) await this.#copyOf(space)?.want(electionWaitMs)
     const log = this.#context.logs.of(space)
     const { state, members, last: position } = log
+    const own = this.#copies.get(space)
     const copy = state && {
       pointer: { id: state.id, index: members?.index ?? 0, members: members?.list ?? [this.#context.self] },
       position,
       isComplete: isComplete(log),
       isVoter: state.isVoter,
+      epoch: state.vote.epoch,
+      holdsLease: own?.holdsLease,
     }
     const leads = this.leaderOf(space)?.epoch
-    return { engine, copy, leads, pointer: log.pointer, isFounding: this.#claiming.has(space) }
+    const { self, edgesOf, isUnseen } = this.#context
+    const witnesses = edgesOf(space).admitted.slice(0, witnessesMax)
+    const unseen = state === undefined ? witnesses.filter(peer => peer !== self && isUnseen(peer)) : []
+    const waitsFor = own === undefined || own.isCurrent ? unseen : own.waitsFor
+    const isFounding = this.#claiming.has(space)
+    return { engine, copy, leads, pointer: log.pointer, isFounding, waitsFor, isFull: log.isFull }
   }
 
   async #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): Promise<boolean> {
@@ -194,7 +217,7 @@ export class LocalStores {
   #startAlone(space: string): void {
     this.#close(space)
     if (!this.#isClosed)
-      this.#copies.set(space, new StoreCopy(this.#context, space, this.#startedAt - leaseMs))
+      this.#copies.set(space, new StoreCopy(this.#context, space, this.#startedAt - leaseMs, true))
   }
 
   #copyOf(space: string): StoreCopy | undefined {

@@ -1,11 +1,13 @@
 // One member of a store: it takes part in the lease, and follows the leader's log or sends its own (Raft, §3.5, §4.1).
 //
-// An entry is committed when a majority of the members has it. A learner gets the log without being a member yet.
+// An entry is committed when a majority of the members has it on disk. A learner gets the log without being
+// a member yet.
 
 import { isFault } from '../../../base/fault.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Effect, StateMachine } from '../../../overlay/state-machine.ts'
-import { Lease, reachedByMajority } from '../../lease.ts'
+import { isAtLeast, Lease, type Position, reachedByMajority } from '../../lease.ts'
+import type { Proof } from './prove-copy.ts'
 import { type CopyState, type Entry, isComplete, jsonBytes, type StoreLog } from './store-log.ts'
 import type { Append, Appended, MemberMessage } from './store-messages.ts'
 
@@ -53,6 +55,10 @@ export class Replica implements StateMachine<MemberMessage, never> {
   /** The leader began this epoch with the entry at this index. */
   #start = { epoch: 0, index: 0 }
   #commit: number
+  /** The leader's own entries are on its disk up to here. */
+  #flushed = 0
+  /** This member may have confirmed entries up to here before it started, so it votes for no shorter log. */
+  #floor: Position | undefined
   #progressAt = 0
   #sendAt = Number.POSITIVE_INFINITY
 
@@ -65,9 +71,9 @@ export class Replica implements StateMachine<MemberMessage, never> {
       random,
       startedAt,
       members: () => this.members,
-      position: () => log.last,
-      mayVote: () => log.state!.isVoter,
-      mayHold: () => isComplete(log) && mayLead(),
+      position: () => (this.isCurrent ? log.last : (this.#floor ?? log.last)),
+      mayVote: () => this.isProven && log.state!.isVoter,
+      mayHold: () => this.isCurrent && isComplete(log) && mayLead(),
       vote: () => log.state!.vote,
       save: vote => this.#save({ vote }),
     })
@@ -79,6 +85,33 @@ export class Replica implements StateMachine<MemberMessage, never> {
 
   get commit(): number {
     return this.#commit
+  }
+
+  /** Until then, the replica must receive no message. */
+  get isProven(): boolean {
+    return this.#floor !== undefined
+  }
+
+  /** The log certainly has all that this member confirmed before it started. */
+  get isCurrent(): boolean {
+    return this.#floor !== undefined && isAtLeast(this.#log.last, this.#floor)
+  }
+
+  /** A later proof replaces an earlier one, because the only edge with the last entries may have left. */
+  accept({ epoch, position }: Proof): void {
+    const { vote } = this.#log.state!
+    const mayHaveVoted =
+      epoch > vote.epoch || (epoch > 0 && epoch === vote.epoch && vote.candidate === undefined)
+    // The empty name uses up the vote of that epoch.
+    if (this.isProven || !mayHaveVoted || this.#save({ vote: { epoch, candidate: '' } }))
+      this.#floor = position
+  }
+
+  /** Call it when the log is on disk up to an entry that this leader has appended. */
+  flushedUpTo({ epoch, index }: Position, now: number): Effects {
+    if (!this.lease.isElected || epoch !== this.lease.epoch) return []
+    this.#flushed = index
+    return this.#replicate(now)
   }
 
   /** The leader may change the members only now: its epoch has begun, and the last change is committed. */
@@ -129,6 +162,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
     if (!isElected || this.#start.epoch === epoch) return []
     this.#start = { epoch, index: this.#log.last.index + 1 }
     this.#progressAt = now
+    this.#flushed = 0
     this.#followers.clear()
     this.#learners = []
     return this.append([{ kind: 'members', bytes: jsonBytes(this.members) }], now)
@@ -139,7 +173,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
     wanted.delete(this.#self)
     for (const peer of this.#followers.keys()) if (!wanted.has(peer)) this.#followers.delete(peer)
     const matchOf = (peer: string): number =>
-      peer === this.#self ? this.#log.last.index : (this.#followers.get(peer)?.match ?? 0)
+      peer === this.#self ? this.#flushed : (this.#followers.get(peer)?.match ?? 0)
     const commit = reachedByMajority(this.members.map(matchOf))
     if (commit >= this.#start.index && commit > this.#commit) {
       this.#progressAt = now

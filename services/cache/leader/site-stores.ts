@@ -2,10 +2,11 @@
 
 import { LRUCache } from 'lru-cache'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
+import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { LocalStores } from './local-stores.ts'
 import { isWritten } from './replica.ts'
-import { pause, type StoreContext, within, witnessesMax } from './store-context.ts'
+import { pause, type StoreContext, witnessesMax } from './store-context.ts'
 import type { KeyRequest, KeyResult, StoreReply, StoreRequest } from './store-messages.ts'
 import { type Location, Survey } from './survey.ts'
 
@@ -24,6 +25,9 @@ const checkMs = 1000
 const sitesMax = 10_000
 /** At most this many stores are woken in one round after edges have changed. */
 const wokenMax = 20
+const provenMax = 100
+/** The members have this long to say why a write failed. */
+const causeMs = 300
 
 type Known = { readonly untilAt: number; readonly outcome: Location | typeof earlierValues | Fault }
 
@@ -81,7 +85,7 @@ export class SiteStores {
     request: KeyRequest,
     earlier: () => Promise<KeyResult | undefined> | undefined = () => undefined,
   ): Promise<KeyResult> {
-    const { self, ask, isReachable } = this.#context
+    const { self, clock, ask, isReachable } = this.#context
     const isRead = request.kind === 'get' || request.kind === 'list'
     return this.atLeader(space, async leader => {
       if (leader === earlierValues) return earlier()
@@ -92,7 +96,14 @@ export class SiteStores {
         if (!isFault(error) || error.code === 'store/full') throw error
         if (isRead || error.code === 'access/denied') return undefined
         this.#forget(space, leader)
-        throw this.#failure(space, `the write may or may not have happened: ${error.message}`)
+        const asking = Survey.take(
+          this.#context,
+          space,
+          [leader.peer],
+          ({ fullDisks }) => fullDisks !== undefined,
+        )
+        const cause = (await within(clock, causeMs, asking))?.fullDisks ?? error.message
+        throw this.#failure(space, `the write may or may not have happened: ${cause}`)
       }
     })
   }
@@ -109,7 +120,13 @@ export class SiteStores {
 
   /** Wakes the stores whose edges have changed, so that their leaders replace members. */
   async review(): Promise<void> {
+    this.prove()
     await Promise.all(this.local.review(wokenMax).map(space => this.#survey(space, true)))
+  }
+
+  /** Call it when the edge starts, and when others appear. */
+  prove(): void {
+    this.local.prove(provenMax)
   }
 
   /** The owner has replaced all edges that were the first of a site. They may know a store, so they must be asked. */
@@ -160,7 +177,9 @@ export class SiteStores {
         const before = this.#context.logs.of(space).pointer
         const survey = await this.#survey(space, tries > 0 || before === undefined)
         if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
-        if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
+        const obstacle = survey.obstacle(space)
+        if (obstacle !== undefined) why = obstacle
+        else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs
         const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
         const log = this.#context.logs.of(space)

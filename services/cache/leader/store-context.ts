@@ -27,6 +27,10 @@ export interface StoreContext {
   /** A site of a former owner has no edges. */
   edgesOf(space: string): SiteEdges
   isRegistered(peer: string): boolean
+  /** Whether this edge has restarted, and has not seen the peer alive since. */
+  isUnseen(peer: string): boolean
+  /** Returns the address by which people know an edge. */
+  nameOf(peer: string): string
   /** Returns false for an edge that has a full disk or denies the site. */
   stores(peer: string, space: string): boolean
   /** An engine lets keys expire by the system clock, so an edge with a wrong one does not lead. */
@@ -52,11 +56,4 @@ export const witnessesMax = 9
 
 export function pause({ after }: Clock, delayMs: number): Promise<void> {
   return new Promise(resolve => void after(delayMs, resolve))
-}
-
-/** Resolves to undefined if the promise takes longer. */
-export function within<T>({ after }: Clock, delayMs: number, promise: Promise<T>): Promise<T | undefined> {
-  return new Promise((resolve, reject) => {
-    promise.finally(after(delayMs, () => resolve(undefined))).then(resolve, reject)
-  })
 }

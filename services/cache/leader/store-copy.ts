@@ -1,13 +1,24 @@
 // Drives the replica of a store at this edge: it sends its messages, sets its timer, and runs a leader while it is one.
 
+import { within } from '../../../base/concurrency/within.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { canRead } from './engine.ts'
 import { Leader } from './leader.ts'
-import { type Effects, Replica } from './replica.ts'
-import { type StoreContext, within } from './store-context.ts'
+import { proveCopy } from './prove-copy.ts'
+import { abstainMs, type Effects, Replica } from './replica.ts'
+import type { StoreContext } from './store-context.ts'
 import type { StoreLog } from './store-log.ts'
 import type { MemberMessage } from './store-messages.ts'
 
+/** A copy keeps this many messages until it has its proof, so that their senders need not repeat them. */
+const earlyMax = 8
+/** A proof that failed is tried again after this time at the earliest. */
+const proofMs = 200
+
 export class StoreCopy {
+  /** The last attempt at a proof lacked the answers of these edges. */
+  waitsFor: readonly string[] = []
+  provingAt = Number.NEGATIVE_INFINITY
   readonly #context: StoreContext
   readonly #space: string
   readonly #log: StoreLog
@@ -18,9 +29,13 @@ export class StoreCopy {
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #ready: PromiseWithResolvers<void> | undefined
   #activeAt: number
+  #proving: Promise<void> | undefined
+  #early: (readonly [MemberMessage, string])[] = []
+  #flushing: StoreLog['last'] | undefined
   #isClosed = false
 
-  constructor(context: StoreContext, space: string, startedAt: number) {
+  /** `isFounder` says that this edge has just created the store, and so needs no proof. */
+  constructor(context: StoreContext, space: string, startedAt: number, isFounder = false) {
     const { self, random, logs, stores, isClockRight } = context
     const log = logs.of(space)
     const mayLead = (): boolean =>
@@ -33,6 +48,7 @@ export class StoreCopy {
     this.#log = log
     this.#activeAt = context.clock.now()
     this.#replica = new Replica({ self, log, random, startedAt, mayLead })
+    if (isFounder) this.#replica.accept({ epoch: 0, position: log.last })
   }
 
   /** Returns the leader if it is this edge, and can serve clients now. */
@@ -45,9 +61,37 @@ export class StoreCopy {
     return this.#leader === undefined ? this.#activeAt : this.#context.clock.now()
   }
 
+  get isCurrent(): boolean {
+    return this.#replica.isCurrent
+  }
+
+  get isProven(): boolean {
+    return this.#replica.isProven
+  }
+
+  get holdsLease(): boolean {
+    return this.#replica.lease.holds(this.#context.clock.now())
+  }
+
   receive(message: MemberMessage, from: string): void {
     this.#activeAt = this.#context.clock.now()
-    this.#carryOut(this.#replica.receive(message, from, this.#activeAt))
+    if (this.isProven) this.#carryOut(this.#replica.receive(message, from, this.#activeAt))
+    else {
+      this.#early = [...this.#early.slice(1 - earlyMax), [message, from]]
+      void this.prove()
+    }
+  }
+
+  /** Asks the others what this copy may have forgotten, unless it is known to be current. It never rejects. */
+  async prove(): Promise<void> {
+    const { clock, log } = this.#context
+    if (this.#proving === undefined && !this.#replica.isCurrent && clock.now() >= this.provingAt + proofMs) {
+      this.provingAt = clock.now()
+      this.#proving = this.#askForProof()
+        .catch(err => log.error({ err }, 'proving the copy of a store failed because of a bug'))
+        .finally(() => (this.#proving = undefined))
+    }
+    await this.#proving
   }
 
   /** Starts an election if there is no leader. Resolves when this edge serves clients, or after `waitMs`. */
@@ -55,6 +99,7 @@ export class StoreCopy {
     const { clock, engines } = this.#context
     this.#ownFormat ??= await engines.format()
     if (this.#isClosed || this.leader !== undefined) return
+    void this.prove()
     this.#ready ??= Promise.withResolvers()
     const { promise } = this.#ready
     this.#replica.lease.want(clock.now())
@@ -68,12 +113,39 @@ export class StoreCopy {
     this.#timer?.cancel()
   }
 
+  async #askForProof(): Promise<void> {
+    const { proof, waitsFor } = await proveCopy(this.#context, this.#space, this.#log.state!.id)
+    if (this.#isClosed || this.#replica.isCurrent) return
+    this.waitsFor = waitsFor
+    if (proof !== undefined) this.#replica.accept(proof)
+    if (this.isProven) for (const [message, from] of this.#early.splice(0)) this.receive(message, from)
+  }
+
+  /** A follower confirms entries only when they are on its disk. */
+  #send(to: string, message: MemberMessage): void {
+    const { send, logs } = this.#context
+    const { id } = this.#log.state!
+    if (message.kind !== 'appended') send(to, this.#space, id, message)
+    else logs.flush().then(() => this.#isClosed || send(to, this.#space, id, message), withoutFault)
+  }
+
+  /** The leader flushes its entries while they travel to the followers. */
+  #flush(): void {
+    const [{ logs, clock }, { last }, replica] = [this.#context, this.#log, this.#replica]
+    if (last.index === this.#flushing?.index && last.epoch === this.#flushing.epoch) return
+    this.#flushing = last
+    logs.flush().then(
+      () => this.#isClosed || this.#carryOut(replica.flushedUpTo(last, clock.now())),
+      () => this.#isClosed || this.#carryOut(replica.lease.release(clock.now(), abstainMs)),
+    )
+  }
+
   #carryOut(effects: Effects): void {
     if (this.#isClosed) return
     const [context, space, log, replica] = [this.#context, this.#space, this.#log, this.#replica]
-    for (const effect of effects)
-      if (effect.do === 'send') context.send(effect.to, space, log.state!.id, effect.message)
+    for (const effect of effects) if (effect.do === 'send') this.#send(effect.to, effect.message)
     const { isElected, epoch } = replica.lease
+    if (isElected) this.#flush()
     const former = this.#leader
     if (former !== undefined && !(isElected && former.epoch === epoch)) {
       this.#leader = undefined

@@ -64,10 +64,12 @@ export interface StoreLog {
   /** Its index is `first - 1` in an empty log. */
   readonly last: Position
   readonly bytes: number
+  /** The disk refused the last write. */
+  readonly isFull: boolean
   /** These are the last entries of their kinds, whether committed or not. */
   readonly members: { readonly index: number; readonly list: readonly string[] } | undefined
   readonly snapshot: (Snapshot & { readonly index: number }) | undefined
-  /** Pointers and states survive a power cut. Entries survive the end of the process. */
+  /** Pointers and states survive a power cut. Entries do so after `StoreLogs.flush`. */
   setPointer(pointer: Pointer | undefined): void
   setState(state: CopyState): void
   epochAt(index: number): number | undefined
@@ -85,6 +87,10 @@ export interface StoreLogs {
   spaces(): string[]
   /** Returns the same object for each call. */
   of(space: string): StoreLog
+  /** Resolves when all entries so far are on the disk. Calls end in their order. Fault net/unreachable. */
+  flush(): Promise<void>
+  /** The file was created by this process, so it is no backup. */
+  readonly isNew: boolean
 }
 
 export const jsonBytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))

@@ -92,7 +92,21 @@ export const storeReply = v.object({
   /** The edge serves clients in this epoch. */
   leads: v.optional(epoch),
   pointer: v.optional(pointer),
-  copy: v.optional(v.object({ pointer, position, isComplete: v.boolean(), isVoter: v.boolean() })),
+  copy: v.optional(
+    v.object({
+      pointer,
+      position,
+      isComplete: v.boolean(),
+      isVoter: v.boolean(),
+      /** It is the epoch of the last vote. Release 49330af7 sends neither of these two. */
+      epoch: v.optional(epoch),
+      holdsLease: v.optional(v.boolean()),
+    }),
+  ),
+  /** The edge has restarted, and these others may know something that it has forgotten (prove-copy.ts). */
+  waitsFor: v.optional(v.pipe(v.array(text), v.maxLength(20))),
+  /** The edge's disk has no room for the store. */
+  isFull: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
   /** It is the format that the edge's engine writes. */
   engine: v.optional(wholeNumber),

@@ -1,8 +1,9 @@
 // Asks the edges of a site what they know of its store, and follows their pointers to its members.
 
+import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { isAtLeast } from '../../lease.ts'
-import { type StoreContext, within, witnessesMax } from './store-context.ts'
+import { type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, isNewer, type Pointer } from './store-log.ts'
 import type { StoreReply } from './store-messages.ts'
 
@@ -25,8 +26,16 @@ export class Survey {
     this.#context = context
   }
 
-  /** Ends as soon as a leader answers. Members that are asked stand for election if there is none. */
-  static async take(context: StoreContext, space: string, first: Iterable<string>): Promise<Survey> {
+  /**
+   * Ends as soon as a leader answers. Members that are asked stand for election if there is none. With `isEnough`, they
+   * only answer, and the survey ends when it returns true.
+   */
+  static async take(
+    context: StoreContext,
+    space: string,
+    first: Iterable<string>,
+    isEnough?: (survey: Survey) => boolean,
+  ): Promise<Survey> {
     const survey = new Survey(context)
     const asked = new Set<string>()
     const found = Promise.withResolvers<void>()
@@ -36,7 +45,7 @@ export class Survey {
     const visit = async (peer: string): Promise<void> => {
       if (asked.has(peer) || asked.size >= askedMax) return
       asked.add(peer)
-      const reply = await context.ask(peer, space, { kind: 'find', wakes: true }).catch(withoutFault)
+      const reply = await context.ask(peer, space, { kind: 'find', wakes: !isEnough }).catch(withoutFault)
       if (reply === undefined || isOver) return
       survey.replies.set(peer, reply)
       const more = [follow(reply.pointer), follow(reply.copy?.pointer)]
@@ -45,8 +54,8 @@ export class Survey {
       )
       if (reply.leads !== undefined && !isReplaced && context.edgesOf(space).admitted.includes(peer)) {
         survey.leader = { peer, epoch: reply.leads }
-        found.resolve()
       }
+      if (isEnough?.(survey) ?? survey.leader !== undefined) found.resolve()
       await Promise.all(more)
     }
     const all = Promise.all([follow(context.logs.of(space).pointer), ...[...first].map(visit)])
@@ -103,6 +112,46 @@ export class Survey {
   hasMajority(admitted: readonly string[]): boolean {
     const voters = this.newest?.members ?? admitted.slice(0, witnessesMax)
     return 2 * voters.filter(peer => this.replies.has(peer)).length > voters.length
+  }
+
+  /** Returns the silent edges that restarted ones must hear from. */
+  get awaited(): string[] {
+    const all = [...this.replies.values()].flatMap(({ waitsFor }) => waitsFor ?? [])
+    return [...new Set(all)].filter(peer => !this.#isAccountedFor(peer))
+  }
+
+  /** Whether the silent witnesses could have created a store with one that was rolled back since. */
+  mayHideStore(witnesses: readonly string[]): boolean {
+    const silent = witnesses.filter(peer => !this.replies.has(peer))
+    return this.awaited.length > 0 && 2 * (silent.length + 1) > witnesses.length
+  }
+
+  /** Names the edges whose disk has refused the store, if there are any. */
+  get fullDisks(): string | undefined {
+    const full = [...this.replies].flatMap(([peer, { isFull }]) => (isFull ? peer : []))
+    if (full.length === 0) return undefined
+    return `${full.map(this.#context.nameOf).join(' and ')} cannot write the store: the disk is full, or functions.diskBytesMax is reached`
+  }
+
+  /** Says what keeps the store from getting a leader, if only people can change that. */
+  obstacle(space: string): string | undefined {
+    const { nameOf, stores } = this.#context
+    if ([...this.replies.values()].some(({ copy }) => copy?.holdsLease)) return undefined
+    const awaited = this.awaited.map(nameOf).join(' and ')
+    if (awaited !== '' && (this.newest !== undefined || this.mayHideStore(this.#witnessesOf(space))))
+      return (
+        `an edge of the store has restarted, and needs the answer of ${awaited} to know that its data is current: ` +
+        'start that edge, or remove it from the network'
+      )
+    const edges = (this.newest?.members ?? this.#witnessesOf(space)).filter(peer => this.replies.has(peer))
+    const unwilling = edges.filter(peer => !stores(peer, space))
+    const isRefusedByAll = edges.length > 0 && unwilling.length === edges.length
+    const refusal = `the disk is full at ${unwilling.map(nameOf).join(' and ')}, or its operator denies the site`
+    return this.fullDisks ?? (isRefusedByAll ? refusal : undefined)
+  }
+
+  #witnessesOf(space: string): string[] {
+    return this.#context.edgesOf(space).admitted.slice(0, witnessesMax)
   }
 
   #isAccountedFor(peer: string): boolean {
