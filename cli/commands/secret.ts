@@ -2,9 +2,10 @@
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { utf8 } from '../../base/bytes.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { timeAfter } from '../../base/ordered-time.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
 import { askInTurn } from '../../client/ask-in-turn.ts'
 import { type AdmittedEdges, admittedEdges } from '../../client/edges-of-site.ts'
@@ -18,6 +19,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isEnvName } from '../../services/functions/options-file.ts'
 import {
+  laterTimeIn,
   previewMark,
   secretBytesMax,
   secretsPurpose,
@@ -38,6 +40,8 @@ const readersOf = (name: string, { preview }: SecretOptions): string =>
 
 const grantMs = 60_000
 const timeoutMs = 10_000
+/** A third signature is needed only if somebody else changes the same secret meanwhile. */
+const signaturesMax = 3
 
 /** The value comes from standard input, or from a prompt on a terminal: as an argument, other users could see it. */
 export async function secretSet(
@@ -167,8 +171,8 @@ async function change(
   ])
   // An earlier edge would drop a secret that names its network.
   const network = proofs.some(proof => proof?.isEarlier) ? undefined : channel.holder.network
-  for (const [key, value] of Object.entries(await valuesFor(admitted))) {
-    const secret = { key: options.preview ? previewMark + key : key, value, at: Date.now(), network }
+  const send = async (key: string, value: string | null, at: number): Promise<void> => {
+    const secret = { key, value, at, network }
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature }))
     await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
@@ -178,4 +182,14 @@ async function change(
       return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })
   }
+  for (const [key, value] of Object.entries(await valuesFor(admitted)))
+    for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
+      at = await send(options.preview ? previewMark + key : key, value, at).then(
+        () => undefined,
+        error => {
+          const later = isFault(error, 'secret/refused') ? laterTimeIn(error.message) : undefined
+          if (later === undefined || signatures === signaturesMax) throw error
+          return timeAfter([later], Date.now())
+        },
+      )
 }

@@ -1,6 +1,8 @@
 // The key-value store of sites: where an edge stores values, which edges may read them, and the Redis port.
 
+import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
+import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
@@ -23,6 +25,11 @@ import {
   tenureOfSpace,
 } from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
+
+/** An edge knows after this time which others are alive. Until then, it also asks some that seem to be away. */
+const meetingMs = 30_000
+const unseenMax = 9
+const leavingMs = 2000
 
 export interface SharedValues extends Service {
   /** `store` has the values at this edge, and `values` those at all edges of a site. */
@@ -62,6 +69,7 @@ export async function replicateValues(
   hasMoved = (_space: string): boolean => false,
 ): Promise<SharedValues> {
   const { sites, tenures, peers, stack, log } = host
+  const openedAt = host.clock.now()
   const isFormer = (space: string): boolean => hasMoved(space) || isFormerSpace(tenures, space)
   const edgesOf = (space: string): string[] =>
     idsOf((isSecretSpace(space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
@@ -93,6 +101,12 @@ export async function replicateValues(
     stores: (edge, space) => peers.storesValuesOf(edge, labelOfSpace(space)),
     isClockRight: host.isClockRight,
     edgesOf: space => (isFormer(space) ? [] : edgesOf(space)),
+    unseenOf(space) {
+      if (host.clock.now() > openedAt + meetingMs || isFormer(space)) return []
+      const live = new Set(idsOf(peers.live()))
+      const unseen = idsOf(sites.registeredEdgesOf(labelOfSpace(space))).filter(peer => !live.has(peer))
+      return rendezvous(sharedNameOf(space), unseen, unseenMax)
+    },
     isFormer,
     rttMs: peers.rttMs,
     onReplaced: () => copies.changed(),
@@ -134,7 +148,17 @@ export function mayHandOver(space: string, kind: Question['kind']): boolean {
 /** The homes of a site change when edges come and go, and when its owner admits other edges. */
 function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
   const { sites, tenures, peers } = host
-  peers.onChange(() => copies.changed())
+  let live = peers.live()
+  peers.onChange(() => {
+    if (live !== peers.live()) {
+      const before = new Set(idsOf(live))
+      live = peers.live()
+      for (const { peer } of live) if (!before.has(peer)) values.edgeReturned(peer)
+    }
+    copies.changed()
+  })
+  // An edge that has just joined may be the only one that remains.
+  host.beforeLeaving(async () => void (await within(host.clock, leavingMs, values.copyToNewHomes())))
   sites.onZoneReplaced((label, formerEdges) => {
     const tenure = tenures.keyOf(label)
     for (const space of [spaceOf(tenure), spaceOf(tenure, 'schedules')])

@@ -21,6 +21,8 @@ export interface Answer {
   /** After a swap that replaced nothing, it is the value that is stored instead. */
   readonly value?: StoredValue | undefined
   readonly isSwapped?: boolean
+  /** After a put, it is the highest version that stayed instead. Release 49330af7 sends none. */
+  readonly kept?: number | undefined
   readonly keys?: readonly ListedKey[]
 }
 
@@ -37,9 +39,15 @@ export async function answerFrom(store: ValueStore, question: Question): Promise
       if (await store.swap(site, key, question.expected, value)) return { isSwapped: true }
       return { value: await store.get(site, key), isSwapped: false }
     }
-    default:
-      for (const [key, value] of question.values) await store.put(site, key, value)
-      return {}
+    default: {
+      let kept: number | undefined
+      for (const [key, value] of question.values) {
+        await store.put(site, key, value)
+        const stored = (await store.get(site, key))?.version ?? 0
+        if (stored > value.version) kept = Math.max(kept ?? 0, stored)
+      }
+      return { kept }
+    }
   }
 }
 
@@ -77,6 +85,7 @@ const question = v.variant('kind', [
 const answer = v.object({
   value: v.optional(value),
   isSwapped: v.optional(v.boolean()),
+  kept: v.optional(version),
   keys: v.optional(v.array(v.object({ ...facts, key: v.string(), isDeleted: v.boolean() }))),
 })
 const malformed = ['bytes/malformed', 'the message about stored values'] as const

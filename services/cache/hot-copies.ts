@@ -31,14 +31,15 @@ export class HotCopies {
     if (entry?.copy === undefined) return undefined
     const now = this.#now()
     const isOver = entry.copy.expiresAt !== undefined && entry.copy.expiresAt <= now
-    return isOver || now - entry.sinceAt >= copyMs ? undefined : entry.copy
+    // The clock may have been set back.
+    return isOver || Math.abs(now - entry.sinceAt) >= copyMs ? undefined : entry.copy
   }
 
   /** Call it for each value that another edge returned. */
   note(id: string, value: StoredValue): void {
     const now = this.#now()
     const entry = this.#entries.get(id)
-    const isRecent = entry !== undefined && now - entry.sinceAt < copyMs
+    const isRecent = entry !== undefined && Math.abs(now - entry.sinceAt) < copyMs
     // A copy was used up to now, so the key is still hot.
     if (entry?.copy !== undefined && now - entry.sinceAt < 2 * copyMs) {
       this.#entries.set(id, { reads: hotReads, sinceAt: now, copy: value })

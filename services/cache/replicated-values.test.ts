@@ -370,3 +370,27 @@ test('many readers of a remote key cost few questions, and copies end after a se
   await edges.get(reader!)!.put('site', 'key', utf8('own'), plain)
   assert.equal(await textAt(reader!, 'key'), 'own', 'its own writes are seen at once')
 })
+
+test('a later write wins against a value and a deletion from a time with wrong clocks', async () => {
+  const { names, edges, clock, textAt } = await network(4)
+  const [wrong, right] = [edges.get('edge-0')!, edges.get('edge-1')!]
+  const aheadMs = 100 * 86_400_000
+  clock.now += aheadMs
+  await wrong.put('site', 'replaced', utf8('future'), plain)
+  await wrong.put('site', 'deleted', utf8('future'), plain)
+  await wrong.delete('site', 'written')
+  clock.now -= aheadMs
+  await right.put('site', 'replaced', utf8('present'), plain)
+  await right.delete('site', 'deleted')
+  await right.put('site', 'written', utf8('present'), plain)
+  // This edge still counts its versions from the future.
+  await wrong.put('site', 'expired', utf8('brief'), { ...plain, expiresAt: clock.now + 1 })
+  clock.now += 2
+  await right.put('site', 'expired', utf8('present'), plain)
+  for (const edge of names) {
+    const texts = await Promise.all(
+      ['replaced', 'deleted', 'written', 'expired'].map(key => textAt(edge, key)),
+    )
+    assert.deepEqual(texts, ['present', undefined, 'present', 'present'])
+  }
+})

@@ -2,18 +2,26 @@
 // A site's own keys are here only while it has an edge of release 42b76520 (earlier-keys.ts).
 //
 // Every site has a few home edges, chosen by rendezvous hashing. A value is written to all of them and read from the
-// nearest that answers, so a dead edge costs one deadline once, and no value. The newest version of a key wins. If no
-// home answers, this edge takes their place until they have returned or have been replaced.
+// nearest that answers, so a dead edge costs one deadline once, and no value. The highest version of a key wins,
+// and a write goes above the versions that the homes have, whatever the clocks said. If no home answers, this edge
+// takes their place until they have returned or have been replaced.
 
 import { LRUCache } from 'lru-cache'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type Answer, answerFrom, type KeyedValue, type Question } from './edge-messages.ts'
 import { FormerHomes, type FormerHomesOptions, type IncompleteSite } from './former-edges.ts'
 import { HotCopies } from './hot-copies.ts'
-import { sharedNameOf } from './value-spaces.ts'
-import { type Change, type ListedKey, type StoredValue, type ValueStore, valueId } from './value-store.ts'
+import { isSpaceOf, sharedNameOf } from './value-spaces.ts'
+import {
+  type Change,
+  type ListedKey,
+  type NextValue,
+  type StoredValue,
+  type ValueStore,
+  valueId,
+} from './value-store.ts'
 
 export interface ReplicatedValuesOptions {
   readonly store: ValueStore
@@ -24,6 +32,8 @@ export interface ReplicatedValuesOptions {
    * Returns false for an edge that has withdrawn from storing a site's values. It still uses them through the homes.
    */
   readonly stores?: (edge: string, site: string) => boolean
+  /** Returns further edges that may have values, while this one does not know yet which are alive. */
+  readonly unseenOf?: (site: string) => readonly string[]
   /** With a wrong clock, this edge would write versions that are out of order, so it refuses every request. */
   readonly isClockRight?: () => boolean
   /** Whether values belong to a former owner. They are not copied. */
@@ -61,6 +71,8 @@ const deletionMs = 7 * 86_400_000
 const copiedMax = 500
 
 export class ReplicatedValues {
+  /** Counts how often edges have appeared. What was read before may lack their values. */
+  returns = 0
   readonly #options: ReplicatedValuesOptions
   readonly #store: ValueStore
   readonly #former: FormerHomes
@@ -115,6 +127,47 @@ export class ReplicatedValues {
     return found?.value && found
   }
 
+  /**
+   * Returns what this edge and each reachable home have. `isBehind` says that an edge has a higher version, but does
+   * not give it to this one yet. Fault net/unreachable if none answers.
+   */
+  async copiesOf(
+    site: string,
+    key: string,
+  ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean }> {
+    const { self, unseenOf } = this.#options
+    const homes = this.#rankedHomesOf(site)
+    const others = [...new Set([...homes, ...(unseenOf?.(site) ?? [])])].filter(edge => edge !== self)
+    const awake = others.filter(edge => !this.#isSilent(edge))
+    const copies: (StoredValue | undefined)[] = []
+    let withheld = 0
+    const read = async (edge: string): Promise<void> => {
+      try {
+        const { value } = await this.#ask(edge, { kind: 'get', site, key })
+        if (value !== undefined || homes.includes(edge)) copies.push(value)
+      } catch (error) {
+        if (!isFault(error)) throw error
+        if (!isFault(error.cause, 'access/denied')) return
+        const range = { prefix: key, after: '', countMax: 1 }
+        const listed = await this.#ask(edge, { kind: 'list', site, range }).catch(withoutFault)
+        withheld = Math.max(withheld, listed?.keys?.[0]?.version ?? 0)
+      }
+    }
+    await Promise.all((this.#isOwn(site) ? [self, ...awake] : awake).map(read))
+    if (copies.length === 0) await Promise.all(others.filter(edge => !awake.includes(edge)).map(read))
+    const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
+    if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noHome(site)
+    return { copies, isBehind }
+  }
+
+  /** An edge that returns may have been restored, so it is compared with this one again. */
+  edgeReturned(edge: string): void {
+    this.returns++
+    this.#homes.clear()
+    this.#silentUntil.delete(edge)
+    for (const copied of this.#copiedTo.values()) copied.delete(edge)
+  }
+
   /** The result may be a deletion. */
   async #read(site: string, key: string): Promise<StoredValue | undefined> {
     this.#requireClock()
@@ -140,13 +193,18 @@ export class ReplicatedValues {
 
   /** Returns when every home that answers has the value. Faults: net/unreachable, store/full. */
   async put(site: string, key: string, value: Uint8Array, options: ValueOptions): Promise<void> {
-    await this.#write(site, [[key, { value, ...options, version: this.#nextVersion() }]])
+    await this.#replace(site, key, { value, ...options })
   }
 
   async delete(site: string, key: string): Promise<void> {
     const expiresAt = this.#options.now() + deletionMs
-    const deleted = { value: undefined, metadata: undefined, expiresAt, version: this.#nextVersion() }
-    await this.#write(site, [[key, deleted]])
+    await this.#replace(site, key, { value: undefined, metadata: undefined, expiresAt })
+  }
+
+  async #replace(site: string, key: string, value: NextValue): Promise<void> {
+    const kept = await this.#write(site, [[key, { ...value, version: this.#nextVersion() }]])
+    // What beats the second write was written at the same time.
+    if (kept > 0) await this.#write(site, [[key, { ...value, version: kept + 1 }]])
   }
 
   /**
@@ -168,7 +226,7 @@ export class ReplicatedValues {
       const value: KeyedValue = [key, { ...wanted, ...deleted, version }]
       const expected = current?.version ?? 0
       const { home, answer } = await this.#askFirst(site, { kind: 'swap', site, expected, value })
-      if (answer.isSwapped) return this.#write(site, [value], home)
+      if (answer.isSwapped) return void (await this.#write(site, [value], home))
       const isAhead = current !== undefined && (answer.value?.version ?? 0) < current.version
       // A home that is new, or was away, lacks the last changes.
       if (isAhead && !this.#isOver(current!)) await this.#write(site, [[key, current!]])
@@ -268,7 +326,9 @@ export class ReplicatedValues {
         const { keys: theirs = [] } = await this.#ask(home, { kind: 'list', site, range })
         const versions = new Map(theirs.map(({ key, version }) => [key, version]))
         for (const { key, version } of keys) {
-          const value = (versions.get(key) ?? -1) < version ? await store.get(site, key) : undefined
+          // Homes merge secrets, so a copy with a lower version may have something new.
+          const isLacking = isSpaceOf('secrets', site) || (versions.get(key) ?? -1) < version
+          const value = isLacking ? await store.get(site, key) : undefined
           if (value !== undefined) await this.#ask(home, { kind: 'put', site, values: [[key, value]] })
         }
         after = keys.length < copiedMax ? undefined : keys.at(-1)?.key
@@ -280,8 +340,8 @@ export class ReplicatedValues {
     }
   }
 
-  /** `except` has the values already. */
-  async #write(site: string, values: readonly KeyedValue[], except?: string): Promise<void> {
+  /** `except` has the values already. Returns the highest version that a home kept instead, or 0. */
+  async #write(site: string, values: readonly KeyedValue[], except?: string): Promise<number> {
     const forget = (): void => {
       for (const [key] of values) {
         this.#copies.delete(valueId(site, key))
@@ -289,8 +349,9 @@ export class ReplicatedValues {
       }
     }
     forget()
-    await this.#askAll(site, { kind: 'put', site, values }, except)
+    const answers = await this.#askAll(site, { kind: 'put', site, values }, except)
     forget()
+    return Math.max(0, ...answers.map(({ kept }) => kept ?? 0))
   }
 
   /** Asks the first home that answers. The order is the same on all edges that reach the same homes. */

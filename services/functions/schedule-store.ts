@@ -16,6 +16,8 @@ export interface ScheduleStore {
 
 /** Sites without visitors and runs for this time are forgotten. */
 const keptMs = 400 * 86_400_000
+/** A claim that is further ahead was made while the clocks were wrong, and must not stop the runs until then. */
+const aheadMsMax = 600_000
 
 export function scheduleStore(
   values: ReplicatedValues,
@@ -40,7 +42,8 @@ export function scheduleStore(
     async claim(label, cron, at) {
       let isFirst = false
       await values.change(spaceFor(label), cron, last => {
-        isFirst = last === undefined || Number(Buffer.from(last.value!).toString()) < at
+        const lastAt = last && Number(Buffer.from(last.value!).toString())
+        isFirst = lastAt === undefined || lastAt < at || lastAt > now() + aheadMsMax
         return isFirst ? { ...expiring, value: utf8(`${at}`), expiresAt: at + keptMs } : undefined
       })
       return isFirst

@@ -1,7 +1,7 @@
 // A secret value for the functions of a site, signed by the owner of the name (EIP-191).
 //
-// Edges pass secrets on to each other. The signature keeps an edge from inventing one, and the date in it from bringing
-// back an older value.
+// Edges pass secrets on to each other. The signature keeps an edge from inventing one, and the time in it from bringing
+// back an older value. That time orders the values of a secret, as base/ordered-time.ts describes.
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
@@ -34,6 +34,16 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
   const hash = value === null ? 'removed' : createHash('sha256').update(value).digest('hex')
   const text = `INXT secret\nname: ${name}\nsecret: ${key}\nvalue: ${hash}\nat: ${new Date(at).toISOString()}`
   return network === undefined ? text : `${text}\nnetwork: ${network}`
+}
+
+/** An edge refuses a secret with this text if it has a later one. Release 49330af7 uses the same words. */
+export const changedLater = ({ key, at }: SiteSecret): string =>
+  `${key} was changed later, at ${new Date(at).toISOString()}`
+
+/** Returns the time that such a refusal names. */
+export function laterTimeIn(refusal: string): number | undefined {
+  const at = Date.parse(/ was changed later, at (\S+Z)/.exec(refusal)?.[1] ?? '')
+  return Number.isNaN(at) ? undefined : at
 }
 
 /** Returns undefined for anything but a secret. It does not check the signature. */

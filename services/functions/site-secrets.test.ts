@@ -3,14 +3,15 @@ import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { timeAfter } from '../../base/ordered-time.ts'
 import { mayHandOver } from '../cache/cache.ts'
 import { answerFrom } from '../cache/edge-messages.ts'
 import { openSqliteStore } from '../cache/io/sqlite-store.ts'
 import { ReplicatedValues } from '../cache/replicated-values.ts'
 import { spaceOf } from '../cache/value-spaces.ts'
 import type { ValueStore } from '../cache/value-store.ts'
-import { parseSecret, type SiteSecret, secretText } from './site-secret.ts'
-import { createSecretCheck, createSiteSecrets, withSecrets } from './site-secrets.ts'
+import { laterTimeIn, parseSecret, type SiteSecret, secretText } from './site-secret.ts'
+import { createSecretCheck, createSiteSecrets, type SiteSecrets, withSecrets } from './site-secrets.ts'
 
 const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
 
@@ -24,7 +25,13 @@ function signed(
 }
 
 async function network(names: readonly string[], isSigned?: ReturnType<typeof createSecretCheck>) {
-  const state = { now: 1e12, owner: owner.address.toLowerCase() as string | undefined, live: [...names] }
+  const state = {
+    now: 1e12,
+    owner: owner.address.toLowerCase() as string | undefined,
+    live: [...names],
+    silent: [] as string[],
+    unwelcome: '',
+  }
   const now = (): number => state.now
   isSigned ??= createSecretCheck(() => state.owner, '1:0xaa')
   const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
@@ -44,7 +51,10 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
       edgesOf: () => state.live,
       async ask(peer, question) {
         const isServing = state.live.includes(self) || mayHandOver(question.site, question.kind)
-        if (!state.live.includes(peer) || !isServing) throw new Fault('net/unreachable', peer)
+        if (!state.live.includes(peer) || state.silent.includes(peer))
+          throw new Fault('net/unreachable', peer)
+        const isRefused = !isServing || (state.unwelcome === self && question.kind === 'get')
+        if (isRefused) throw new Fault('net/unreachable', peer, { cause: new Fault('access/denied', self) })
         return answerFrom(stores.get(peer)!.store, question)
       },
     })
@@ -141,12 +151,15 @@ test('a site has at most 64 secrets, and removed ones make room', async () => {
   const { state, edges } = await network(['a'], () => true)
   const [{ secrets }] = edges as [(typeof edges)[0]]
   const set = (i: number, value: string | null, key = `K${i}`) =>
-    secrets.set('mysite', { key, value, at: state.now + i, signature: `0x${'1'.repeat(130)}` })
+    secrets.set('mysite', { key, value, at: state.now + i, signature: `0x${`${i}`.padStart(130, '0')}` })
   for (let i = 0; i < 64; i++) await set(i, 'x')
   await assert.rejects(set(64, 'x'), /64 secrets/)
   await set(100, null, 'K0')
   await set(65, 'x')
   assert.equal((await secrets.list('mysite')).length, 64)
+  await set(101, null, 'K1')
+  const replayed = { key: 'K0', value: 'x', at: state.now, signature: `0x${'2'.repeat(130)}` }
+  await assert.rejects(secrets.set('mysite', replayed), /changed later/)
 })
 
 test('a secret that was signed for another network is refused', () => {
@@ -161,4 +174,53 @@ test('a secret that was signed for another network is refused', () => {
     rows.map(secret => isSigned('mysite', secret)),
     [true, false, false, false],
   )
+})
+
+test('a secret from a time with wrong clocks can be replaced and removed, and no request can be replayed', async () => {
+  const { state, edges } = await network(['a', 'b', 'c'])
+  const [first, second] = edges.map(({ secrets }) => secrets) as [SiteSecrets, SiteSecrets]
+  const aheadMs = 100 * 86_400_000
+  state.now += aheadMs
+  const sent = [signed('future', state.now)]
+  await first.set('mysite', sent[0])
+  assert.deepEqual((await second.of('mysite')).values, { KEY: 'future' })
+  state.now -= aheadMs
+  for (const value of ['present', null]) {
+    const early = signed(value, state.now)
+    const refusal = await first.set('mysite', early).catch(error => error.message)
+    const later = signed(value, timeAfter([laterTimeIn(refusal)!], state.now))
+    await first.set('mysite', later)
+    for (const one of [...sent, early]) await assert.rejects(second.set('mysite', one), /changed later/)
+    sent.push(later)
+    state.now += 10_000
+    assert.deepEqual((await second.of('mysite')).values, value ? { KEY: value } : {})
+  }
+})
+
+test('an edge that missed a change catches up before it uses a secret, and keeps what it learned', async () => {
+  const { state, edges } = await network(['a', 'b'])
+  const [a, b] = edges as [(typeof edges)[0], (typeof edges)[0]]
+  await a.secrets.set('mysite', signed('old', state.now))
+  assert.deepEqual((await b.secrets.of('mysite')).values, { KEY: 'old' })
+  state.silent = ['b']
+  await a.secrets.set('mysite', signed('new', state.now + 1))
+  state.silent = []
+  // The other edge does not count it as alive yet.
+  state.unwelcome = 'b'
+  b.values.edgeReturned('a')
+  await assert.rejects(async () => b.secrets.of('mysite'), { code: 'function/unavailable' })
+  state.unwelcome = ''
+  assert.deepEqual((await b.secrets.of('mysite')).values, { KEY: 'new' })
+  assert.match(Buffer.from((await b.store.get(site, 'all'))!.value!).toString(), /"new"/)
+})
+
+test('a later secret wins against a copy with a higher version', async () => {
+  const { state, edges } = await network(['a', 'b'])
+  const stored = (secret: SiteSecret, version: number) =>
+    ({ value: utf8(JSON.stringify([secret])), version, metadata: undefined, expiresAt: undefined }) as const
+  await edges[0]!.store.put(site, 'all', stored(signed('old', state.now), 9e15))
+  await edges[1]!.store.put(site, 'all', stored(signed(null, state.now + 1), 1))
+  await edges[1]!.values.copyToNewHomes()
+  state.silent = ['b']
+  assert.deepEqual((await edges[0]!.secrets.of('mysite')).values, {})
 })

@@ -6,8 +6,9 @@
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { keyIdOf } from '../../content/private-files.ts'
 import type { ReplicatedValues } from '../cache/replicated-values.ts'
 import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../cache/value-spaces.ts'
@@ -15,7 +16,14 @@ import type { StoredValue, ValueStore } from '../cache/value-store.ts'
 import type { Host } from '../host.ts'
 import { labelOfTenure, type Tenures } from '../tenures.ts'
 import { noSecrets, type SecretValues } from './options-file.ts'
-import { parseSecret, previewMark, type SiteSecret, secretsPurpose, signerOfSecret } from './site-secret.ts'
+import {
+  changedLater,
+  parseSecret,
+  previewMark,
+  type SiteSecret,
+  secretsPurpose,
+  signerOfSecret,
+} from './site-secret.ts'
 
 /** Encrypts for this edge alone. */
 export interface OwnSeal {
@@ -27,6 +35,8 @@ export interface OwnSeal {
 const storeKey = 'all'
 /** The limit applies to each site. */
 const secretsMax = 64
+/** The removals count too. Each stays, so that neither an old copy nor an old request brings its secret back. */
+const entriesMax = 512
 const sitesMax = 1000
 /** An edge uses the secrets that it has read for this long. */
 const freshMs = 10_000
@@ -76,18 +86,23 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
   const sealed = async (site: string, key: string, value: StoredValue): Promise<StoredValue> => {
     if (!isSpaceOf('secrets', site)) return sealedKey(key, value)
     const label = labelOfSpace(site)
-    const all = merge(decode((await get(site, key))?.value), decode(value.value), one => isSigned(label, one))
-    return { ...value, value: seal(encode(all)), expiresAt: undefined }
+    const before = decode((await get(site, key))?.value)
+    const all = merge(before, decode(value.value), one => isSigned(label, one))
+    // The store keeps the higher version, and the other edge may have a later secret under a lower one.
+    const own = areSame(all, before) ? undefined : await store.get(site, key)
+    const version = Math.max(value.version, (own?.version ?? 0) + 1)
+    return { ...value, version, value: seal(encode(all)), expiresAt: undefined }
   }
+  const inTurn = createKeyedMutex()
   return {
     get: (site, key) => (isSecretSpace(site) ? get(site, key) : store.get(site, key)),
     put: (site, key, value) =>
       isSecretSpace(site)
-        ? sealed(site, key, value).then(all => store.put(site, key, all))
+        ? inTurn(site, async () => store.put(site, key, await sealed(site, key, value)))
         : store.put(site, key, value),
     swap: (site, key, expected, value) =>
       isSecretSpace(site)
-        ? sealed(site, key, value).then(all => store.swap(site, key, expected, all))
+        ? inTurn(site, async () => store.swap(site, key, expected, await sealed(site, key, value)))
         : store.swap(site, key, expected, value),
     list: (site, range) => store.list(site, range),
     sites: () => store.sites(),
@@ -113,21 +128,31 @@ function merge(
   const newest = new Map(own.map(secret => [secret.key, secret]))
   for (const secret of others) {
     const before = newest.get(secret.key)
+    if (before?.signature === secret.signature) continue
     const isValid = isSigned(secret)
-    const isNewer = before === undefined || before.at < secret.at || isSigned(before) === false
+    const isNewer = before === undefined || isLater(secret, before) || isSigned(before) === false
     if (isValid ? isNewer : isValid === undefined && before === undefined) newest.set(secret.key, secret)
   }
   const [removed, used] = [true, false].map(isRemoved =>
     [...newest.values()].filter(({ value }) => (value === null) === isRemoved).sort((a, b) => a.at - b.at),
   )
-  return [...used!, ...removed!.reverse()].slice(0, secretsMax)
+  return [...used!, ...removed!.reverse()].slice(0, entriesMax)
+}
+
+/** Two sides of a partition may have stored different values with the same time. */
+const isLater = (a: SiteSecret, b: SiteSecret): boolean =>
+  a.at === b.at ? a.signature > b.signature : a.at > b.at
+
+function areSame(a: readonly SiteSecret[], b: readonly SiteSecret[]): boolean {
+  const signatures = new Set(a.map(({ key, signature }) => key + signature))
+  return a.length === b.length && b.every(({ key, signature }) => signatures.has(key + signature))
 }
 
 const encode = (secrets: readonly SiteSecret[]): Uint8Array => utf8(JSON.stringify(secrets))
 
 function decode(bytes: Uint8Array | undefined): SiteSecret[] {
   const all = bytes && jsonOf(bytes)
-  return Array.isArray(all) ? all.slice(0, secretsMax).flatMap(one => parseSecret(one) ?? []) : []
+  return Array.isArray(all) ? all.slice(0, entriesMax).flatMap(one => parseSecret(one) ?? []) : []
 }
 
 /** Returns undefined for bytes that are no JSON. */
@@ -138,6 +163,9 @@ export function jsonOf(bytes: Uint8Array): unknown {
     return undefined
   }
 }
+
+/** Another edge has later secrets, so the last ones must not be used. */
+class OutdatedSecrets extends Fault {}
 
 export interface SiteSecrets {
   /** The result is at most ten seconds old. Fault function/unavailable if no edge that stores them answers. */
@@ -150,27 +178,34 @@ export interface SiteSecrets {
 
 /**
  * Reads the secrets of a site at most once in `freshMs`, for all callers. While they cannot be read, the last ones
- * count. `read` throws Faults, or returns undefined if no edge that answers has any.
+ * count. `read` throws Faults, or returns undefined if no edge that answers has any. They are read again early when the
+ * result of `eraOf` changes.
  */
 export function cacheSecrets(
   read: (label: string) => Promise<SecretValues | undefined>,
   now: () => number,
   freshMs: number,
+  eraOf = (): number => 0,
 ): {
   readonly of: (label: string) => SecretValues | Promise<SecretValues>
   readonly forget: (label: string) => void
 } {
-  const known = new LRUCache<string, { readonly secrets: SecretValues; readonly readAt: number }>({
+  const known = new LRUCache<
+    string,
+    { readonly secrets: SecretValues; readonly readAt: number; readonly era: number }
+  >({
     max: sitesMax,
   })
   const reads = createSingleFlight<SecretValues>()
   const refresh = async (label: string): Promise<SecretValues> => {
+    const era = eraOf()
     try {
       const secrets = (await read(label)) ?? known.get(label)?.secrets ?? noSecrets
-      known.set(label, { secrets, readAt: now() })
+      known.set(label, { secrets, readAt: now(), era })
       return secrets
     } catch (cause) {
       if (!isFault(cause)) throw cause
+      if (cause instanceof OutdatedSecrets) known.delete(label)
       const last = known.get(label)
       if (last !== undefined) return last.secrets
       throw new Fault('function/unavailable', `this edge cannot read the secrets of ${labelOfSpace(label)}`, {
@@ -181,7 +216,8 @@ export function cacheSecrets(
   return {
     of(label) {
       const last = known.get(label)
-      if (last !== undefined && now() - last.readAt < freshMs) return last.secrets
+      // The clock may have been set back.
+      if (last?.era === eraOf() && Math.abs(now() - last.readAt) < freshMs) return last.secrets
       return reads.join(label, () => refresh(label))
     },
     forget: label => known.delete(label),
@@ -189,7 +225,7 @@ export function cacheSecrets(
 }
 
 export function createSiteSecrets(
-  values: Pick<ReplicatedValues, 'get' | 'change'>,
+  values: Pick<ReplicatedValues, 'copiesOf' | 'put' | 'change' | 'returns'>,
   isSigned: Check,
   now: () => number,
   tenures: Pick<Tenures, 'keyOf' | 'ownerOf'>,
@@ -197,38 +233,56 @@ export function createSiteSecrets(
   // The owner is part of it, because a hand-over keeps the tenure and must not keep the secrets.
   const idOf = (label: string, isPreview = false): string =>
     `${label} ${tenures.ownerOf(label)} ${isPreview ? previewMark : ''}`
-  const read = async (tenure: string): Promise<SiteSecret[] | undefined> => {
-    const found = await values.get(spaceOf(tenure, 'secrets'), storeKey)
-    return found && decode(found.value).filter(one => isSigned(labelOfTenure(tenure), one))
+  const lasting = { metadata: undefined, expiresAt: undefined }
+  /** An edge that is no home never goes back behind what it has read, even if only an old home answers. */
+  const seen = new LRUCache<string, SiteSecret[]>({ max: sitesMax })
+  /** Merges what all reachable homes have, and gives the result to them if one lacks something. */
+  const catchUp = async (tenure: string): Promise<SiteSecret[]> => {
+    const [space, label] = [spaceOf(tenure, 'secrets'), labelOfTenure(tenure)]
+    const { copies, isBehind } = await values.copiesOf(space, storeKey)
+    if (isBehind)
+      throw new OutdatedSecrets('net/unreachable', `this edge has not caught up with the secrets of ${label}`)
+    const lists = copies.map(copy => decode(copy?.value))
+    const all = lists.reduce(
+      (sum, list) => merge(sum, list, one => isSigned(label, one)),
+      seen.get(tenure) ?? [],
+    )
+    if (all.length === 0) return all
+    seen.set(tenure, all)
+    if (!lists.every(list => areSame(list, all)))
+      await values.put(space, storeKey, encode(all), lasting).catch(withoutFault)
+    return all
   }
-  const readValues = async (id: string): Promise<SecretValues | undefined> => {
+  const read = async (tenure: string): Promise<SiteSecret[]> =>
+    (await catchUp(tenure)).filter(one => one.value !== null && isSigned(labelOfTenure(tenure), one))
+  const readValues = async (id: string): Promise<SecretValues> => {
     const all = await read(tenures.keyOf(labelOfSpace(id)))
     const isPreview = id.endsWith(previewMark)
-    return all && valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
+    return valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
   }
-  const { of, forget } = cacheSecrets(readValues, now, freshMs)
+  const { of, forget } = cacheSecrets(readValues, now, freshMs, () => values.returns)
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
-    list: async label =>
-      ((await read(tenures.keyOf(label))) ?? [])
-        .filter(({ value }) => value !== null)
-        .map(({ key, at }) => ({ key, at })),
+    list: async label => (await read(tenures.keyOf(label))).map(({ key, at }) => ({ key, at })),
     async set(label, json) {
       const secret = parseSecret(json)
       if (secret === undefined) throw refused('it is malformed')
       if (!isSigned(label, secret)) throw refused(`the owner of ${label} did not sign it`)
-      if (secret.at > now() + aheadMsMax)
-        throw refused('its date is in the future: is one of the clocks wrong?')
+      const known = await catchUp(tenures.keyOf(label))
       await values.change(spaceOf(tenures.keyOf(label), 'secrets'), storeKey, current => {
-        const before = decode(current?.value)
+        const before = merge(decode(current?.value), known, one => isSigned(label, one))
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
-          if (last.signature === secret.signature) return undefined
-          throw refused(`${secret.key} was changed later, at ${new Date(last.at).toISOString()}`)
-        }
+          if (last.signature !== secret.signature) throw refused(changedLater(last))
+        } else if (secret.at > Math.max(now() + aheadMsMax, (last?.at ?? 0) + 1))
+          throw refused('its date is in the future: is one of the clocks wrong?')
         const all = merge(before, [secret], one => isSigned(label, one))
-        if (!all.includes(secret)) throw refused(`${label} has ${secretsMax} secrets already`)
-        return { value: encode(all), metadata: undefined, expiresAt: undefined }
+        const isAdded = secret.value !== null && typeof last?.value !== 'string'
+        if (isAdded && all.filter(({ value }) => value !== null).length > secretsMax)
+          throw refused(`${label} has ${secretsMax} secrets already`)
+        if (!all.some(({ signature }) => signature === secret.signature))
+          throw refused('its date is too far in the past: is one of the clocks wrong?')
+        return { value: encode(all), ...lasting }
       })
       forget(idOf(label, secret.key.startsWith(previewMark)))
     },
@@ -236,10 +290,10 @@ export function createSiteSecrets(
 }
 
 function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
-  const present = secrets.filter(({ value }) => value !== null).sort((a, b) => (a.key < b.key ? -1 : 1))
+  const present = secrets.toSorted((a, b) => (a.key < b.key ? -1 : 1))
   if (present.length === 0) return noSecrets
   return {
-    version: present.map(({ key, at }) => `${key} ${at}`).join(),
+    version: present.map(({ key, at, signature }) => `${key} ${at} ${signature.slice(2, 10)}`).join(),
     values: Object.fromEntries(present.map(({ key, value }) => [key.replace(previewMark, ''), value!])),
   }
 }
